@@ -30,14 +30,14 @@ internal sealed class CheckpointMaker(
     private const int PartRecords = 512;
     private const int PartBytes = 256 * 1024;
 
-    // Behind a part, in times of what it took: a third of a processor where somebody waits for it, a sixth where writes
+    // Behind a part, in times of what it took: a third of a processor where somebody waits for it, a tenth where writes
     // go on, else a fortieth.
-    private const int Rest = 2, LoadRest = 5, QuietRest = 39;
+    private const int Rest = 2, LoadRest = 9, QuietRest = 39;
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(10);
 
     // Between two that are made for want of room.
     private static readonly TimeSpan Relief = TimeSpan.FromSeconds(2);
-    private readonly CheckpointTimes _times = new(settings);
+    private readonly CheckpointTimes _times = new(settings) { SavedKeys = core.KeyCount };
     private Checkpoint? _making;
     private Action? _whenLast;
     private bool _isWaiting;
@@ -180,7 +180,7 @@ internal sealed class CheckpointMaker(
         (_making, _isAnew) = (null, false);
         if (!_isDamaged) Trouble = null;
         (_lastUid, _lastChange) = (done.Head.Base.Applied, done.Head.Totals.FirstChange);
-        (_lastBytes, _size) = (_makingBytes, done.Bytes);
+        (_lastBytes, _size, _times.SavedKeys) = (_makingBytes, done.Bytes, done.Head.Totals.Keys);
         if (core.IsDiskFull) _notBefore = now + Relief;
         Answer(_waiting, true, $"{done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes} bytes");
         // It may have been begun long before the end: then there is another one.

@@ -40,8 +40,16 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
         (_since, _at) = (now, applied);
     }
 
-    /// <summary>Whether a start would have more to replay than the settings want.</summary>
-    public bool IsMuch(long writes, long bytes) => writes >= settings.Writes || bytes >= settings.Bytes;
+    // A start reads the keys of the checkpoint, too: the more that has, the fewer writes are left for the time that a
+    // start may take; but at least this share of what the settings say, as each one costs more then.
+    private const int FewestShare = 3;
+
+    /// <summary>How many keys the last one has.</summary>
+    public long SavedKeys { get; set; }
+
+    /// <summary>Whether a start would have more to read than the settings want.</summary>
+    public bool IsMuch(long writes, long bytes) =>
+        writes >= Math.Max(settings.Writes - SavedKeys, settings.Writes / FewestShare) || bytes >= settings.Bytes;
 
     /// <summary>Whether one is to begin.</summary>
     /// <param name="writes">How many since the last one; or changes that history gave up, if more.</param>

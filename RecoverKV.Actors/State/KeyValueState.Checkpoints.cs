@@ -24,11 +24,7 @@ public sealed partial class KeyValueState
         if (isAll) ForgetCapture();
         var leases = _leases.Capture();
         if (Mutated(Mutations.EndedLeasesKept)) leases = leases.Where(l => l.Value is not null);
-        var history = new StatePart
-        {
-            HistoryFrom = _keys.History.First,
-            History = _keys.History.RowsBehind(_captured),
-        };
+        var history = _keys.History.RowsBehind(_captured);
         _captured = _keys.History.Last;
         var capture = new StateCapture(
             Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, losesOrder);

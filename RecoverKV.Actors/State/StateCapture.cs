@@ -15,13 +15,14 @@ internal sealed class StateCapture
     private readonly bool _losesOrder;
 
     private readonly IEnumerator<KeyValuePair<long, Lease?>> _leases;
-    private StatePart? _history;
+    private readonly Queue<HistoryRow> _history;
+    private bool _isBegun;
 
     internal StateCapture(
-        Uid uid, StateTotals totals, bool isAll, StatePart history, IEnumerable<KeyValuePair<long, Lease?>> leases,
-        ChangedKeys keys, ChangedSessions sessions, bool losesOrder) =>
+        Uid uid, StateTotals totals, bool isAll, IEnumerable<HistoryRow> history,
+        IEnumerable<KeyValuePair<long, Lease?>> leases, ChangedKeys keys, ChangedSessions sessions, bool losesOrder) =>
         (Uid, Totals, IsAll, _history, _leases, _keys, _sessions, _losesOrder) =
-        (uid, totals, isAll, history, leases.GetEnumerator(), keys, sessions, losesOrder);
+        (uid, totals, isAll, new(history), leases.GetEnumerator(), keys, sessions, losesOrder);
 
     /// <summary>The point of the log that it shows.</summary>
     public Uid Uid { get; }
@@ -34,19 +35,24 @@ internal sealed class StateCapture
 
     /// <summary>The next part; null at the end.</summary>
     /// <param name="records">About so many keys at most.</param>
-    /// <param name="bytes">About so many bytes of them.</param>
+    /// <param name="bytes">About so many bytes of them, or of history.</param>
     public StatePart? Next(int records, long bytes)
     {
-        if (_history is { } history)
-        {
-            _history = null;
-            return history;
-        }
-
+        if (!_isBegun || _history.Count > 0) return NextHistory(bytes);
         var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions);
         if (_losesOrder && part is not null)
             for (var i = 0; i < part.Sessions.Count; i++)
                 part.Sessions[i] = part.Sessions[i] with { Used = part.Sessions[i].Id };
+        return part;
+    }
+
+    // Under load it is most of what changed.
+    private StatePart NextHistory(long most)
+    {
+        var part = new StatePart { HistoryFrom = _isBegun ? 0 : Totals.FirstChange };
+        _isBegun = true;
+        for (var bytes = 0L; bytes < most && _history.TryDequeue(out var row); bytes += row.Bytes.Length)
+            part.History.Add(row);
         return part;
     }
 

@@ -47,6 +47,9 @@ internal sealed class StoreFile : IDisposable
     private KeyBlocks? _keys;
     private sqlite3_stmt? _lease, _endLease, _history, _forget;
 
+    // Changes below it are of no use.
+    private long _historyFrom;
+
     // So many are copied at once.
     private const int SomeKeys = 4096;
 
@@ -190,14 +193,13 @@ internal sealed class StoreFile : IDisposable
         }
 
         foreach (var lease in part.Leases) Put(lease);
-        if (part.HistoryFrom > 0)
+        if (part.HistoryFrom > 0) _historyFrom = part.HistoryFrom;
+        foreach (var row in part.History)
         {
-            _forget ??= Prepare("DELETE FROM history WHERE first < ?1 AND last < ?1");
-            raw.sqlite3_bind_int64(_forget, 1, part.HistoryFrom);
-            StoreRows.Run(_connection, _forget);
+            ForgetOldest();
+            Put(row);
         }
 
-        foreach (var row in part.History) Put(row);
         foreach (var id in part.Ended)
         {
             raw.sqlite3_bind_int64(_end, 1, id);
@@ -207,9 +209,21 @@ internal sealed class StoreFile : IDisposable
         foreach (var session in part.Sessions) Put(session);
     }
 
+    // One row goes as another comes, and its pages are used at once. All of them first would make a list of free pages
+    // that does not stay in SQLite's cache; and where it writes a page of its log twice, it writes all behind it anew.
+    private void ForgetOldest()
+    {
+        _forget ??= Prepare(
+            "DELETE FROM history WHERE first = (SELECT first FROM history ORDER BY first LIMIT 1) AND last < ?");
+        raw.sqlite3_bind_int64(_forget, 1, _historyFrom);
+        StoreRows.Run(_connection, _forget);
+    }
+
     /// <summary>All changes are written: from now on it is of another uid, on the disk.</summary>
     public void Finish(StoreHead head)
     {
+        JournalFile.Execute(_connection, string.Create(
+            CultureInfo.InvariantCulture, $"DELETE FROM history WHERE last < {_historyFrom}"));
         head.Write(_connection);
         CheckRoom();
         // From here on it counts for a process that is killed; and once its log is on the disk also where power fails.

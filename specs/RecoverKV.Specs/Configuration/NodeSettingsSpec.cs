@@ -106,7 +106,7 @@ public class NodeSettingsSpec
         { "log.keep", "64MiB", "0B", s => Protocol(s).LogBytesKept },
         { "quota.memory", "auto", "16MiB", s => Protocol(s).MemoryQuota },
         { "quota.disk", "auto", "64MiB", s => s.Quota.Disk ?? long.MaxValue },
-        { "checkpoint.writes", "300000", "1000", s => s.Checkpoint.Writes },
+        { "checkpoint.writes", "1000000", "1000", s => s.Checkpoint.Writes },
         { "checkpoint.bytes", "256MiB", "1MiB", s => s.Checkpoint.Bytes },
     };
 

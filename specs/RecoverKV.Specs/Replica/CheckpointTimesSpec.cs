@@ -54,6 +54,18 @@ public sealed class CheckpointTimesSpec
         Assert.False(_times.IsTime(1, Bytes - 1, 1000, null, isFull: false));
     }
 
+    [Theory]
+    [InlineData(100_000, 400_000)]
+    [InlineData(200_000, 300_000)]
+    // However many there are, a checkpoint would cost too much more often.
+    [InlineData(5_000_000, 166_666)]
+    public void The_more_keys_a_start_has_to_read_the_fewer_writes_it_has_to_replay(long saved, long writes)
+    {
+        _times.SavedKeys = saved;
+        Assert.False(IsTimeAt(100_000, writes - 1, saved));
+        Assert.True(IsTimeAt(100_000, writes, saved));
+    }
+
     [Fact]
     public void Load_ends_a_quiet_time_and_the_other_way_round()
     {

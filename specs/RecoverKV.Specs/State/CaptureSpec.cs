@@ -121,6 +121,21 @@ public sealed class CaptureSpec
         Assert.False(_state.Capture().IsAll);
     }
 
+    [Fact]
+    public void Much_history_is_handed_over_in_parts()
+    {
+        const int size = 50_000;
+        Apply(Open);
+        for (var i = 0; i < 40; i++) Apply(Write(1, i + 1, Put("k", new string('v', size))));
+        var capture = _state.Capture();
+        var parts = new List<StatePart>();
+        while (capture.Next(100, 100_000) is { } part) parts.Add(part);
+        var history = parts.Where(p => p.History.Count > 0).ToList();
+        Assert.True(history.Count > 2, $"all of it was in {history.Count} parts");
+        Assert.All(history, p => Assert.Single(p.History));
+        Assert.Equal(capture.Totals.LastChange, history[^1].History[0].Last);
+    }
+
     private static int Keys(StateCapture capture)
     {
         var keys = 0;
