@@ -30,8 +30,8 @@ internal sealed class CheckpointMaker(
     private const int PartRecords = 512;
     private const int PartBytes = 256 * 1024;
 
-    // Behind a part, in times of what it took: a third of a processor where somebody waits for it, a tenth where writes
-    // go on, else a fortieth.
+    // Behind a part, in times of what it took: a third of a processor where somebody waits for it or it is overdue,
+    // a tenth where writes go on, else a fortieth.
     private const int Rest = 2, LoadRest = 9, QuietRest = 39;
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(10);
 
@@ -157,7 +157,7 @@ internal sealed class CheckpointMaker(
     // start would have more and more to replay.
     private int RestBehind(bool isWritten) =>
         _whenLast is not null ? 0
-        : _waiting.Count + _asking.Count > 0 ? Rest
+        : _waiting.Count + _asking.Count > 0 || _times.IsOverdue(Writes, Bytes) ? Rest
         : isWritten && _times.IsMuch(Writes, Bytes) ? LoadRest
         : QuietRest;
 

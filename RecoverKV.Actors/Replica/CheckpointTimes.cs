@@ -51,6 +51,9 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
     public bool IsMuch(long writes, long bytes) =>
         writes >= Math.Max(settings.Writes - SavedKeys, settings.Writes / FewestShare) || bytes >= settings.Bytes;
 
+    /// <summary>Whether it would have half as much again: the one under way does not keep up with the writes.</summary>
+    public bool IsOverdue(long writes, long bytes) => IsMuch(writes * 2 / 3, bytes * 2 / 3);
+
     /// <summary>Whether one is to begin.</summary>
     /// <param name="writes">How many since the last one; or changes that history gave up, if more.</param>
     /// <param name="bytes">Their bytes.</param>

@@ -2,8 +2,9 @@ namespace RecoverKV.Actors.State;
 
 /// <summary>
 /// R10: which keys were changed since the last capture, and which of an earlier capture are still to be handed over.
-/// What of these changes again before its turn is handed over first, as it was: so the capture shows one uid, while
-/// writes go on and nothing is copied but what changed. Not thread-safe.
+/// Of what is put again before its turn a copy is kept: so the capture shows one uid while writes go on, and has its
+/// keys in their order. What is deleted before its turn, or finds no room for a copy, is handed over at once, which
+/// costs the checkpoint a page for that key alone. Not thread-safe.
 /// </summary>
 /// <param name="keys">The keys.</param>
 /// <param name="mostDeleted">Beyond so many deletions nothing is remembered: the next capture has all keys.</param>
@@ -12,6 +13,11 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     // Looked at in one step, to find what changed: a quarter of a millisecond.
     private const int StepSlots = 16 * 1024;
 
+    // Copies take up to this share of what the keys take, or so many bytes.
+    private const int CopiesShare = 8;
+    private const long CopiesBytes = 8 * 1024 * 1024;
+
+    private FormerRecords _former = new();
     private SlotSet _changed = new();
     private SlotSet _captured = new();
     private List<byte[]> _deleted = [];
@@ -25,8 +31,10 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     /// <summary>The key at the slot is about to be put again.</summary>
     public void Putting(int slot)
     {
-        if (!_movesOn) HandOver(slot);
         _changed.Add(slot);
+        if (_movesOn || !IsDue(slot) || _former.Has(slot)) return;
+        if (_former.Bytes < Math.Max(CopiesBytes, keys.Bytes / CopiesShare)) _former.Add(slot, keys.Record(slot));
+        else HandOver(slot);
     }
 
     /// <summary>A key was added at the slot.</summary>
@@ -39,7 +47,7 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     /// <summary>The key at the slot is about to be deleted.</summary>
     public void Deleting(int slot)
     {
-        HandOver(slot);
+        if (IsDue(slot)) HandOver(slot);
         _changed.Remove(slot);
         if (IsAll) return;
         _deleted.Add(keys.Key(slot).ToArray());
@@ -61,14 +69,15 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
         _next = default;
     }
 
-    /// <summary>The next part of the capture, about so many records; null when there are no more.</summary>
+    /// <summary>The next part of the capture, about so many records beside those that could not wait; null when there
+    /// are no more.</summary>
     public StatePart? Next(int records, long bytes)
     {
         if (_part is not { } part) return null;
         var looked = 0;
         foreach (var slot in keys.From(_next))
         {
-            if (looked++ == StepSlots || part.Keys.Count >= records || bytes <= 0)
+            if (looked++ == StepSlots || records <= 0 || bytes <= 0)
             {
                 _next = keys.Key(slot).ToArray();
                 _part = new StatePart();
@@ -76,11 +85,11 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
             }
 
             if (!_captured.Contains(slot)) continue;
-            bytes -= keys.Key(slot).Length + keys.Value(slot).Length;
-            HandOver(slot);
+            bytes -= HandOver(slot);
+            records--;
         }
 
-        _part = null;
+        (_part, _former) = (null, new());
         return part;
     }
 
@@ -88,15 +97,19 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     public void Forget()
     {
         IsAll = true;
-        _part = null;
+        (_part, _former) = (null, new());
         _deleted = [];
         _captured.Fill(false);
     }
 
-    private void HandOver(int slot)
+    private bool IsDue(int slot) => _part is not null && _captured.Contains(slot);
+
+    // Says of how many bytes it is.
+    private int HandOver(int slot)
     {
-        if (_part is null || !_captured.Contains(slot)) return;
+        var record = _former.Has(slot) ? _former[slot] : keys.Record(slot);
         _captured.Remove(slot);
-        _part.Keys.Add(keys.Record(slot));
+        _part!.Keys.Add(record);
+        return record.Key.Length + record.Value.Length;
     }
 }

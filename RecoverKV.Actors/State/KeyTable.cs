@@ -88,7 +88,7 @@ internal sealed class KeyTable
     public ref long Change(int slot) => ref Slot(slot).Change;
 
     /// <summary>All of the record at the slot.</summary>
-    public KeyRecord Record(int slot) => new(Key(slot), Value(slot), Fields(slot));
+    public KeyRecord Record(int slot) => _records.Record(Slot(slot).Record);
 
     /// <summary>The key at the slot. Its bytes never change.</summary>
     public ReadOnlyMemory<byte> Key(int slot) => _records.Key(Slot(slot).Record);

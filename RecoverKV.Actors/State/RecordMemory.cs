@@ -75,6 +75,17 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         return RecordFields.Read(bytes.AsSpan(at));
     }
 
+    /// <summary>All of a record.</summary>
+    public KeyRecord Record(RecordAddress address)
+    {
+        var bytes = _segments[address.Segment]!.Bytes;
+        var key = address.Offset + Header;
+        var value = key + KeyLength(bytes, address.Offset);
+        var fields = value + ValueLength(bytes, address.Offset);
+        return new KeyRecord(
+            new(bytes, key, value - key), new(bytes, value, fields - value), RecordFields.Read(bytes.AsSpan(fields)));
+    }
+
     /// <summary>Adds a record, which has a slot by which its owner knows it.</summary>
     public RecordAddress Add(int slot, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields)
     {

@@ -16,7 +16,7 @@ internal sealed class StateCapture
 
     private readonly IEnumerator<KeyValuePair<long, Lease?>> _leases;
     private readonly Queue<HistoryRow> _history;
-    private bool _isBegun;
+    private bool _isAtHistory;
 
     internal StateCapture(
         Uid uid, StateTotals totals, bool isAll, IEnumerable<HistoryRow> history,
@@ -38,8 +38,9 @@ internal sealed class StateCapture
     /// <param name="bytes">About so many bytes of them, or of history.</param>
     public StatePart? Next(int records, long bytes)
     {
-        if (!_isBegun || _history.Count > 0) return NextHistory(bytes);
-        var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions);
+        // History last: it does not change meanwhile, as keys do that wait.
+        var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions)
+            ?? NextHistory(bytes);
         if (_losesOrder && part is not null)
             for (var i = 0; i < part.Sessions.Count; i++)
                 part.Sessions[i] = part.Sessions[i] with { Used = part.Sessions[i].Id };
@@ -47,10 +48,11 @@ internal sealed class StateCapture
     }
 
     // Under load it is most of what changed.
-    private StatePart NextHistory(long most)
+    private StatePart? NextHistory(long most)
     {
-        var part = new StatePart { HistoryFrom = _isBegun ? 0 : Totals.FirstChange };
-        _isBegun = true;
+        if (_isAtHistory && _history.Count == 0) return null;
+        var part = new StatePart { HistoryFrom = Totals.FirstChange };
+        _isAtHistory = true;
         for (var bytes = 0L; bytes < most && _history.TryDequeue(out var row); bytes += row.Bytes.Length)
             part.History.Add(row);
         return part;

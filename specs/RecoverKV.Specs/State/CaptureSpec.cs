@@ -136,6 +136,46 @@ public sealed class CaptureSpec
         Assert.Equal(capture.Totals.LastChange, history[^1].History[0].Last);
     }
 
+    [Fact]
+    public void Keys_that_are_put_again_before_their_turn_come_in_their_order_as_they_were()
+    {
+        var records = UnderWrites(keys: 1000, "old").SelectMany(p => p.Keys).ToList();
+        Assert.Equal(Enumerable.Range(0, 1000).Select(Name), records.Select(r => new Key(r.Key).ToString()));
+        Assert.All(records, r => Assert.Equal("old"u8, r.Value.Span));
+    }
+
+    [Fact]
+    public void Where_copies_have_no_more_room_keys_come_at_once_and_do_not_hold_up_the_others()
+    {
+        const int size = 50_000;
+        var parts = UnderWrites(keys: 1000, new string('v', size));
+        Assert.Contains(parts, p => p.Keys.Count > PartKeys);
+        for (var i = 0; i < 20; i++) Assert.Equal(Name((i + 1) * PartKeys - 1), new Key(parts[i].Keys[^1].Key));
+        Assert.Equal(1000, parts.Sum(p => p.Keys.Count));
+        Assert.All(parts.SelectMany(p => p.Keys), r => Assert.Equal(size, r.Value.Length));
+    }
+
+    private const int PartKeys = 10;
+
+    private static string Name(int key) => $"k{key:D4}";
+
+    // Behind each part more keys are put than a part has, from the last one down, round and round.
+    private List<StatePart> UnderWrites(int keys, string value)
+    {
+        Apply(Open);
+        var writes = 0;
+        for (; writes < keys; writes++) Apply(Write(1, writes + 1, Put(Name(writes), value)));
+        var (capture, parts) = (_state.Capture(), new List<StatePart>());
+        while (capture.Next(PartKeys, long.MaxValue) is { } part)
+        {
+            parts.Add(part);
+            for (var i = 0; i < 2 * PartKeys; i++, writes++)
+                Apply(Write(1, writes + 1, Put(Name(keys - 1 - writes % keys), "new")));
+        }
+
+        return parts;
+    }
+
     private static int Keys(StateCapture capture)
     {
         var keys = 0;
