@@ -6,6 +6,7 @@ using RecoverKV.Chaos.Figures;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Moments;
+using RecoverKV.Chaos.Size;
 using RecoverKV.Simulation;
 using RecoverKV.Simulation.Linearizability;
 
@@ -17,7 +18,7 @@ internal static partial class Program
     private static async Task<int> Main(string[] arguments)
     {
         Network.AcceptOnlyFromAmong("auto", "namespaces", "loopback");
-        foreach (var option in new[] { Clients, Workers, Think, Keys, Runs, Contenders, Stop })
+        foreach (var option in new[] { Clients, Workers, Think, Keys, Count, Runs, Contenders, Stop })
             Check(
                 option,
                 text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n > 0,
@@ -88,6 +89,18 @@ internal static partial class Program
         };
         figures.SetAction(FiguresAsync);
         root.Add(figures);
+        var size = new Command("size", "Measures restarts, scans, checkpoints and transfers of a store of many keys.")
+        {
+            Keys, Runs, Results,
+        };
+        size.SetAction((o, end) => SizeAsync(o, run => run.SizeAsync(o.GetValue(Runs)), end));
+        root.Add(size);
+        var overwrites = new Command("overwrites", "Measures data folders and memory while keys are overwritten.")
+        {
+            Keys, Count, Results,
+        };
+        overwrites.SetAction((o, end) => SizeAsync(o, run => run.OverwritesAsync(o.GetValue(Count)), end));
+        root.Add(overwrites);
         root.Add(check);
         root.Add(client);
         var parsed = root.Parse(arguments);
@@ -215,6 +228,21 @@ internal static partial class Program
             return 0;
         }
         catch (Exception e) when (e is ChaosException or InvalidDataException)
+        {
+            return Wrong(e.Message);
+        }
+    }
+
+    private static async Task<int> SizeAsync(
+        ParseResult parsed, Func<SizeRun, Task<string>> measure, CancellationToken cancellation)
+    {
+        var keys = parsed.GetValue(Keys);
+        try
+        {
+            var text = await measure(new SizeRun(keys, Console.Out, cancellation));
+            return Report(text, parsed.GetValue(Results), $"{parsed.CommandResult.Command.Name} of {keys} keys", []);
+        }
+        catch (Exception e) when (e is ChaosException or Host.CommandFailedException or Client.RecoverKvException)
         {
             return Wrong(e.Message);
         }

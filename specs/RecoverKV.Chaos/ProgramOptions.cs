@@ -105,6 +105,12 @@ internal static partial class Program
         DefaultValueFactory = _ => new MomentsOptions().Keys
     };
 
+    private static readonly Option<int> Count = new("--count")
+    {
+        Description = "How many overwrites.",
+        DefaultValueFactory = _ => 24_000_000
+    };
+
     private static readonly Option<int> Port = new("--port")
     {
         Description = "The first of five ports; 0: any that are free.",

@@ -68,10 +68,7 @@ internal static class FigureTable
     {
         double[] values = [.. runs.Select(figure.Value).OfType<double>().Order()];
         if (values.Length == 0) return "none";
-        string Text(double value, string form) => value.ToString(form, CultureInfo.InvariantCulture);
-        var cell = Text(Middle(values), figure.Form) + figure.Unit;
-        if (values.Length > 1)
-            cell += $" ({Text(values[0], figure.Form)} to {Text(values[^1], figure.Form)})";
+        var cell = Spread(values, figure.Form, figure.Unit);
         if (values.Length < runs.Count)
             cell += $"; not within the load in {runs.Count - values.Length} of {runs.Count}";
         foreach (var (words, value, form) in figure.Beside)
@@ -83,6 +80,12 @@ internal static class FigureTable
 
         return cell;
     }
+
+    /// <summary>The median of sorted values, and their range if there are several.</summary>
+    public static string Spread(double[] sorted, string form, string unit = "") => Text(Middle(sorted), form) + unit
+        + (sorted.Length > 1 ? $" ({Text(sorted[0], form)} to {Text(sorted[^1], form)})" : "");
+
+    private static string Text(double value, string form) => value.ToString(form, CultureInfo.InvariantCulture);
 
     private static double Middle(double[] sorted) =>
         (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;

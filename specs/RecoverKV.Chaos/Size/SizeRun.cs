@@ -1,0 +1,107 @@
+using System.Diagnostics;
+using RecoverKV.Client;
+
+namespace RecoverKV.Chaos.Size;
+
+/// <summary>R10: measures what a store of many keys takes: memory and disk, restarts, scans, and what checkpoints and
+/// transfers cost the puts beside them.</summary>
+/// <param name="keys">How many keys.</param>
+/// <param name="output">Gets each measure as it comes.</param>
+/// <param name="cancellation">Ends the run.</param>
+internal sealed class SizeRun(int keys, TextWriter output, CancellationToken cancellation)
+{
+    // Between two kills: not what lies between two checkpoints, so that each meets another moment of one.
+    private const int Overwrites = 700_000;
+    private const int Scans = 10_000, Rows = 100, Parts = 6;
+    private static readonly TimeSpan Steady = TimeSpan.FromSeconds(12);
+    private readonly SizeTable _table = new(output);
+
+    /// <summary>Measures most things so many times; the section's text.</summary>
+    public async Task<string> SizeAsync(int runs)
+    {
+        await LargeStore.UseAsync(keys, async store =>
+        {
+            _table.Add("memory of the largest node when all keys are put, MB", store.Resident, "N0");
+            await RestartAsync(store, "right after all keys were put");
+            await Task.WhenAll(store.Nodes.Select(store.CheckpointAsync));
+            for (var i = 0; i < runs; i++) await RestartAsync(store, "after a checkpoint");
+            for (var i = 0; i < runs; i++) await ScanAsync(store.Client);
+            for (var i = 0; i < runs; i++) await DisturbAsync(store);
+            for (var i = 0; i < runs; i++)
+            {
+                await OverwriteAsync(store, Overwrites, "under full load");
+                await RestartAsync(store, "at the end of a full load of overwrites");
+            }
+        }, cancellation);
+        return _table.Text($"Size, {keys:N0} keys", $"size --keys {keys} --runs {runs}");
+    }
+
+    /// <summary>Overwrites the keys so many times, to see whether anything grows; the section's text.</summary>
+    public async Task<string> OverwritesAsync(int count)
+    {
+        await LargeStore.UseAsync(keys, async store =>
+        {
+            for (var part = 1; part <= Parts; part++)
+                await OverwriteAsync(store, count / Parts, $"up to {count / Parts * part:N0} overwrites");
+            await RestartAsync(store, "at the end");
+        }, cancellation);
+        return _table.Text($"Overwrites, {keys:N0} keys", $"overwrites --keys {keys} --count {count}");
+    }
+
+    private async Task RestartAsync(LargeStore store, string when)
+    {
+        _table.Add($"one node killed {when}: s until ALIVE", await store.RestartAsync(await store.ReplicaAsync()));
+        _table.Add($"then all three ({when}): s until ALIVE", await store.RestartAsync(store.Nodes));
+    }
+
+    private async Task OverwriteAsync(LargeStore store, int count, string when)
+    {
+        var (clock, folder, resident) = (Stopwatch.StartNew(), 0.0, 0.0);
+        var load = store.OverwriteAsync(count);
+        do (folder, resident) = (Math.Max(folder, store.Folder), Math.Max(resident, store.Resident));
+        while (await Task.WhenAny(load, Task.Delay(250, CancellationToken.None)) != load);
+        await load;
+        _table.Add("overwrites a second under full load", count / clock.Elapsed.TotalSeconds, "N0");
+        _table.Add($"largest data folder {when}, MB", folder, "N0");
+        _table.Add($"most memory of a node {when}, MB", resident, "N0");
+    }
+
+    private async Task ScanAsync(RecoverKvClient client)
+    {
+        async Task ReadAsync(KeyRange range, int rows)
+        {
+            var found = 0;
+            await foreach (var _ in client.ScanAsync(new() { Range = range }, cancellation)) found++;
+            if (found != rows) throw new ChaosException($"a scan had {found} rows instead of {rows}");
+        }
+
+        var clock = Stopwatch.StartNew();
+        await ReadAsync(default, keys);
+        _table.Add("scan of all rows, s", clock.Elapsed.TotalSeconds);
+        clock.Restart();
+        for (var i = 0; i < Scans; i++)
+            await ReadAsync(
+                KeyRange.Prefix(LargeStore.KeyOf(Random.Shared.Next(keys / Rows) * Rows)[..^2]), Math.Min(Rows, keys));
+        _table.Add("scan of 100 rows by prefix, one caller, mean ms", clock.Elapsed.TotalMilliseconds / Scans, "0.00");
+    }
+
+    private async Task DisturbAsync(LargeStore store)
+    {
+        async Task CheckpointsAsync()
+        {
+            foreach (var node in store.Nodes) await store.CheckpointAsync(node);
+        }
+
+        // Nodes that have just started still compile their code.
+        await store.P99Async(Task.Delay(Steady, cancellation));
+        var during = await store.P99Async(CheckpointsAsync());
+        // Behind them, when no node makes one by itself.
+        _table.Add("p99 of steady puts, ms", await store.P99Async(Task.Delay(Steady, cancellation)));
+        _table.Add("the same while one node after the other checkpoints", during);
+        var wiped = await store.ReplicaAsync();
+        await store.WipeAsync(wiped);
+        var back = store.StartAsync(wiped);
+        _table.Add("the same from the start of a wiped node until it is ALIVE", await store.P99Async(back));
+        _table.Add("that takes, s", await back);
+    }
+}
