@@ -18,9 +18,10 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="gateway">In whose name clients are answered.</param>
 /// <param name="log">Where they are told of.</param>
 /// <param name="last">The uid of the checkpoint that there is.</param>
+/// <param name="lastKeys">How many keys that has.</param>
 internal sealed class CheckpointMaker(
     ReplicaCore core, DataFolder folder, CheckpointSettings settings, IActorRef writer, IActorRef gateway,
-    ILoggingAdapter log, Uid last)
+    ILoggingAdapter log, Uid last, long lastKeys)
 {
     // Who asks for one that begins after it asked; and who waits for the one under way.
     private const int MostAsking = 64;
@@ -37,7 +38,7 @@ internal sealed class CheckpointMaker(
 
     // Between two that are made for want of room.
     private static readonly TimeSpan Relief = TimeSpan.FromSeconds(2);
-    private readonly CheckpointTimes _times = new(settings) { SavedKeys = core.KeyCount };
+    private readonly CheckpointTimes _times = new(settings) { SavedKeys = lastKeys };
     private Checkpoint? _making;
     private Action? _whenLast;
     private bool _isWaiting;

@@ -163,7 +163,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 }
 
                 _checkpoints = new CheckpointMaker(
-                    _core, _folder, _checkpoint, _storeWriter, _gateway, _log, _restored?.Base.Applied ?? Uid.Zero);
+                    _core, _folder, _checkpoint, _storeWriter, _gateway, _log, _restored?.Base.Applied ?? Uid.Zero,
+                    _restored?.Keys ?? 0);
                 var quota = _settings.Quota;
                 _room = new RoomWatch(
                     _core, _checkpoints, _folder, new DiskRoom(_folder.Path, quota.Disk, quota.Sharers), Self, _log);

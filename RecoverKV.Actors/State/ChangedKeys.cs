@@ -13,6 +13,9 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     // Looked at in one step, to find what changed: a quarter of a millisecond.
     private const int StepSlots = 16 * 1024;
 
+    // Keys that lie far apart are a page each to write: a part that reaches over so many slots ends with so many keys.
+    private const int FarSlots = 2 * 1024, FarKeys = 32;
+
     // Copies take up to this share of what the keys take, or so many bytes.
     private const int CopiesShare = 8;
     private const long CopiesBytes = 8 * 1024 * 1024;
@@ -74,10 +77,10 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     public StatePart? Next(int records, long bytes)
     {
         if (_part is not { } part) return null;
-        var looked = 0;
+        var (looked, taken) = (0, 0);
         foreach (var slot in keys.From(_next))
         {
-            if (looked++ == StepSlots || records <= 0 || bytes <= 0)
+            if (looked++ == StepSlots || taken >= records || bytes <= 0 || looked > FarSlots && taken >= FarKeys)
             {
                 _next = keys.Key(slot).ToArray();
                 _part = new StatePart();
@@ -86,7 +89,7 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
 
             if (!_captured.Contains(slot)) continue;
             bytes -= HandOver(slot);
-            records--;
+            taken++;
         }
 
         (_part, _former) = (null, new());
@@ -107,7 +110,7 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     // Says of how many bytes it is.
     private int HandOver(int slot)
     {
-        var record = _former.Has(slot) ? _former[slot] : keys.Record(slot);
+        var record = _former.Has(slot) ? _former.Take(slot) : keys.Record(slot);
         _captured.Remove(slot);
         _part!.Keys.Add(record);
         return record.Key.Length + record.Value.Length;

@@ -41,7 +41,9 @@ internal sealed class StateCapture
         // History last: it does not change meanwhile, as keys do that wait.
         var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions)
             ?? NextHistory(bytes);
-        if (_losesOrder && part is not null)
+        if (part is null) return null;
+        part.HistoryFrom = Totals.FirstChange;
+        if (_losesOrder)
             for (var i = 0; i < part.Sessions.Count; i++)
                 part.Sessions[i] = part.Sessions[i] with { Used = part.Sessions[i].Id };
         return part;
@@ -51,7 +53,7 @@ internal sealed class StateCapture
     private StatePart? NextHistory(long most)
     {
         if (_isAtHistory && _history.Count == 0) return null;
-        var part = new StatePart { HistoryFrom = Totals.FirstChange };
+        var part = new StatePart();
         _isAtHistory = true;
         for (var bytes = 0L; bytes < most && _history.TryDequeue(out var row); bytes += row.Bytes.Length)
             part.History.Add(row);

@@ -49,7 +49,7 @@ internal sealed class StatePart
     public List<LeaseRecord> Leases { get; init; } = [];
 
     /// <summary>Changes below this number are of no use any more.</summary>
-    public long HistoryFrom { get; init; }
+    public long HistoryFrom { get; set; }
 
     /// <summary>Changes that came, in their order.</summary>
     public List<HistoryRow> History { get; init; } = [];

@@ -12,6 +12,9 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="path">The file.</param>
 internal sealed class PacedSync(string path) : IDisposable
 {
+    /// <summary>So much of a file is given back at once.</summary>
+    public const long ShortBytes = 2 * 1024 * 1024;
+
     private const long Step = 512 * 1024;
 
     // Written back already, or nothing was there.
@@ -44,11 +47,30 @@ internal sealed class PacedSync(string path) : IDisposable
                     $"{path} cannot be synced: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
             var took = Stopwatch.GetElapsedTime(begun);
             if (took <= Nothing) continue;
-            Thread.Sleep(took);
+            if (from + Step < end) Rest(took);
             last = from;
         }
 
         return last;
+    }
+
+    // Less than a millisecond would be no rest at all. A disk that hung says nothing of the next step.
+    private static void Rest(TimeSpan took) => Thread.Sleep((int)Math.Ceiling(Math.Min(took.TotalMilliseconds, 250)));
+
+    /// <summary>How long the file is.</summary>
+    public long Length => RandomAccess.GetLength(Opened);
+
+    /// <summary>Cuts the file down to <see cref="ShortBytes"/>, in steps. A file system that tells the disk what is
+    /// free lets all other writes wait meanwhile, for about a millisecond a MiB.</summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public void Shorten()
+    {
+        for (var length = Length; length > ShortBytes;)
+        {
+            var begun = Stopwatch.GetTimestamp();
+            RandomAccess.SetLength(Opened, length = Math.Max(ShortBytes, length - ShortBytes));
+            Rest(2 * Stopwatch.GetElapsedTime(begun));
+        }
     }
 
     private SafeFileHandle Opened =>

@@ -176,6 +176,8 @@ internal sealed class StoreFile : IDisposable
     /// <summary>Writes a part of the changes.</summary>
     public void Write(StatePart part)
     {
+        _historyFrom = part.HistoryFrom;
+        MakeRoom(PageUse.MostTimes * part.Bytes);
         Put(part);
         _log.Run();
     }
@@ -184,7 +186,11 @@ internal sealed class StoreFile : IDisposable
     {
         part.Deleted.Sort((one, other) => one.AsSpan().SequenceCompareTo(other));
         foreach (var deleted in part.Deleted.Chunk(SomeKeys))
+        {
             Keys.Write([.. deleted.Select(k => new KeyRecord(k, default, default))], areGone: true);
+            _log.Run();
+        }
+
         Keys.Write(part.Keys, areGone: false);
         foreach (var id in part.EndedLeases)
         {
@@ -193,13 +199,7 @@ internal sealed class StoreFile : IDisposable
         }
 
         foreach (var lease in part.Leases) Put(lease);
-        if (part.HistoryFrom > 0) _historyFrom = part.HistoryFrom;
-        foreach (var row in part.History)
-        {
-            ForgetOldest();
-            Put(row);
-        }
-
+        foreach (var row in part.History) Put(row);
         foreach (var id in part.Ended)
         {
             raw.sqlite3_bind_int64(_end, 1, id);
@@ -209,14 +209,18 @@ internal sealed class StoreFile : IDisposable
         foreach (var session in part.Sessions) Put(session);
     }
 
-    // One row goes as another comes, and its pages are used at once. All of them first would make a list of free pages
-    // that does not stay in SQLite's cache; and where it writes a page of its log twice, it writes all behind it anew.
-    private void ForgetOldest()
+    // Old history goes as its pages are needed. All of it first would make a list of free pages that does not stay in
+    // SQLite's cache; and where it writes a page of its log twice, it writes all behind it anew.
+    private void MakeRoom(long bytes)
     {
         _forget ??= Prepare(
             "DELETE FROM history WHERE first = (SELECT first FROM history ORDER BY first LIMIT 1) AND last < ?");
-        raw.sqlite3_bind_int64(_forget, 1, _historyFrom);
-        StoreRows.Run(_connection, _forget);
+        while ((long)JournalFile.Scalar(_connection, "PRAGMA freelist_count")! * PageBytes < bytes)
+        {
+            raw.sqlite3_bind_int64(_forget, 1, _historyFrom);
+            StoreRows.Run(_connection, _forget);
+            if (raw.sqlite3_changes(_connection.Handle) == 0) return;
+        }
     }
 
     /// <summary>All changes are written: from now on it is of another uid, on the disk.</summary>
@@ -284,26 +288,40 @@ internal sealed class StoreFile : IDisposable
         _log.Finish();
         try
         {
-            _isMoved = MoveLog();
+            _isMoved = MoveLog() is not null;
+            _file.Finish();
+            if (_isMoved) EmptyLog();
         }
         catch (SqliteException e) when (JournalFile.IsPassing(e))
         {
             _isMoved = false;
-            return;
         }
-
-        _file.Finish();
-        // The next start would read all of it, to find nothing of use. Whoever reads the file now keeps it as it is.
-        if (_isMoved) JournalFile.Execute(_connection, "PRAGMA wal_checkpoint(TRUNCATE)");
     }
 
-    // Whether all of it is in the file now: not while somebody reads what that was before.
-    private bool MoveLog()
+    // The next start would read all of it, to find nothing of use. Whoever reads the file now keeps it as it is.
+    private void EmptyLog()
+    {
+        if (_log.Length > PacedSync.ShortBytes)
+        {
+            // A write that changes nothing begins the log anew. Only once that is on the disk may the rest be cut: the
+            // first transactions of a log without its last ones would take the file's pages back in time.
+            JournalFile.Execute(_connection, $"PRAGMA application_id = {ApplicationId}");
+            _log.Finish();
+            if (MoveLog() == 1) _log.Shorten();
+        }
+
+        _isMoved = MoveLog("TRUNCATE") is not null;
+    }
+
+    // How many pages it has, if all are in the file now: not while somebody reads what that was before.
+    private long? MoveLog(string mode = "PASSIVE")
     {
         using var command = _connection.CreateCommand();
-        command.CommandText = "PRAGMA wal_checkpoint(PASSIVE)";
+        command.CommandText = $"PRAGMA wal_checkpoint({mode})";
         using var reader = command.ExecuteReader();
-        return reader.Read() && reader.GetInt64(0) == 0 && reader.GetInt64(1) == reader.GetInt64(2);
+        return reader.Read() && reader.GetInt64(0) == 0 && reader.GetInt64(1) == reader.GetInt64(2)
+            ? reader.GetInt64(1)
+            : null;
     }
 
     /// <summary>R10: all keys and sessions that it has.</summary>

@@ -63,7 +63,11 @@ internal sealed record LoadedStore(StoreHead? Head, KeyValueState State, TimeSpa
 /// <param name="JournalEnd">The last fact that the journal had when the checkpoint was about to be read.</param>
 /// <param name="Incoming">What there is of a peer's state.</param>
 internal sealed record RestoredReplica(
-    LogBase Base, KeyValueState State, long JournalEnd, TakenState? Incoming);
+    LogBase Base, KeyValueState State, long JournalEnd, TakenState? Incoming)
+{
+    /// <summary>How many keys the checkpoint has; the state goes on from there.</summary>
+    public long Keys { get; } = State.Count;
+}
 
 /// <summary>
 /// R10: what Akka.Persistence takes for snapshots: the checkpoint of the replica, from which the journal is replayed.

@@ -31,7 +31,7 @@ public sealed class CheckpointMakerSpec : TestKit
 
     private CheckpointMaker Maker(CoreKit kit, long writes = 100, long bytes = 1_000_000) => new(
         kit.Core, _folder, new CheckpointSettings(writes, bytes), _writer, _client,
-        Logging.GetLogger(Sys, this), Uid.Zero);
+        Logging.GetLogger(Sys, this), Uid.Zero, 0);
 
     protected override void AfterAll()
     {

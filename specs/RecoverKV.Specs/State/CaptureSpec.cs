@@ -132,8 +132,8 @@ public sealed class CaptureSpec
         while (capture.Next(100, 100_000) is { } part) parts.Add(part);
         var history = parts.Where(p => p.History.Count > 0).ToList();
         Assert.True(history.Count > 2, $"all of it was in {history.Count} parts");
-        Assert.All(history, p => Assert.Single(p.History));
-        Assert.Equal(capture.Totals.LastChange, history[^1].History[0].Last);
+        Assert.All(history, p => Assert.InRange(p.History.SkipLast(1).Sum(r => r.Bytes.Length), 0, 100_000));
+        Assert.Equal(capture.Totals.LastChange, history[^1].History[^1].Last);
     }
 
     [Fact]

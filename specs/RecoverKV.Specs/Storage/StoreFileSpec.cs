@@ -90,6 +90,50 @@ public sealed class StoreFileSpec : StoreFileFixture
     }
 
     [Fact]
+    public void New_keys_take_the_room_of_history_that_was_given_up()
+    {
+        for (var i = 0; i < 200; i++) Do(Put("k", new string('v', 20_000)));
+        Save();
+        var length = new FileInfo(Store).Length;
+        State.Compact(State.Revision);
+        for (var i = 0; i < 50; i++) Do(Put($"k{i}", new string('v', 20_000)));
+        Save();
+        Assert.Equal(length, new FileInfo(Store).Length);
+        Assert.Equal(State.Digest, Load().State.Digest);
+    }
+
+    [Fact]
+    public void A_long_log_is_cut_only_when_it_has_begun_anew()
+    {
+        const int keys = 100;
+        using (var file = StoreFile.Open(Store))
+        {
+            using (var late = StoreReader.OpenForReading(Store))
+            {
+                using (var early = StoreReader.OpenForReading(Store))
+                {
+                    JournalFile.Execute(early, "BEGIN");
+                    Assert.Empty(StoreRows.Keys(early, null));
+                    for (var i = 0; i < keys; i++) Do(Put($"k{i}", new string('v', 60_000)));
+                    Save(file);
+                    JournalFile.Execute(late, "BEGIN");
+                    Assert.NotNull(StoreHead.Read(late));
+                }
+
+                // All of it can be moved now, but the late one still reads it where it was.
+                file.Sync();
+                Assert.True(new FileInfo(Store + "-wal").Length > 2 * PacedSync.ShortBytes);
+                Assert.Equal(keys, StoreRows.Keys(late, null).Count());
+            }
+
+            file.Sync();
+            Assert.Equal(0, new FileInfo(Store + "-wal").Length);
+        }
+
+        Assert.Equal((keys, State.Digest), (Load().State.Count, Load().State.Digest));
+    }
+
+    [Fact]
     public void A_log_that_was_left_of_another_file_is_not_taken_for_its_own()
     {
         Do(Put("k1", "v1"));

@@ -109,6 +109,9 @@ public sealed class StoreWriterSpec : TestKit
         Assert.IsType<StoreWriter.Done>(Save());
         for (var i = 10; i < 300; i++) Do(new WriteOperation(OperationKind.Delete, $"k{i}", default));
         Assert.IsType<StoreWriter.Done>(Save());
+        // Their pages are history's now.
+        _state.Compact(_state.Revision);
+        Assert.IsType<StoreWriter.Done>(Save());
         Stop();
         DamageFreePages();
         Assert.NotNull(StoreReader.Load(Store, new KeyValueState()));
