@@ -227,8 +227,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         Admin.PartitionAsync(node, reachable, healingOnly, cancellationToken);
 
     private Task<T> ReadAsync<T>(
-        IReadOnlyList<Key> keys, ReadConsistency consistency, Func<ReadAnswer, T> result,
-        CancellationToken cancellation)
+        Key[] keys, ReadConsistency consistency, Func<ReadAnswer, T> result, CancellationToken cancellation)
     {
         if (Limits.Broken(keys, consistency, View) is { } broken) return Task.FromException<T>(broken);
         var read = new PendingRead<T>(keys, consistency, Deadline, result);
@@ -244,5 +243,5 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         answer.AgeMilliseconds < 0 ? null : TimeSpan.FromMilliseconds(answer.AgeMilliseconds));
 
     private static readonly Func<ReadAnswer, IReadOnlyList<GetResult>> Results = static answer =>
-        [.. Enumerable.Range(0, answer.Versions.Count).Select(i => Result(answer, i))];
+        [.. Enumerable.Range(0, answer.Versions.Length).Select(i => Result(answer, i))];
 }

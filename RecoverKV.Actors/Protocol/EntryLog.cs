@@ -40,6 +40,9 @@ public sealed class EntryLog
     private LogEntry[]? _spareSegment;
     private long _bytes;
 
+    // The segment that was used last: entries are gone through in their order.
+    private (long Number, LogEntry[] Entries) _recent = (-1, []);
+
     /// <summary>R10: the log of a replica that has a checkpoint: up to the settled uid as its index says.</summary>
     /// <param name="from">What the checkpoint says.</param>
     /// <param name="pieceBytes">How rough the index of facts may be.</param>
@@ -103,7 +106,12 @@ public sealed class EntryLog
     /// <summary>The entry at the uid, which must be held and in memory.</summary>
     public LogEntry this[Uid uid] => Slot(uid);
 
-    private ref LogEntry Slot(Uid uid) => ref _segments[uid.Value / SegmentSize][uid.Value % SegmentSize];
+    private ref LogEntry Slot(Uid uid)
+    {
+        var number = uid.Value / SegmentSize;
+        if (number != _recent.Number) _recent = (number, _segments[number]);
+        return ref _recent.Entries[uid.Value % SegmentSize];
+    }
 
     // Of what the journal gives back: peers ask for the newest, and the collector has less to move.
     private const long ReplayedBytes = 1024 * 1024;
@@ -146,20 +154,19 @@ public sealed class EntryLog
     {
         var range = new UidRange(batch.First, batch.Last);
         long bytes = 0;
-        for (var i = 0; i < batch.Requests.Count; i++)
+        for (var number = range.First.Value / SegmentSize; number <= range.Last.Value / SegmentSize; number++)
         {
-            var uid = (batch.First + i).Value;
-            if (!_segments.TryGetValue(uid / SegmentSize, out var segment))
-            {
-                segment = _spareSegment ?? new LogEntry[SegmentSize];
-                _spareSegment = null;
-                _segments.Add(uid / SegmentSize, segment);
-            }
+            if (_segments.ContainsKey(number)) continue;
+            _segments.Add(number, _spareSegment ?? new LogEntry[SegmentSize]);
+            _spareSegment = null;
+        }
 
-            var entry = new LogEntry(batch.Epoch, batch.Requests[i].Encoded, batch.Requests[i]);
+        for (var uid = range.First; uid <= range.Last; uid = uid.Next)
+        {
+            var request = batch.Requests[(int)(uid - range.First)];
+            var entry = Slot(uid) = new LogEntry(batch.Epoch, request.Encoded, request);
             _bytes += entry.Size;
             bytes += entry.Encoded.Length;
-            segment[uid % SegmentSize] = entry;
         }
 
         _held.Add(range);
@@ -209,7 +216,11 @@ public sealed class EntryLog
             slot = default;
             // All that was in the segment is gone.
             if (MemoryFrom.Value % SegmentSize == SegmentSize - 1)
+            {
                 _segments.Remove(MemoryFrom.Value / SegmentSize, out _spareSegment);
+                _recent = (-1, []);
+            }
+
             MemoryFrom = MemoryFrom.Next;
         }
 

@@ -205,10 +205,10 @@ internal sealed class Callers(int maxMessageBytes)
 
     private static long SizeOf(string? text) => text == null ? 0 : Encoding.UTF8.GetMaxByteCount(text.Length);
 
-    private static long SizeOf(IReadOnlyList<Client.Contracts.Version?> versions)
+    private static long SizeOf(Client.Contracts.Version?[] versions)
     {
         long size = 0;
-        for (var i = 0; i < versions.Count; i++) size += 24 + (versions[i]?.Value.Length ?? 0);
+        for (var i = 0; i < versions.Length; i++) size += 24 + (versions[i]?.Value.Length ?? 0);
         return size;
     }
 

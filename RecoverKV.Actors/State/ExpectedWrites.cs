@@ -17,7 +17,7 @@ internal sealed class ExpectedWrites
     public void Add(Uid uid, WriteRequest request)
     {
         var operations = request.Operations;
-        for (var i = 0; i < operations.Count; i++) _lastOf[operations[i].Key] = uid;
+        for (var i = 0; i < operations.Length; i++) _lastOf[operations[i].Key] = uid;
         if (request.Command is not { } command) return;
         foreach (var key in KeysOf(command))
         {
@@ -31,7 +31,7 @@ internal sealed class ExpectedWrites
     {
         if (_lastOf.Count == 0) return;
         var operations = request.Operations;
-        for (var i = 0; i < operations.Count; i++) Remove(uid, operations[i].Key);
+        for (var i = 0; i < operations.Length; i++) Remove(uid, operations[i].Key);
         if (request.Command is not { } command) return;
         foreach (var key in KeysOf(command))
             if (key is { } known) Remove(uid, known);
@@ -54,7 +54,7 @@ internal sealed class ExpectedWrites
     {
         var last = _lastOfAny;
         if (_lastOf.Count == 0) return last;
-        for (var i = 0; i < read.Keys.Count; i++)
+        for (var i = 0; i < read.Keys.Length; i++)
             if (_lastOf.TryGetValue(read.Keys[i], out var uid)) last = Uid.Max(last, uid);
         return last;
     }

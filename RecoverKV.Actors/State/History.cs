@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using RecoverKV.Client;
 
@@ -155,6 +156,12 @@ internal sealed class History
     /// <summary>A change. Its bytes never change.</summary>
     public Change this[long number] => Read(BytesAt(At(number))).Change;
 
+    /// <summary>Fetches what the next change of the same key is linked to.</summary>
+    public void Prefetch(long number)
+    {
+        if (number >= _from) Cache.Prefetch(ref At(number));
+    }
+
     /// <summary>The next change of the same key; 0 if this one is its last.</summary>
     public long Behind(long number) => At(number).Behind is > 0 and var distance ? number + distance : 0;
 
@@ -281,23 +288,44 @@ internal sealed class History
 
     /// <summary>R10: adds the changes of a row of a checkpoint, whose bytes are not copied.</summary>
     /// <param name="row">The row.</param>
+    /// <param name="keys">Where most of their keys are.</param>
     /// <param name="last">Told of each change.</param>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
-    public void Add(HistoryRow row, LastChange last)
+    public void Add(HistoryRow row, KeyTable keys, LastChange last)
     {
         if (row.First != Last + 1) throw new FormatException($"history has change {row.First} behind {Last}");
         // Full, so that nothing is written behind it.
         _segments.Add(new Segment(MemoryMarshal.AsMemory(row.Bytes)) { Used = row.Bytes.Length });
         var place = new Place { Segment = _firstSegment + _segments.Count - 1 };
+        var some = new (Key Key, int Length)[KeyValueState.Foreseen];
+        Span<int> hashes = stackalloc int[some.Length];
         while (place.Offset < row.Bytes.Length)
         {
-            var (change, length) = Read(row.Bytes[place.Offset..]);
-            ref var number = ref last(change.Key);
-            number = Add(place, number, length);
-            place.Offset += length;
+            var count = ReadSome(row.Bytes[place.Offset..], some, hashes);
+            keys.Foresee(hashes[..count], this);
+            foreach (var (key, length) in some.AsSpan(0, count))
+            {
+                ref var number = ref last(key);
+                number = Add(place, number, length);
+                place.Offset += length;
+            }
         }
 
         if (Last != row.Last) throw new FormatException("a row of history has other changes");
+    }
+
+    // As many changes as there are, and have room; says how many.
+    private static int ReadSome(ReadOnlyMemory<byte> bytes, Span<(Key Key, int Length)> changes, Span<int> hashes)
+    {
+        var count = 0;
+        for (; count < changes.Length && !bytes.IsEmpty; count++)
+        {
+            var (change, length) = Read(bytes);
+            (changes[count], hashes[count]) = ((change.Key, length), change.Key.GetHashCode());
+            bytes = bytes[length..];
+        }
+
+        return count;
     }
 
     /// <summary>Reads the change at the begin of some bytes, and says how many it has.</summary>
@@ -322,6 +350,7 @@ internal sealed class History
         return taken;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref Place At(long number) =>
         ref _pages[(int)((number >> PageBits) - _firstPage)][number & (PageSize - 1)];
 

@@ -183,7 +183,7 @@ internal sealed class KeySpace
 
     /// <summary>R10: puts a row of history back, when all keys are.</summary>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
-    public void Restore(HistoryRow row) => History.Add(row, LastChangeOf);
+    public void Restore(HistoryRow row) => History.Add(row, _keys, LastChangeOf);
 
     private ref long LastChangeOf(Key key)
     {
@@ -204,7 +204,7 @@ internal sealed class KeySpace
         BinaryPrimitives.WriteInt64LittleEndian(numbers[16..], fields.Modified);
         BinaryPrimitives.WriteInt64LittleEndian(numbers[24..], fields.Version);
         BinaryPrimitives.WriteInt64LittleEndian(numbers[32..], fields.Lease);
-        // As before there were _leases.
+        // As before there were leases.
         if (fields.Lease == 0) numbers = numbers[..32];
         var hash = XxHash3.HashToUInt64(key, (long)XxHash3.HashToUInt64(numbers));
         return XxHash3.HashToUInt64(value, (long)hash);

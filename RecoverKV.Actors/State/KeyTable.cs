@@ -17,9 +17,6 @@ internal sealed class KeyTable
     private readonly SlotsByHash _byHash = new();
     private readonly KeyOrder _order;
 
-    // What was looked at ahead of time: the compiler leaves out what nobody keeps.
-    private int _seen;
-
     // The first free slot + 1, from which the others follow; 0 if there is none.
     private int _free;
 
@@ -71,17 +68,20 @@ internal sealed class KeyTable
     /// <summary>Looks at the places of many keys before <see cref="Find"/> does so for each: the processor fetches them
     /// from memory beside each other then, and not one behind the other. Changes nothing.</summary>
     /// <param name="hashes">Those of the keys.</param>
-    public void Foresee(ReadOnlySpan<int> hashes)
+    /// <param name="history">Where their last changes are, if they are about to be changed.</param>
+    public void Foresee(ReadOnlySpan<int> hashes, History? history = null)
     {
-        var seen = 0;
-        foreach (var hash in hashes) seen ^= _byHash.Look(hash);
+        foreach (var hash in hashes) _byHash.Prefetch(hash);
         Span<int> slots = stackalloc int[hashes.Length];
-        for (var i = 0; i < slots.Length; i++) slots[i] = _byHash.Find(hashes[i]).Next();
-        foreach (var slot in slots)
-            if (slot >= 0) seen ^= Slot(slot).Record.Offset;
-        foreach (var slot in slots)
-            if (slot >= 0) seen ^= Key(slot).Length;
-        _seen = seen;
+        var found = 0;
+        foreach (var hash in hashes)
+            if (_byHash.Find(hash).Next() is >= 0 and var slot) Cache.Prefetch(ref Slot(slots[found++] = slot));
+        foreach (var slot in slots[..found])
+        {
+            ref var entry = ref Slot(slot);
+            _records.Prefetch(entry.Record);
+            history?.Prefetch(entry.Change);
+        }
     }
 
     /// <summary>R13: the number of the last change of the key at the slot, if history still has it.</summary>
@@ -142,7 +142,14 @@ internal sealed class KeyTable
     public void Index()
     {
         _byHash.MakeRoom(Count);
-        for (var slot = 0; slot < _slotCount; slot++) _byHash.Add(HashAt(slot), slot);
+        for (var slot = 0; slot < _slotCount; slot += KeyValueState.Foreseen) IndexSome(slot);
+    }
+
+    private void IndexSome(int first)
+    {
+        Span<int> hashes = stackalloc int[Math.Min(KeyValueState.Foreseen, _slotCount - first)];
+        for (var i = 0; i < hashes.Length; i++) _byHash.Prefetch(hashes[i] = HashAt(first + i));
+        for (var i = 0; i < hashes.Length; i++) _byHash.Add(hashes[i], first + i);
     }
 
     /// <summary>Gives the key at the slot another value.</summary>

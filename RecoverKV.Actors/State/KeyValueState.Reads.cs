@@ -34,7 +34,7 @@ public sealed partial class KeyValueState
         Span<int> hashes = stackalloc int[Math.Min(Foreseen, reads.Count - from)];
         // Of most it is the only one.
         for (var i = 0; i < hashes.Length; i++)
-            if (reads[from + i].Keys is { Count: > 0 } keys) hashes[i] = keys[0].GetHashCode();
+            if (reads[from + i].Keys is { Length: > 0 } keys) hashes[i] = keys[0].GetHashCode();
         _keys.Keys.Foresee(hashes);
     }
 
@@ -45,8 +45,8 @@ public sealed partial class KeyValueState
     {
         Span<int> hashes = stackalloc int[count];
         for (var i = 0; i < hashes.Length; i++)
-            if (request(i).Operations is { Count: > 0 } operations) hashes[i] = operations[0].Key.GetHashCode();
-        _keys.Keys.Foresee(hashes);
+            if (request(i).Operations is { Length: > 0 } operations) hashes[i] = operations[0].Key.GetHashCode();
+        _keys.Keys.Foresee(hashes, _keys.History);
     }
 
     /// <summary>Answers a read of what is applied.</summary>
@@ -54,7 +54,7 @@ public sealed partial class KeyValueState
     /// <param name="age">Of the answer, in milliseconds; 0 if it is linearizable.</param>
     public ReadAnswer Answer(Read read, long age)
     {
-        var versions = new Version?[read.Keys.Count];
+        var versions = new Version?[read.Keys.Length];
         for (var i = 0; i < versions.Length; i++) versions[i] = Find(read.Keys[i]);
         return new ReadAnswer(read.Id, ReadStatus.Done, versions, age);
     }

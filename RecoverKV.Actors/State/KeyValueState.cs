@@ -91,9 +91,8 @@ public sealed partial class KeyValueState
     public long RoomFor(WriteRequest request)
     {
         long room = 0;
-        for (var i = 0; i < request.Operations.Count; i++)
+        foreach (var operation in request.Operations)
         {
-            var operation = request.Operations[i];
             if (operation.Kind == OperationKind.Put)
                 room += KeyTable.MostBytes(operation.Key, operation.Value.Length);
             else if (operation.Kind == OperationKind.Increment)
@@ -125,7 +124,11 @@ public sealed partial class KeyValueState
     public Version? Find(Key key) =>
         _keys.Keys.Find(key) is >= 0 and var slot ? VersionAt(slot) : null;
 
-    private Version VersionAt(int slot) => new(_keys.Keys.Value(slot), _keys.Keys.Fields(slot).Uid);
+    private Version VersionAt(int slot)
+    {
+        var record = _keys.Keys.Record(slot);
+        return new Version(record.Value, record.Fields.Uid);
+    }
 
     /// <summary>What is wrong with a write, in one line; null if nothing is.</summary>
     public string? Check(WriteRequest request) => _limits.Check(request);
@@ -172,11 +175,16 @@ public sealed partial class KeyValueState
         var isOfClient = request.Session != OfSequencer;
         if (isOfClient && Sessions.Settled(uid, request) is { } settled) return AsFirst(request, settled, maxBytes);
         var last = _keys.History.Last;
-        var answer = Execute(uid, request, maxBytes);
+        Version?[] previous = [];
+        TransactionOutcome? outcome = null;
+        var status = request.Command is { } command
+            ? Execute(uid, command, maxBytes, out outcome)
+            : Execute(uid, request, out previous);
         // All changes of a request are one revision.
         if (_keys.History.Last > last) Revision++;
         if (LacksPast) ForgetPast();
-        answer = answer with { Revision = Revision };
+        var answer = new WriteAnswer(
+            request.Session, request.Number, status, uid.Value, previous, Revision: Revision, Transaction: outcome);
         _keys.Sweep(SweptChanges + 2 * (int)(_keys.History.Last - last));
         if (isOfClient && !forget) Sessions.Keep(answer);
         return answer;
@@ -207,12 +215,11 @@ public sealed partial class KeyValueState
             : answer;
     }
 
-    private WriteAnswer Execute(Uid uid, WriteRequest request, long maxBytes)
+    private WriteStatus Execute(Uid uid, Command command, long maxBytes, out TransactionOutcome? outcome)
     {
-        TransactionOutcome? outcome = null;
-        var status = request.Command switch
+        outcome = null;
+        return command switch
         {
-            null => WriteStatus.Done,
             Transaction m => new TransactionRun(
                 _keys, _leases, uid, Revision + 1, _keys.History.Last, false, maxBytes).Run(m, Compacted, out outcome),
             GrantLease m => Grant(uid, m),
@@ -221,24 +228,20 @@ public sealed partial class KeyValueState
             Compact m => Compact(m.Revision),
             _ => throw new InvariantViolationException("a command is of unknown kind"),
         };
-        return request.Command is null
-            ? Execute(uid, request)
-            : new WriteAnswer(request.Session, request.Number, status, uid.Value, [], Transaction: outcome);
     }
 
-    private WriteAnswer Execute(Uid uid, WriteRequest request)
+    private WriteStatus Execute(Uid uid, WriteRequest request, out Version?[] previous)
     {
         var operations = request.Operations;
-        var previous = request.ReturnPrevious ? new Version?[operations.Count] : [];
+        previous = request.ReturnPrevious ? new Version?[operations.Length] : [];
         for (var i = 0; i < previous.Length; i++) previous[i] = Find(operations[i].Key);
         var applies = true;
-        for (var i = 0; i < operations.Count; i++) applies &= Holds(operations[i]);
+        for (var i = 0; i < operations.Length; i++) applies &= Holds(operations[i]);
         if (applies) Change(uid, operations);
-        var status = applies ? WriteStatus.Done : WriteStatus.ConditionFailed;
-        return new WriteAnswer(request.Session, request.Number, status, uid.Value, previous);
+        return applies ? WriteStatus.Done : WriteStatus.ConditionFailed;
     }
 
-    private bool Holds(WriteOperation operation)
+    private bool Holds(in WriteOperation operation)
     {
         if (operation.ExpectedUid is null && operation.Kind != OperationKind.Increment) return true;
         var slot = _keys.Keys.Find(operation.Key);
@@ -249,12 +252,11 @@ public sealed partial class KeyValueState
             || Counter.Add(_keys.Keys.Value(slot).Span, operation.Value.Span) is not null;
     }
 
-    private void Change(Uid uid, IReadOnlyList<WriteOperation> operations)
+    private void Change(Uid uid, WriteOperation[] operations)
     {
         var revision = Revision + 1;
-        for (var i = 0; i < operations.Count; i++)
+        foreach (ref readonly var operation in operations.AsSpan())
         {
-            var operation = operations[i];
             switch (operation.Kind)
             {
                 case OperationKind.Put:

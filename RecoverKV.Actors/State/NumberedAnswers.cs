@@ -31,7 +31,7 @@ internal sealed class NumberedAnswers
     {
         if (_from + Count == _answers.Length) MakeRoom();
         var at = At(answer.Number);
-        Array.Copy(_answers, at, _answers, at + 1, _from + Count - at);
+        if (at < _from + Count) Array.Copy(_answers, at, _answers, at + 1, _from + Count - at);
         _answers[at] = answer;
         Count++;
     }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace RecoverKV.Actors.State;
 
@@ -84,6 +85,14 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         var fields = value + ValueLength(bytes, address.Offset);
         return new KeyRecord(
             new(bytes, key, value - key), new(bytes, value, fields - value), RecordFields.Read(bytes.AsSpan(fields)));
+    }
+
+    /// <summary>Fetches the begin of a record: all of a small one.</summary>
+    public void Prefetch(RecordAddress address)
+    {
+        var bytes = _segments[address.Segment]!.Bytes;
+        var end = Math.Min(bytes.Length, address.Offset + 4 * Cache.Line);
+        for (var at = address.Offset; at < end; at += Cache.Line) Cache.Prefetch(ref bytes[at]);
     }
 
     /// <summary>Adds a record, which has a slot by which its owner knows it.</summary>
@@ -182,14 +191,17 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
             var slot = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(offset));
             if (slot == Removed) continue;
             var address = new RecordAddress(emptiest, offset);
-            moved(slot, Add(slot, Key(address).Span, Value(address).Span, Fields(address)));
+            var record = Record(address);
+            moved(slot, Add(slot, record.Key.Span, record.Value.Span, record.Fields));
             Release(address);
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int KeyLength(byte[] bytes, int offset) =>
         BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(offset + KeyLengthAt));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int ValueLength(byte[] bytes, int offset) =>
         BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(offset + ValueLengthAt));
 

@@ -25,13 +25,13 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         if (request.LowWater < 0 || request.LowWater > request.Number)
             return "the low-water mark is above the request's own number, or negative";
         if (request.Session == 0)
-            return request.Operations.Count == 0 && request.Command is null ? null : "a write needs a session";
+            return request.Operations.Length == 0 && request.Command is null ? null : "a write needs a session";
         if (request.Encoded.Length > Request) return $"a write has at most {Request} bytes";
         if (request.Command is { } command) return Check(command);
-        if (request.Operations.Count is 0 or > ClientLimits.Operations)
+        if (request.Operations.Length is 0 or > ClientLimits.Operations)
             return $"a write has 1 to {ClientLimits.Operations} operations";
-        if (request.Operations.Count > 1 && IncrementsTwice(request)) return "a counter is changed twice in one write";
-        for (var i = 0; i < request.Operations.Count; i++)
+        if (request.Operations.Length > 1 && IncrementsTwice(request)) return "a counter is changed twice in one write";
+        for (var i = 0; i < request.Operations.Length; i++)
         {
             var operation = request.Operations[i];
             if (operation.Kind is < OperationKind.Put or > OperationKind.Increment)
@@ -56,8 +56,9 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
     /// <summary>What is wrong with the keys of a read, in one line; null if nothing is.</summary>
     public string? Check(Read read)
     {
-        if (read.Keys.Count is 0 or > ClientLimits.KeysOfRead) return $"a read has 1 to {ClientLimits.KeysOfRead} keys";
-        for (var i = 0; i < read.Keys.Count; i++)
+        if (read.Keys.Length is 0 or > ClientLimits.KeysOfRead)
+            return $"a read has 1 to {ClientLimits.KeysOfRead} keys";
+        for (var i = 0; i < read.Keys.Length; i++)
             if (Check(read.Keys[i]) is { } bad) return bad;
         return null;
     }

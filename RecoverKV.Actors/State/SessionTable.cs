@@ -49,7 +49,11 @@ public sealed class SessionTable
 
     /// <summary>The answer to a request that was executed, if it is still kept. Changes nothing.</summary>
     public WriteAnswer? Find(WriteRequest request) =>
-        _sessions.TryGetValue(request.Session, out var session) ? Find(session, request) : null;
+        SessionOf(request.Session) is { } session ? Find(session, request) : null;
+
+    // Requests come in runs of one session.
+    private Session? SessionOf(long id) =>
+        _leastRecentFirst.Last?.Value is { } last && last.Id == id ? last : _sessions.GetValueOrDefault(id);
 
     /// <summary>
     /// The answer that settles a request without executing it: its first answer, or that its session is unknown or
@@ -59,12 +63,15 @@ public sealed class SessionTable
     /// <param name="request">The request.</param>
     public WriteAnswer? Settled(Uid uid, WriteRequest request)
     {
-        if (!_sessions.TryGetValue(request.Session, out var session))
-            return Refusal(request, WriteStatus.SessionUnknown);
+        if (SessionOf(request.Session) is not { } session) return Refusal(request, WriteStatus.SessionUnknown);
         _changed.Changing(session);
         session.Used = uid.Value;
-        _leastRecentFirst.Remove(session.Node);
-        _leastRecentFirst.AddLast(session.Node);
+        if (session.Node != _leastRecentFirst.Last)
+        {
+            _leastRecentFirst.Remove(session.Node);
+            _leastRecentFirst.AddLast(session.Node);
+        }
+
         while (session.Answers.Count > 0 && session.Answers.Lowest.Number < request.LowWater) ForgetLowest(session);
         session.LowWater = Math.Max(session.LowWater, request.LowWater);
         if (request.Number < session.LowWater) return Refusal(request, WriteStatus.Expired);
@@ -75,12 +82,13 @@ public sealed class SessionTable
     /// more than a little.</summary>
     public void Keep(WriteAnswer answer)
     {
-        var session = _sessions[answer.Session];
+        var session = SessionOf(answer.Session)!;
         _changed.Changing(session);
         var kept = Kept(answer);
         session.Answers.Add(kept);
-        Bytes += Size(kept);
-        session.Bytes += Size(kept);
+        var size = Size(kept);
+        Bytes += size;
+        session.Bytes += size;
         while (session.Answers.Count > _limits.AnswersPerSession)
         {
             // Not the only one, hence not the highest number that there is.
@@ -118,7 +126,7 @@ public sealed class SessionTable
     private static WriteAnswer? Find(Session session, WriteRequest request)
     {
         var answer = session.Answers.Find(request.Number);
-        return answer != null && request.ReturnPrevious && answer.Previous.Count == 0 && request.Operations.Count > 0
+        return answer != null && request.ReturnPrevious && answer.Previous.Length == 0 && request.Operations.Length > 0
             ? answer with { PreviousOmitted = true }
             : answer;
     }
@@ -130,7 +138,7 @@ public sealed class SessionTable
     private static long SizeOfPrevious(WriteAnswer answer)
     {
         long size = 0;
-        for (var i = 0; i < answer.Previous.Count; i++)
+        for (var i = 0; i < answer.Previous.Length; i++)
             size += VersionBytes + (answer.Previous[i]?.Value.Length ?? 0);
         return size;
     }
@@ -140,7 +148,7 @@ public sealed class SessionTable
         // What a transaction read can be read again, while history has it.
         if (answer.Transaction is { } transaction)
             return answer with { Transaction = transaction with { Outcomes = [], IsOmitted = true } };
-        if (answer.Previous.Count == 0) return answer;
+        if (answer.Previous.Length == 0) return answer;
         if (SizeOfPrevious(answer) > _limits.PreviousBytes) return answer with { Previous = [] };
         // A slice would keep all around it too.
         return answer with

@@ -1,4 +1,6 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
 
 namespace RecoverKV.Actors.State;
 
@@ -71,21 +73,30 @@ internal sealed class SlotsByHash
         {
             while (true)
             {
-                while (_at < _line.Count)
-                {
-                    var at = _at++;
-                    if (_line.Hashes[at] == _hash) return _line.Slots[at];
-                }
-
+                // All of them at once: at which one a loop would end no processor can guess.
+                var equal = Equal(_line.Hashes[..4]) | Equal(_line.Hashes[3..]) << 3;
+                _at = Math.Min(BitOperations.TrailingZeroCount(equal >> _at << _at), LineSize);
+                if (_at < _line.Count) return _line.Slots[_at++];
                 if (_line.Next == 0) return -1;
                 _line = ref _slots.Further(_line.Next);
                 _at = 0;
             }
         }
+
+        // A bit for each of four.
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        private readonly uint Equal(ReadOnlySpan<int> hashes) =>
+            Vector128.Equals(Vector128.Create(hashes), Vector128.Create(_hash)).ExtractMostSignificantBits();
     }
 
-    /// <summary>Some number from the place where a search for the hash begins.</summary>
-    public int Look(int hash) => BucketOf(hash).Count;
+    /// <summary>Fetches the place where a search for the hash begins.</summary>
+    public void Prefetch(int hash)
+    {
+        // An array does not begin where a line of the cache does.
+        ref var line = ref BucketOf(hash);
+        Cache.Prefetch(ref line);
+        Cache.Prefetch(ref line.Slots[LineSize - 1]);
+    }
 
     /// <summary>Adds a slot that is not there.</summary>
     public void Add(int hash, int slot)

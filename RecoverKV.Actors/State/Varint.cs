@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RecoverKV.Actors.State;
 
 /// <summary>Numbers in few bytes: seven bits a byte, the lowest first (LEB128). Stateless.</summary>
@@ -7,6 +9,7 @@ internal static class Varint
     public const int MostBytes = 10;
 
     /// <summary>Writes a number, and says in how many bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Write(Span<byte> to, long number)
     {
         var (rest, at) = ((ulong)number, 0);
@@ -17,6 +20,7 @@ internal static class Varint
 
     /// <summary>Reads a number, and goes on behind it.</summary>
     /// <exception cref="FormatException">The bytes end within it.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long Next(ref ReadOnlySpan<byte> from)
     {
         ulong number = 0;
@@ -28,6 +32,8 @@ internal static class Varint
             return (long)number;
         }
 
-        throw new FormatException("a number has no end");
+        throw Endless();
     }
+
+    private static FormatException Endless() => new("a number has no end");
 }

@@ -28,7 +28,7 @@ internal static class WaitingQuestion
     /// <summary>The same, apart from the message that it came with.</summary>
     public static Read Detach(Read read)
     {
-        var keys = new Key[read.Keys.Count];
+        var keys = new Key[read.Keys.Length];
         for (var i = 0; i < keys.Length; i++) keys[i] = read.Keys[i].Detach();
         return read with { Keys = keys };
     }

@@ -52,7 +52,9 @@ public static class ClientLimits
     /// <exception cref="FormatException">It is at its limit.</exception>
     public static void Add<T>(List<T> list, T item, int limit)
     {
-        if (list.Count == limit) throw new FormatException($"The message is malformed: more than {limit} items.");
+        if (list.Count == limit) throw TooMany(limit);
         list.Add(item);
     }
+
+    internal static FormatException TooMany(int limit) => new($"The message is malformed: more than {limit} items.");
 }

@@ -18,7 +18,7 @@ public enum ReadConsistency
 /// <summary>One read of one or several keys, which are all read at the same point of the order of writes.</summary>
 /// <param name="Id">Chosen by the client, unique among its open requests; the answer carries it.</param>
 /// <param name="Keys">At least one.</param>
-public readonly record struct Read(long Id, IReadOnlyList<Key> Keys);
+public readonly record struct Read(long Id, Key[] Keys);
 
 /// <summary>Reads that a client gathered into one message.</summary>
 /// <param name="Consistency">What each of them promises.</param>
@@ -65,7 +65,7 @@ public enum ReadStatus
 /// </param>
 /// <param name="Text">What is wrong with the request, if <see cref="ReadStatus.Invalid"/>.</param>
 public sealed record ReadAnswer(
-    long Id, ReadStatus Status, IReadOnlyList<Version?> Versions, long AgeMilliseconds = 0, string? Text = null);
+    long Id, ReadStatus Status, Version?[] Versions, long AgeMilliseconds = 0, string? Text = null);
 
 /// <summary>Answers to reads of one client, of one or several of its batches.</summary>
 /// <param name="Answers">At least one.</param>

@@ -9,7 +9,7 @@ internal static class ReadsCodec
         foreach (var read in batch.Reads)
         {
             size += 16;
-            for (var i = 0; i < read.Keys.Count; i++) size += read.Keys[i].Length + 4;
+            for (var i = 0; i < read.Keys.Length; i++) size += read.Keys[i].Length + 4;
         }
 
         var writer = new WireWriter(size);
@@ -18,7 +18,7 @@ internal static class ReadsCodec
         {
             var mark = writer.Begin(2);
             writer.Int(1, read.Id);
-            for (var i = 0; i < read.Keys.Count; i++) writer.AlwaysBytes(2, read.Keys[i].Bytes.Span);
+            for (var i = 0; i < read.Keys.Length; i++) writer.AlwaysBytes(2, read.Keys[i].Bytes.Span);
             writer.End(mark);
         }
 
@@ -40,7 +40,7 @@ internal static class ReadsCodec
                 case 1: consistency = reader.ReadConsistency(); break;
                 case 2:
                     var read = DecodeRead(reader.Bytes());
-                    keys += read.Keys.Count;
+                    keys += read.Keys.Length;
                     if (keys > ClientLimits.KeysOfBatch) throw new FormatException("The message has too many keys.");
                     ClientLimits.Add(reads, read, ClientLimits.BatchItems);
                     break;
@@ -98,14 +98,19 @@ internal static class ReadsCodec
     private static Read DecodeRead(ReadOnlyMemory<byte> encoded)
     {
         long id = 0;
-        var keys = new List<Key>(1);
+        Key[] keys = [];
+        var count = 0;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
             switch (field)
             {
                 case 1: id = reader.Int(); break;
-                case 2: ClientLimits.Add(keys, new Key(reader.Bytes()), ClientLimits.KeysOfRead); break;
+                case 2:
+                    var key = new Key(reader.Bytes());
+                    if (count == 0) keys = new Key[reader.Items(field, ClientLimits.KeysOfRead)];
+                    keys[count++] = key;
+                    break;
                 default: reader.Skip(); break;
             }
         }
@@ -117,7 +122,8 @@ internal static class ReadsCodec
     {
         long id = 0, age = 0;
         var status = ReadStatus.Done;
-        List<Version?>? versions = null;
+        Version?[] versions = [];
+        var count = 0;
         string? text = null;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
@@ -128,7 +134,8 @@ internal static class ReadsCodec
                 case 2: status = reader.ReadStatus(); break;
                 case 3:
                     var version = WritesCodec.DecodeVersion(reader.Bytes());
-                    ClientLimits.Add(versions ??= new(1), version, ClientLimits.KeysOfRead);
+                    if (count == 0) versions = new Version?[reader.Items(field, ClientLimits.KeysOfRead)];
+                    versions[count++] = version;
                     break;
                 case 4: age = reader.Int(); break;
                 case 5: text = reader.OptionalString(); break;
@@ -136,6 +143,6 @@ internal static class ReadsCodec
             }
         }
 
-        return new ReadAnswer(id, status, versions is null ? [] : versions, age, text);
+        return new ReadAnswer(id, status, versions, age, text);
     }
 }

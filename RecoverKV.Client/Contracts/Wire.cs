@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace RecoverKV.Client.Contracts;
@@ -130,7 +131,14 @@ public sealed class WireWriter
 
     private static int VarintSize(ulong value) => (BitOperations.Log2(value | 1) + 7) / 7;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Varint(ulong value)
+    {
+        if (value < 0x80 && _length < _buffer.Length) _buffer[_length++] = (byte)value;
+        else LongVarint(value);
+    }
+
+    private void LongVarint(ulong value)
     {
         Ensure(10);
         while (value >= 0x80)
@@ -162,6 +170,7 @@ public ref struct WireReader
     private int _wireType;
 
     /// <summary>Reads <paramref name="memory"/> from its begin to its end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public WireReader(ReadOnlyMemory<byte> memory)
     {
         _memory = memory;
@@ -171,6 +180,7 @@ public ref struct WireReader
     }
 
     /// <summary>The number of the next field, or 0 at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Next()
     {
         if (_position == _span.Length) return 0;
@@ -181,6 +191,7 @@ public ref struct WireReader
     }
 
     /// <summary>The value of an integer field.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long Int()
     {
         if (_wireType != 0) throw Malformed("integer");
@@ -198,6 +209,7 @@ public ref struct WireReader
     public bool Bool() => Int() != 0;
 
     /// <summary>The value of a bytes or message field: a slice of the buffer.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlyMemory<byte> Bytes()
     {
         if (_wireType != 2) throw Malformed("bytes");
@@ -233,6 +245,17 @@ public ref struct WireReader
         return value;
     }
 
+    /// <summary>How many items a list has whose first one was just read: room for exactly so many can be made.
+    /// </summary>
+    /// <exception cref="FormatException">They are more than <paramref name="limit"/>.</exception>
+    internal readonly int Items(int field, int limit)
+    {
+        var count = 1;
+        for (var rest = this; rest.Next() is var next and not 0; rest.Skip())
+            if (next == field && ++count > limit) throw ClientLimits.TooMany(limit);
+        return count;
+    }
+
     /// <summary>Passes over the value of a field that the caller does not know.</summary>
     public void Skip()
     {
@@ -254,7 +277,12 @@ public ref struct WireReader
         _position += count;
     }
 
-    private ulong Varint()
+    // Tags, and most lengths, have one byte.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ulong Varint() =>
+        (uint)_position < (uint)_span.Length && _span[_position] < 0x80 ? _span[_position++] : LongVarint();
+
+    private ulong LongVarint()
     {
         ulong value = 0;
         for (var shift = 0; shift < 64; shift += 7)

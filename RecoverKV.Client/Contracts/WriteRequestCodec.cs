@@ -9,12 +9,13 @@ public static class WriteRequestCodec
         long session, long number, long lowWater, IReadOnlyList<WriteOperation> operations, bool returnPrevious = false,
         Command? command = null)
     {
-        IReadOnlyList<WriteOperation> written = command is null
-            ? operations
+        var all = operations as WriteOperation[] ?? [.. operations];
+        var written = command is null
+            ? all
             : [new WriteOperation(CommandCodec.KindOf(command), default, CommandCodec.Encode(command))];
         var size = 32;
         var needsNewBuild = false;
-        for (var i = 0; i < written.Count; i++)
+        for (var i = 0; i < written.Length; i++)
         {
             var operation = written[i];
             size += operation.Key.Length + operation.Value.Length + 32;
@@ -25,7 +26,7 @@ public static class WriteRequestCodec
         writer.Int(1, session);
         writer.Int(2, number);
         writer.Int(3, lowWater);
-        for (var i = 0; i < written.Count; i++)
+        for (var i = 0; i < written.Length; i++)
         {
             var operation = written[i];
             var mark = writer.Begin(4);
@@ -42,7 +43,7 @@ public static class WriteRequestCodec
             Session = session,
             Number = number,
             LowWater = lowWater,
-            Operations = operations,
+            Operations = all,
             Command = command,
             NeedsNewBuild = needsNewBuild,
             ReturnPrevious = returnPrevious,
@@ -55,7 +56,7 @@ public static class WriteRequestCodec
     public static WriteRequest Decode(ReadOnlyMemory<byte> encoded)
     {
         long session = 0, number = 0, lowWater = 0;
-        List<WriteOperation>? operations = null;
+        WriteOperation[] operations = [];
         var returnPrevious = false;
         Command? command = null;
         var (elements, needsNewBuild) = (0, false);
@@ -73,15 +74,13 @@ public static class WriteRequestCodec
                     if (command is not null) throw new FormatException("The write is malformed: a command is alone.");
                     if (operation.Kind >= OperationKind.Transaction)
                     {
-                        if (operations is not null)
-                            throw new FormatException("The write is malformed: a command is alone.");
+                        if (elements > 0) throw new FormatException("The write is malformed: a command is alone.");
                         command = CommandCodec.Decode(operation.Kind, operation.Value, out elements);
                         break;
                     }
 
-                    // Room for exactly so many: a list that grows takes up to four times as much, of two bytes each.
-                    operations ??= new(1 + Math.Min(OperationsIn(reader), ClientLimits.Operations));
-                    ClientLimits.Add(operations, operation, ClientLimits.Operations);
+                    if (elements == 0) operations = new WriteOperation[reader.Items(field, ClientLimits.Operations)];
+                    operations[elements++] = operation;
                     break;
                 case 5: returnPrevious = reader.Bool(); break;
                 default: reader.Skip(); break;
@@ -93,26 +92,13 @@ public static class WriteRequestCodec
             Session = session,
             Number = number,
             LowWater = lowWater,
-            Operations = operations is null ? [] : operations,
+            Operations = operations,
             Command = command,
             NeedsNewBuild = needsNewBuild,
-            Elements = command is null ? operations?.Count ?? 0 : 1 + elements,
+            Elements = command is null ? elements : 1 + elements,
             ReturnPrevious = returnPrevious,
             Encoded = encoded,
         };
-    }
-
-    /// <summary>How many are still to come.</summary>
-    private static int OperationsIn(WireReader rest)
-    {
-        var count = 0;
-        while (rest.Next() is var field and not 0)
-        {
-            if (field == 4) count++;
-            rest.Skip();
-        }
-
-        return count;
     }
 
     private static WriteOperation DecodeOperation(ReadOnlyMemory<byte> encoded)

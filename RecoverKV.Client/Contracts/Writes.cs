@@ -67,7 +67,7 @@ public sealed class WriteRequest
 
     /// <summary>The operations, applied together or not at all; empty when a session is opened, and with a
     /// <see cref="Command"/>.</summary>
-    public required IReadOnlyList<WriteOperation> Operations { get; init; }
+    public required WriteOperation[] Operations { get; init; }
 
     /// <summary>What it does instead of operations on keys; null if it has such.</summary>
     public Command? Command { get; init; }
@@ -168,7 +168,7 @@ public sealed record Version(ReadOnlyMemory<byte> Value, long Uid);
 /// commit, and from builds that did not tell.</param>
 /// <param name="Transaction">How the transaction went, if it was one.</param>
 public sealed record WriteAnswer(
-    long Session, long Number, WriteStatus Status, long Uid, IReadOnlyList<Version?> Previous, string? Text = null,
+    long Session, long Number, WriteStatus Status, long Uid, Version?[] Previous, string? Text = null,
     bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null);
 
 /// <summary>Answers to requests of one client, of one or several of its batches.</summary>

@@ -85,18 +85,18 @@ internal static class WritesCodec
         return new WriteReplies(answers, view);
     }
 
-    /// <summary>About the room that <see cref="Write(WireWriter, int, IReadOnlyList{Version})"/> needs.</summary>
-    internal static int SizeOf(IReadOnlyList<Version?> versions)
+    /// <summary>About the room that <see cref="Write(WireWriter, int, Version[])"/> needs.</summary>
+    internal static int SizeOf(Version?[] versions)
     {
         var size = 0;
-        for (var i = 0; i < versions.Count; i++) size += versions[i] is { } version ? version.Value.Length + 24 : 2;
+        for (var i = 0; i < versions.Length; i++) size += versions[i] is { } version ? version.Value.Length + 24 : 2;
         return size;
     }
 
     /// <summary>All versions of a list.</summary>
-    internal static void Write(WireWriter writer, int field, IReadOnlyList<Version?> versions)
+    internal static void Write(WireWriter writer, int field, Version?[] versions)
     {
-        for (var i = 0; i < versions.Count; i++) Write(writer, field, versions[i]);
+        for (var i = 0; i < versions.Length; i++) Write(writer, field, versions[i]);
     }
 
     /// <summary>A version in a list; uid 0, which no write has, stands for an absent key.</summary>
@@ -135,7 +135,8 @@ internal static class WritesCodec
         long session = 0, number = 0, uid = 0, revision = 0;
         TransactionOutcome? transaction = null;
         var status = WriteStatus.Done;
-        List<Version?>? previous = null;
+        Version?[] previous = [];
+        var count = 0;
         string? text = null;
         var omitted = false;
         var reader = new WireReader(encoded);
@@ -148,7 +149,9 @@ internal static class WritesCodec
                 case 3: status = reader.WriteStatus(); break;
                 case 4: uid = reader.Int(); break;
                 case 5:
-                    ClientLimits.Add(previous ??= new(1), DecodeVersion(reader.Bytes()), ClientLimits.Operations);
+                    var version = DecodeVersion(reader.Bytes());
+                    if (count == 0) previous = new Version?[reader.Items(field, ClientLimits.Operations)];
+                    previous[count++] = version;
                     break;
                 case 6: text = reader.OptionalString(); break;
                 case 7: omitted = reader.Bool(); break;
@@ -158,7 +161,6 @@ internal static class WritesCodec
             }
         }
 
-        return new WriteAnswer(
-            session, number, status, uid, previous is null ? [] : previous, text, omitted, revision, transaction);
+        return new WriteAnswer(session, number, status, uid, previous, text, omitted, revision, transaction);
     }
 }

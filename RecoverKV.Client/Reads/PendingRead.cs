@@ -4,11 +4,11 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Client.Reads;
 
 /// <summary>A read without an answer.</summary>
-internal abstract class PendingRead(IReadOnlyList<Key> keys, ReadConsistency consistency, long deadline)
+internal abstract class PendingRead(Key[] keys, ReadConsistency consistency, long deadline)
 {
     internal long Id { get; set; }
 
-    internal IReadOnlyList<Key> Keys { get; } = keys;
+    internal Key[] Keys { get; } = keys;
 
     internal int Bytes { get; } = SizeOf(keys);
 
@@ -39,17 +39,17 @@ internal abstract class PendingRead(IReadOnlyList<Key> keys, ReadConsistency con
 
     internal abstract void Fail(RecoverKvException failure);
 
-    private static int SizeOf(IReadOnlyList<Key> keys)
+    private static int SizeOf(Key[] keys)
     {
         var size = 16;
-        for (var i = 0; i < keys.Count; i++) size += keys[i].Length + 8;
+        for (var i = 0; i < keys.Length; i++) size += keys[i].Length + 8;
         return size;
     }
 }
 
 /// <summary>A read with a result of type <typeparamref name="T"/>.</summary>
 internal sealed class PendingRead<T>(
-    IReadOnlyList<Key> keys, ReadConsistency consistency, long deadline, Func<ReadAnswer, T> result)
+    Key[] keys, ReadConsistency consistency, long deadline, Func<ReadAnswer, T> result)
     : PendingRead(keys, consistency, deadline)
 {
     private readonly TaskCompletionSource<T> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -164,7 +164,7 @@ internal sealed class ReadPipeline
     {
         if (answer.Status == ReadStatus.Invalid)
             read.Fail(new InvalidRequestException(answer.Text ?? "The request breaks a limit of the store."));
-        else if (answer.Versions.Count != read.Keys.Count)
+        else if (answer.Versions.Length != read.Keys.Length)
             read.Fail(new NotDoneException("The read was not done: the node's answer does not fit it."));
         else
             read.End(answer);
@@ -233,8 +233,8 @@ internal sealed class ReadPipeline
         long bytes = 0, count = 0;
         foreach (var answer in replies.Answers)
         {
-            for (var i = 0; i < answer.Versions.Count; i++) bytes += 32 + (answer.Versions[i]?.Value.Length ?? 0);
-            count += answer.Versions.Count;
+            for (var i = 0; i < answer.Versions.Length; i++) bytes += 32 + (answer.Versions[i]?.Value.Length ?? 0);
+            count += answer.Versions.Length;
         }
 
         return count == 0 ? null : bytes / count;
@@ -317,7 +317,7 @@ internal sealed class ReadPipeline
             departing.Add(read);
             room -= read.Bytes;
             read.Expected = (int)Math.Min(
-                int.MaxValue / 2, read.Keys.Count * (_versionBytes == 0 ? Timing.VersionBytes : _versionBytes));
+                int.MaxValue / 2, read.Keys.Length * (_versionBytes == 0 ? Timing.VersionBytes : _versionBytes));
             lane.Window.Depart(read.Expected);
         }
 

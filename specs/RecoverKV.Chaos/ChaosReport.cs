@@ -25,10 +25,12 @@ internal static class ChaosReport
             ## {title}
 
             ```sh
-            dotnet run --project specs/RecoverKV.Chaos -c Release -- {command} --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results specs/RESULTS.md
+            dotnet run --project specs/RecoverKV.Chaos -c Release -- {command} \
+              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results specs/RESULTS.md
             ```
 
-            Real processes of `recoverkv node` and of clients on one machine of {Environment.ProcessorCount} cores. The network: {result.Network}.
+            Real processes of `recoverkv node` and of clients on one machine of {Environment.ProcessorCount} cores. The
+            network: {result.Network}.
 
 
             """);

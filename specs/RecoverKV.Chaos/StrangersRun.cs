@@ -111,19 +111,21 @@ internal sealed class StrangersRun(int idle, int noisy, int files, bool tls, Tex
             ## Strangers{(tls ? ", TLS" : "")}
 
             ```sh
-            dotnet run --project specs/RecoverKV.Chaos -c Release -- strangers --idle {idle} --noisy {noisy} --files {files}{(tls ? " --tls" : "")} --results specs/RESULTS.md
+            dotnet run --project specs/RecoverKV.Chaos -c Release -- strangers --idle {idle} \
+              --noisy {noisy} --files {files}{(tls ? " --tls" : "")} --results specs/RESULTS.md
             ```
 
-            `recoverkv up`, each of its processes with {files} file descriptors; {idle:N0} connections that say nothing and {noisy:N0} that send noise at
-            each of two ports, then at each of the two others (one of them the gRPC endpoint's), made anew when they are closed, for {Hold.TotalSeconds} s
-            each; 16 callers put; a node that strangers are at is killed.
+            `recoverkv up`, each of its processes with {files} file descriptors; {idle:N0} connections that say nothing
+            and {noisy:N0} that send noise at each of two ports, then at each of the two others (one of them the gRPC
+            endpoint's), made anew when they are closed, for {Hold.TotalSeconds} s each; 16 callers put; a node that
+            strangers are at is killed.
 
             | what | figure |
             |---|---|
             | date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
             | connections made, and closed by the other side | {_connected:N0}, {_closed:N0} |
-            | puts acknowledged, failed, the longest in seconds | {_puts:N0}, {_failed:N0}{(_failure is null ? "" : $" ({_failure})")}, {_longest / 1000.0:F1} |
-            | the killed nodes were ALIVE again after | {string.Join(", ", _back.Select(b => b is { } seconds ? $"{seconds:F1} s" : "not at all"))} |
+            | puts acknowledged, failed, the longest in seconds | {_puts:N0}, {Failed}, {_longest / 1000.0:F1} |
+            | the killed nodes were ALIVE again after | {Back} |
             | most memory above that before, of any process | {_growth:N0} MB |
 
             """);
@@ -249,4 +251,8 @@ internal sealed class StrangersRun(int idle, int noisy, int files, bool tls, Tex
     {
         if (line is not null) output.WriteLine(line);
     }
+
+    private string Failed => $"{_failed:N0}" + (_failure is null ? "" : $" ({_failure})");
+
+    private string Back => string.Join(", ", _back.Select(b => b is { } seconds ? $"{seconds:F1} s" : "not at all"));
 }

@@ -144,11 +144,13 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
             ## Watchers
 
             ```sh
-            dotnet run --project specs/RecoverKV.Chaos -c Release -- watchers --stop {stop.TotalSeconds:0} --results specs/RESULTS.md
+            dotnet run --project specs/RecoverKV.Chaos -c Release -- watchers --stop {stop.TotalSeconds:0} \
+              --results specs/RESULTS.md
             ```
 
-            Three nodes under all the load that a machine of {Environment.ProcessorCount} cores has beside them, and {Companions.Watchers} processes that watch all of it. One gets
-            SIGSTOP for {stop.TotalSeconds:0} s. Then the sequencer is killed {Kills} times with kill -9, while others hold leases.
+            Three nodes under all the load that a machine of {Environment.ProcessorCount} cores has beside them, and
+            {Companions.Watchers} processes that watch all of it. One gets SIGSTOP for {stop.TotalSeconds:0} s. Then the
+            sequencer is killed {Kills} times with kill -9, while others hold leases.
 
             | what | figure |
             |---|---|

@@ -30,17 +30,18 @@ internal static class Report
             ## Fuzzing
 
             ```sh
-            dotnet run --project specs/RecoverKV.Fuzz -c Release -- --minutes {minutes} --seed {seed} --results specs/RESULTS.md
+            dotnet run --project specs/RecoverKV.Fuzz -c Release -- \
+              --minutes {minutes} --seed {seed} --results specs/RESULTS.md
             ```
 
-            Valid encodings with bytes changed, cut out, doubled, put in, with extreme numbers and lengths, up to 1 MiB, for
-            every decoder that bytes from outside reach. An input may be taken or refused. It may not end in another exception,
-            end or hang the process, or allocate more than a fixed amount and a multiple of its length.
+            Valid encodings with bytes changed, cut out, doubled, put in, with extreme numbers and lengths, up to 1 MiB,
+            for every decoder that bytes from outside reach. An input may be taken or refused. It may not end in another
+            exception, end or hang the process, or allocate more than a fixed amount and a multiple of its length.
 
             | what | figure |
             |---|---|
             | date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | outcome | **{(found.Count == 0 ? "nothing found" : string.Join(", ", found.Select(t => t.Target.Name)))}** |
+            | outcome | **{string.Join(", ", found.Select(t => t.Target.Name).DefaultIfEmpty("nothing found"))}** |
 
             | decoder | inputs | of these taken | bytes allocated for a byte, at most | allowed | longest, ms |
             |---|---|---|---|---|---|

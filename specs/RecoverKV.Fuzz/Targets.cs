@@ -197,7 +197,7 @@ public static class Targets
             var row = new HistoryRow(1, 0, bytes).Cut(1, long.MaxValue);
             var history = new History();
             var last = new long[1];
-            history.Add(row, _ => ref last[0]);
+            history.Add(row, new KeyTable(), _ => ref last[0]);
             if (last[0] != row.Last) throw new InvalidDataException("Changes are missing.");
         },
         e => e is FormatException);

@@ -39,7 +39,7 @@ public sealed class FormationSpec : IAsyncLifetime
         var session = await TestSession.OpenAsync(_cluster);
         var both = await session.WriteAsync(Put("a", "1"), Put("b", "1"));
         Assert.Equal(WriteStatus.Done, both.Status);
-        Assert.Equal([null, null], both.Previous);
+        Assert.Equal([null, null], both.Previous.AsEnumerable());
 
         var refused = await session.WriteAsync(Put("a", "2"), Put("b", "2") with { ExpectedUid = both.Uid + 1 });
         Assert.Equal(WriteStatus.ConditionFailed, refused.Status);

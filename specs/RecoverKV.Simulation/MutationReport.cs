@@ -45,7 +45,8 @@ internal static class MutationReport
             {Command} --results specs/RESULTS.md
             ```
 
-            {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC, build `{BuildId.Value}`, seeds 1 to {MutationSearch.LastSeed} on {threads} threads: **{all.Count(m => m.Found is { WithoutIt: null })} of {all.Count} found**
+            {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC, build `{BuildId.Value}`, seeds 1 to {MutationSearch.LastSeed}
+            on {threads} threads: **{all.Count(m => m.Found is { WithoutIt: null })} of {all.Count} found**
 
             | mistake | lowest seed | property that fails | found after |
             |---|---|---|---|

@@ -15,7 +15,8 @@ internal static class RunReport
         text.Append("## Simulation\n\n");
         text.Append(CultureInfo.InvariantCulture, $"""
             ```sh
-            dotnet run --project specs/RecoverKV.Simulation -c Release -- --seeds {first}..{last} --results specs/RESULTS.md
+            dotnet run --project specs/RecoverKV.Simulation -c Release -- --seeds {first}..{last} \
+              --results specs/RESULTS.md
             ```
 
 

@@ -72,7 +72,8 @@ internal sealed class WatchCheck
         let uid = change.Action.Kind == ActionKind.Put ? write.Uid : 0
         where !_told.Contains((write.Revision, change.Action.Key, uid))
         select string.Create(CultureInfo.InvariantCulture,
-            $"was not told of an acknowledged write, revision {write.Revision}, uid {write.Uid}: {write.ToOperation()}");
+            $"was not told of an acknowledged write, revision {write.Revision}, uid {write.Uid}: "
+            + $"{write.ToOperation()}");
 
     /// <summary>Where the store is not what it was told last.</summary>
     /// <param name="dump">The values of all keys of the load at the end.</param>

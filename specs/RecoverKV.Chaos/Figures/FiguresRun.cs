@@ -38,9 +38,10 @@ internal sealed class FiguresRun(int runs, TextWriter output)
         var machine = measured.Values.First()[0].Machine;
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"""
-            Measured on {DateTime.UtcNow:yyyy-MM-dd} by `dotnet run --project specs/RecoverKV.Chaos -c Release -- figures --runs {runs} --results README.md`
-            on a machine of {machine.Cores} cores ({machine.Processor}, {machine.Runtime}): three node processes and the load on it. Medians of {runs} runs,
-            with their range.
+            Measured on {DateTime.UtcNow:yyyy-MM-dd} by
+            `dotnet run --project specs/RecoverKV.Chaos -c Release -- figures --runs {runs} --results README.md`
+            on a machine of {machine.Cores} cores ({machine.Processor}, {machine.Runtime}): three node processes
+            and the load on it. Medians of {runs} runs, with their range.
 
             | what | figure | `recoverkv bench ...` |
             |---|---|---|

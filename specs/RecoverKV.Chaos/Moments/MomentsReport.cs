@@ -21,13 +21,15 @@ internal static class MomentsReport
             ## Moments
 
             ```sh
-            dotnet run --project specs/RecoverKV.Chaos -c Release -- moments --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results specs/RESULTS.md
+            dotnet run --project specs/RecoverKV.Chaos -c Release -- moments \
+              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results specs/RESULTS.md
             ```
 
-            Three nodes of {options.Keys:N0} keys that make checkpoints and forget all the time, and {NumberedWrites.Callers} callers that write.
-            At a moment of an operation, drawn from the whole time that it takes, a process is killed with kill -9, or a disk is full
-            for some seconds. After each all nodes are ALIVE again by themselves, all keys are read back and compared with what was
-            acknowledged, the replicas are equal, and nothing is left in the folders.
+            Three nodes of {options.Keys:N0} keys that make checkpoints and forget all the time, and
+            {NumberedWrites.Callers} callers that write. At a moment of an operation, drawn from the whole time that it
+            takes, a process is killed with kill -9, or a disk is full for some seconds. After each all nodes are ALIVE
+            again by themselves, all keys are read back and compared with what was acknowledged, the replicas are equal,
+            and nothing is left in the folders.
 
             | what | figure |
             |---|---|

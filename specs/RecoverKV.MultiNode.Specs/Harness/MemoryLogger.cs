@@ -27,7 +27,7 @@ public sealed class MemoryLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMe
     /// <summary>What a node's configuration needs.</summary>
     public static string Hocon(string log) => $$"""
         akka.loggers = ["{{typeof(MemoryLogger).FullName}}, {{typeof(MemoryLogger).Assembly.GetName().Name}}"]
-        akka.stdout-logger-class = "{{typeof(SilentStartLogger).FullName}}, {{typeof(SilentStartLogger).Assembly.GetName().Name}}"
+        akka.stdout-logger-class = "{{typeof(SilentStartLogger).AssemblyQualifiedName}}"
         akka.specs.log = "{{log}}"
         """;
 

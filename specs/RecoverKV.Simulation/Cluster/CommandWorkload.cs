@@ -13,7 +13,7 @@ namespace RecoverKV.Simulation.Cluster;
 /// <param name="Command">Of another one.</param>
 /// <param name="Actions">What the history says of it; null for what is not part of it.</param>
 internal sealed record DrawnWrite(
-    IReadOnlyList<WriteOperation> Operations, Command? Command = null, KeyAction[]? Actions = null);
+    WriteOperation[] Operations, Command? Command = null, KeyAction[]? Actions = null);
 
 /// <summary>Draws what a client does besides plain reads and writes of its keys. Transactions on these are conditions
 /// and puts, as a search can follow them; anything else happens to the shared keys.</summary>
@@ -37,7 +37,7 @@ internal sealed class CommandWorkload(Scenario scenario, Workload workload, Prng
         _ => new DrawnWrite([], Valid()),
     };
 
-    public IReadOnlyList<Key> Read() => random.Sample(Values.Shared, random.Between(1, Values.Shared.Count));
+    public Key[] Read() => [.. random.Sample(Values.Shared, random.Between(1, Values.Shared.Count))];
 
     /// <summary>Of a scan.</summary>
     public RangeQuery Query() => new()

@@ -74,7 +74,9 @@ internal sealed partial class LibraryClient
         _cluster.Trace.Add(_cluster.Scheduler.Now, "write", Name, node.Id.Name, request);
         // Nobody calls for a session: the library opens it by itself.
         if (request.Session == 0) _openings.TryAdd(request.Number, New(null));
-        var operation = request.Session == 0 ? _openings[request.Number] : _known[request.Operations];
+        var operation = request.Session == 0
+            ? _openings[request.Number]
+            : _known[(object?)request.Command ?? request.Operations];
         if (request.Session != 0 && !operation.Names.Contains((request.Session, request.Number)))
             operation.Names.Add((request.Session, request.Number));
         operation.Attempts++;

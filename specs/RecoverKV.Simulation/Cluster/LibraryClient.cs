@@ -137,12 +137,14 @@ internal sealed partial class LibraryClient : SimulatedClient
             : CommandLimits.Broken(command, View!, out bytes);
         if (broken is not null) throw new ViolationException("Good requests are taken", broken.Message);
         var operation = New(actions);
-        _known.Add(writes, operation);
+        // Calls are known by their command, or their operations.
+        var known = (object?)command ?? writes;
+        _known.Add(known, operation);
         var task = _core.Writes.Submit(
             writes, _random.Chance(_cluster.Scenario.AskPrevious), bytes, Deadline, CancellationToken.None, command);
         _open.Add(new Call(operation, task, () =>
         {
-            _known.Remove(writes);
+            _known.Remove(known);
             _cluster.Statistics.Writes++;
             if (task.IsCompletedSuccessfully) Close(operation, task.Result);
             else Failed(operation, task);
@@ -152,8 +154,7 @@ internal sealed partial class LibraryClient : SimulatedClient
     private DrawnWrite Draw()
     {
         var share = _cluster.Scenario.Coordination.Commands;
-        // Calls are known by their list of operations.
-        if (share > 0 && _more.Chance(share)) return _commands.Swap() with { Operations = new List<WriteOperation>() };
+        if (share > 0 && _more.Chance(share)) return _commands.Swap();
         var writes = _workload.Write();
         return new DrawnWrite(writes, Actions: _workload.Actions(writes));
     }

@@ -26,7 +26,8 @@ internal sealed class SavedCheckpoint
 
     /// <summary>In how many parts a peer gets it at most.</summary>
     public long MostParts => Records.Keys.Count + Records.Leases.Count
-        + Records.History.Values.Sum(r => r.Last - r.First + 1) + Records.Sessions.Values.Sum(s => 1L + s.Answers.Length);
+        + Records.History.Values.Sum(r => r.Last - r.First + 1)
+        + Records.Sessions.Values.Sum(s => 1L + s.Answers.Length);
 
     /// <summary>The next one.</summary>
     public SavedCheckpoint With(Checkpoint checkpoint, IEnumerable<StatePart> parts)

@@ -78,7 +78,7 @@ internal sealed class AnswersOnce(SimulatedCluster cluster, AnsweredUids answere
         Hold((answer.Uid, answer.Status, answer.Revision) == (result.Uid, plain.Status, plain.Revision),
             $"{words} revision {answer.Revision}, the log {plain.Status} uid {result.Uid} revision {plain.Revision}");
         var expected = request.ReturnPrevious && !answer.PreviousOmitted ? plain.Previous : [];
-        Hold(answer.Previous.Count == expected.Length && Values.Same(expected, answer.Previous),
+        Hold(answer.Previous.Length == expected.Length && Values.Same(expected, answer.Previous),
             $"{words}, but its keys had {string.Join(' ', plain.Previous.Select(p => p is null ? "-" : $"{p.Uid}"))}");
     }
 }

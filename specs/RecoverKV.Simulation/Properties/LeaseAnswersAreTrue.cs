@@ -24,7 +24,7 @@ internal sealed class LeaseAnswersAreTrue(SimulatedCluster cluster) : Property(c
             if (ask.Request.Question != LeaseQuestion.Show) continue;
             var keys = state.Keys.Values.Where(k => k.Lease == told.Lease).Select(k => k.Key).ToList();
             Hold(told.Keys.SequenceEqual(keys.Take(told.Keys.Count)) && told.MoreKeys == told.Keys.Count < keys.Count,
-                $"{node.Id} says that lease {told.Lease} has {string.Join(' ', told.Keys)} of {string.Join(' ', keys)}");
+                $"{node.Id} says lease {told.Lease} has {string.Join(' ', told.Keys)} of {string.Join(' ', keys)}");
         }
 
         if (ask.Request.Question != LeaseQuestion.List) return;

@@ -18,7 +18,7 @@ internal sealed class ReadsSeeAnswers(SimulatedCluster cluster, AnsweredUids ans
         Hold(answer.Id == operation.Read.Id, $"{node.Id} answers read {answer.Id} to {operation.Read.Id}");
         Hold(answer.Status != ReadStatus.Invalid, $"{node.Id} finds a good read invalid: {answer.Text}");
         if (answer.Status != ReadStatus.Done) return;
-        Hold(answer.Versions.Count == operation.Read.Keys.Count, $"{node.Id} answers {Words.Of(answer)}");
+        Hold(answer.Versions.Length == operation.Read.Keys.Length, $"{node.Id} answers {Words.Of(answer)}");
         var isStale = operation.Consistency == ReadConsistency.Stale;
         var floor = !isStale ? attempt.Floor : answer.AgeMilliseconds < 0 ? 0 : answered.At(Oldest(answer));
         var point = Cluster.Committed.FirstPoint(operation.Read.Keys, answer.Versions, floor);

@@ -25,9 +25,9 @@ internal static class ClientMessageGen
     private static readonly Gen<Version> AVersion =
         Gen.Select(Bytes, Gen.Long[1, long.MaxValue]).Select((v, u) => new Version(v, u));
 
-    private static readonly Gen<IReadOnlyList<Version?>> Versions =
+    private static readonly Gen<Version?[]> Versions =
         Gen.OneOf(AVersion.Select(v => (Version?)v), Gen.Const((Version?)null)).List[0, 4]
-            .Select(l => (IReadOnlyList<Version?>)l);
+            .Select(l => l.ToArray());
 
     private static readonly Gen<NodeAddress> Address =
         Gen.Select(Text, Text, Number32, Gen.Bool).Select((n, h, p, s) => new NodeAddress(n, h, p, s));
@@ -60,7 +60,7 @@ internal static class ClientMessageGen
             .Select((a, t, o, r, c) => new WriteAnswer(a.Item1, a.Item2, a.Item3, a.Item4, a.Item5, t, o, r, c));
 
     private static readonly Gen<Read> Read =
-        Gen.Select(Number, AnyKey.List[0, 4]).Select((i, k) => new Read(i, k));
+        Gen.Select(Number, AnyKey.Array[0, 4]).Select((i, k) => new Read(i, k));
 
     private static readonly Gen<ReadAnswer> ReadAnswer =
         Gen.Select(Number, Gen.Enum<ReadStatus>(), Versions, Number, MaybeText)

@@ -232,7 +232,7 @@ public sealed class TransactionSpec
         h.Reconnect("a");
 
         Assert.Equal([2, 2], h.Requests.Select(r => r.Request.Number));
-        Assert.All(h.Requests, r => Assert.Equal((command, 0), (r.Request.Command, r.Request.Operations.Count)));
+        Assert.All(h.Requests, r => Assert.Equal((command, 0), (r.Request.Command, r.Request.Operations.Length)));
         Assert.Equal(command, WriteRequestCodec.Decode(h.Requests[0].Request.Encoded).Command);
         h.Receive("a", new WriteReplies([new WriteAnswer(7, 2, WriteStatus.Done, 9, [], Revision: 3)]));
         Assert.Equal((9, 3), ((await call).Uid, (await call).Revision));

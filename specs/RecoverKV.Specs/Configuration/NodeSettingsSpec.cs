@@ -227,7 +227,8 @@ public class NodeSettingsSpec
     [InlineData(
         "history.keep-time = 0s", "recoverkv.history.keep-time is \"0s\": a duration from 1ms to 8760h is wanted")]
     [InlineData("history.keep-time = 300", "recoverkv.history.keep-time is \"300\"")]
-    [InlineData("history.keep-bytes = 1", "recoverkv.history.keep-bytes is \"1\": a size from 0B to 65536MiB is wanted")]
+    [InlineData(
+        "history.keep-bytes = 1", "recoverkv.history.keep-bytes is \"1\": a size from 0B to 65536MiB is wanted")]
     [InlineData("history = 5m", "recoverkv.history is \"5m\": a block")]
     [InlineData("batch.bytes = 4MiB", "recoverkv.batch.bytes is \"4MiB\"")]
     [InlineData("batch.requests = 65536\nbatch.bytes = 3800KiB", "recoverkv.batch.bytes is \"3800KiB\"")]

@@ -149,7 +149,7 @@ public sealed class FoundInputsSpec
         var decoded = WriteRequestCodec.Decode(request);
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 33 * request.Length);
-        Assert.Equal(1024, decoded.Operations.Count);
+        Assert.Equal(1024, decoded.Operations.Length);
     }
 
     /// <summary>The parser of HOCON is recursive: some ten thousand of either end the process.</summary>

@@ -219,7 +219,7 @@ public sealed class SessionsSpec
 
         Assert.Equal(
             (257, large.Length, false),
-            (first.Previous.Count, first.Previous[256]!.Value.Length, first.PreviousOmitted));
+            (first.Previous.Length, first.Previous[256]!.Value.Length, first.PreviousOmitted));
         Assert.Equal(
             (2, 259 * SessionTable.AnswerBytes + SessionTable.VersionBytes),
             (state.Sessions.Count, state.Sessions.Bytes));
@@ -242,7 +242,7 @@ public sealed class SessionsSpec
         var omitted = Apply(Ask(session, 3, Check("a"), Check("b"), Check("none")));
         Assert.Equal(
             (WriteStatus.Done, 4L, 0, true),
-            (omitted.Status, omitted.Uid, omitted.Previous.Count, omitted.PreviousOmitted));
+            (omitted.Status, omitted.Uid, omitted.Previous.Length, omitted.PreviousOmitted));
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class CallersSpec
         callers.Flush(View, ActorRefs.Nobody);
         var write = Assert.Single(client.Told.OfType<WriteReplies>().Single().Answers);
         Assert.Equal(
-            (WriteStatus.Done, 3L, 0, true), (write.Status, write.Uid, write.Previous.Count, write.PreviousOmitted));
+            (WriteStatus.Done, 3L, 0, true), (write.Status, write.Uid, write.Previous.Length, write.PreviousOmitted));
         Assert.Equal(ReadStatus.Invalid, Assert.Single(client.Told.OfType<ReadReplies>().Single().Answers).Status);
     }
 
@@ -82,7 +82,7 @@ public sealed class CallersSpec
             var answers = client.Told.Cast<ReadReplies>().SelectMany(r => r.Answers).ToArray();
             Assert.Equal(100, answers.Length);
             Assert.Equal(7, answers.Count(a => a.Status == ReadStatus.Done));
-            Assert.Equal(93, answers.Count(a => a is { Status: ReadStatus.Busy, Versions.Count: 0 }));
+            Assert.Equal(93, answers.Count(a => a is { Status: ReadStatus.Busy, Versions.Length: 0 }));
         }
     }
 

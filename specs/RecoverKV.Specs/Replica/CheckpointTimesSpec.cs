@@ -40,7 +40,8 @@ public sealed class CheckpointTimesSpec
     [InlineData(4000, 100_000_000, 499_999, false)]
     [InlineData(4000, 100_000_000, 500_000, true)]
     public void In_quiet_times_a_share_of_the_keys_is_enough_and_less_where_less_is_written(
-        int inSecond, long keys, long writes, bool expected) => Assert.Equal(expected, IsTimeAt(inSecond, writes, keys));
+        int inSecond, long keys, long writes, bool expected) =>
+        Assert.Equal(expected, IsTimeAt(inSecond, writes, keys));
 
     [Fact]
     public void Under_load_it_waits_for_as_many_writes_or_bytes_as_the_settings_say()

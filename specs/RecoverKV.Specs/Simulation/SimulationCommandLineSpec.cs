@@ -74,7 +74,7 @@ public class SimulationCommandLineSpec
         Assert.StartsWith(
             "<!-- begin chaos -->\nas it was\n<!-- end chaos -->\n\n<!-- begin simulation -->\n",
             text, StringComparison.Ordinal);
-        Assert.Contains("--seeds 7..8 --results specs/RESULTS.md", text, StringComparison.Ordinal);
+        Assert.Contains("--seeds 7..8 \\\n  --results specs/RESULTS.md", text, StringComparison.Ordinal);
         Assert.Contains($"| build | `{BuildId.Value}` |", text, StringComparison.Ordinal);
         Assert.Contains("| seeds | 7 to 8, 2 runs |", text, StringComparison.Ordinal);
         Assert.Contains("| outcome | **no violation** |", text, StringComparison.Ordinal);
