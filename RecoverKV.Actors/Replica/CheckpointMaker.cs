@@ -123,6 +123,9 @@ internal sealed class CheckpointMaker(
         _whenLast = then;
     }
 
+    /// <summary>So many reads have come: a time of many is not quiet.</summary>
+    public void Read(int count) => _times.Read(count);
+
     /// <summary>A client wants one of what is there by now.</summary>
     public void Ask(CheckpointNode request, IActorRef client)
     {
@@ -155,12 +158,15 @@ internal sealed class CheckpointMaker(
         && _whenLast is null && _waiting.Count == 0;
 
     // None before a stop, for which nothing else goes on. Who asked for one waits for it. And where writes go on, a
-    // start would have more and more to replay.
-    private int RestBehind(bool isWritten) =>
-        _whenLast is not null ? 0
-        : _waiting.Count + _asking.Count > 0 || _times.IsOverdue(Writes, Bytes) ? Rest
-        : isWritten && _times.IsMuch(Writes, Bytes) ? LoadRest
-        : QuietRest;
+    // start would have more and more to replay: the less it keeps up with them, the less it rests.
+    private int RestBehind(bool isWritten)
+    {
+        var backlog = _times.Backlog(Writes, Bytes);
+        return _whenLast is not null || isWritten && backlog >= 2 ? 0
+            : _waiting.Count + _asking.Count > 0 || backlog >= 1.5 ? Rest
+            : isWritten && backlog >= 1 ? LoadRest
+            : QuietRest;
+    }
 
     /// <summary>The one that there is cannot be read. It is made anew, of memory, which has everything.</summary>
     public void IsDamaged(Exception cause)

@@ -14,6 +14,9 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
     /// <summary>Writes in a second, below which it is a quiet time: a fraction of what a node can take.</summary>
     internal const int QuietWrites = 5_000;
 
+    /// <summary>And reads at this node, likewise.</summary>
+    internal const int QuietReads = 20_000;
+
     // Of the writes that the settings say: with the default ones these are replayed in less than a quarter of a second.
     private readonly long _few = settings.Writes / 10;
 
@@ -25,19 +28,25 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
     private TimeSpan? _since;
     private Uid _at;
     private double _perSecond = double.MaxValue;
+    private long _reads;
+    private double _readsPerSecond;
 
     private bool IsKnown => _perSecond < double.MaxValue;
 
-    private bool IsQuiet => _perSecond < QuietWrites;
+    private bool IsQuiet => _perSecond < QuietWrites && _readsPerSecond < QuietReads;
 
-    /// <summary>Sees how much is written. To be told often.</summary>
+    /// <summary>So many reads have come.</summary>
+    public void Read(int count) => _reads += count;
+
+    /// <summary>Sees how much is written and read. To be told often.</summary>
     /// <param name="now">The local clock.</param>
     /// <param name="applied">What is applied by now.</param>
     public void Measure(TimeSpan now, Uid applied)
     {
         if (_since is { } since && now - since < Second) return;
-        if (_since is { } begun) _perSecond = (applied - _at) / (now - begun).TotalSeconds;
-        (_since, _at) = (now, applied);
+        if (now - _since is { TotalSeconds: var seconds })
+            (_perSecond, _readsPerSecond) = ((applied - _at) / seconds, _reads / seconds);
+        (_since, _at, _reads) = (now, applied, 0);
     }
 
     // A start reads the keys of the checkpoint, too: the more that has, the fewer writes are left for the time that a
@@ -47,12 +56,10 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
     /// <summary>How many keys the last one has.</summary>
     public long SavedKeys { get; set; }
 
-    /// <summary>Whether a start would have more to read than the settings want.</summary>
-    public bool IsMuch(long writes, long bytes) =>
-        writes >= Math.Max(settings.Writes - SavedKeys, settings.Writes / FewestShare) || bytes >= settings.Bytes;
-
-    /// <summary>Whether it would have half as much again: the one under way does not keep up with the writes.</summary>
-    public bool IsOverdue(long writes, long bytes) => IsMuch(writes * 2 / 3, bytes * 2 / 3);
+    /// <summary>What a start would have to replay, in times of what the settings want.</summary>
+    public double Backlog(long writes, long bytes) => Math.Max(
+        (double)writes / Math.Max(settings.Writes - SavedKeys, settings.Writes / FewestShare),
+        (double)bytes / settings.Bytes);
 
     /// <summary>Whether one is to begin.</summary>
     /// <param name="writes">How many since the last one; or changes that history gave up, if more.</param>
@@ -66,7 +73,7 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
         if (givenSize is { } size) return bytes >= GiverPatience * settings.Bytes + 2 * size;
         if (isFull) return writes > 0;
         // After a start there is often much to write; but first the node, and others beside it, should be in service.
-        return IsKnown && (IsMuch(writes, bytes)
+        return IsKnown && (Backlog(writes, bytes) >= 1
             || IsQuiet && writes >= Math.Max(_few, keys / ShareOfKeys * _perSecond / QuietWrites));
     }
 

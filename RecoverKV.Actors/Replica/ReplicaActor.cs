@@ -258,6 +258,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case ReadBatch reads:
                 _core.Read(Now, Caller, reads.Consistency, reads.Reads);
+                _checkpoints?.Read(reads.Reads.Count);
                 break;
             case ScanRequest scan:
                 _core.Scan(Now, Caller, scan);

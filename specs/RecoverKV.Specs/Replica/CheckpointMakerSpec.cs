@@ -175,7 +175,8 @@ public sealed class CheckpointMakerSpec : TestKit
     [InlineData(300, 1_000_000, false, true, 9)]
     [InlineData(250, 1_000_000, false, true, 2)]
     [InlineData(200, 1_000_000, false, false, 2)]
-    [InlineData(1000, 300, false, true, 2)]
+    [InlineData(200, 1_000_000, false, true, 0)]
+    [InlineData(1000, 300, false, true, 0)]
     [InlineData(1000, 1_000_000, false, true, 39)]
     [InlineData(300, 1_000_000, false, false, 39)]
     public void It_rests_little_where_somebody_waits_for_it_or_a_start_would_have_more_and_more_to_replay(

@@ -14,12 +14,13 @@ public sealed class CheckpointTimesSpec
     private long _applied = 5_000_000;
 
     // As a replica asks every 10 ms, for two seconds, with so many writes in each.
-    private bool IsTimeAt(long writesInSecond, long writes, long keys)
+    private bool IsTimeAt(long writesInSecond, long writes, long keys, int readsInSecond = 0)
     {
         var isTime = false;
         for (var i = 0; i < 200; i++)
         {
             (_now, _applied) = (_now + TimeSpan.FromMilliseconds(10), _applied + writesInSecond / 100);
+            _times.Read(readsInSecond / 100);
             _times.Measure(_now, new Uid(_applied));
             isTime = _times.IsTime(writes, 0, keys, null, isFull: false);
         }
@@ -73,6 +74,14 @@ public sealed class CheckpointTimesSpec
         Assert.True(IsTimeAt(0, 60_000, 1000));
         Assert.False(IsTimeAt(CheckpointTimes.QuietWrites, 60_000, 1000));
         Assert.True(IsTimeAt(CheckpointTimes.QuietWrites - 100, 60_000, 1000));
+    }
+
+    [Fact]
+    public void A_time_of_many_reads_is_not_quiet_but_the_settings_hold_in_it()
+    {
+        Assert.False(IsTimeAt(0, 60_000, 1000, CheckpointTimes.QuietReads));
+        Assert.True(IsTimeAt(0, Writes, 1000, CheckpointTimes.QuietReads));
+        Assert.True(IsTimeAt(0, 60_000, 1000, CheckpointTimes.QuietReads - 100));
     }
 
     [Fact]
