@@ -11,13 +11,7 @@ public readonly struct Key : IEquatable<Key>, IComparable<Key>
     private readonly int _hash;
 
     /// <summary>Wraps <paramref name="bytes"/> without copying them.</summary>
-    public Key(ReadOnlyMemory<byte> bytes)
-    {
-        Bytes = bytes;
-        var hash = new HashCode();
-        hash.AddBytes(bytes.Span);
-        _hash = hash.ToHashCode();
-    }
+    public Key(ReadOnlyMemory<byte> bytes) => (Bytes, _hash) = (bytes, HashOf(bytes.Span));
 
     /// <summary>The UTF-8 form of <paramref name="text"/>.</summary>
     public Key(string text) : this(Encoding.UTF8.GetBytes(text)) { }
@@ -60,6 +54,14 @@ public readonly struct Key : IEquatable<Key>, IComparable<Key>
 
     /// <inheritdoc/>
     public override int GetHashCode() => _hash;
+
+    /// <summary>What <see cref="GetHashCode"/> is of a key with these bytes.</summary>
+    internal static int HashOf(ReadOnlySpan<byte> bytes)
+    {
+        var hash = new HashCode();
+        hash.AddBytes(bytes);
+        return hash.ToHashCode();
+    }
 
     /// <summary>Compares byte by byte, as unsigned numbers.</summary>
     public int CompareTo(Key other) => Bytes.Span.SequenceCompareTo(other.Bytes.Span);

@@ -10,14 +10,14 @@ internal static class Limits
         Math.Min(view.FrameBytes, ClientLimits.FrameBytesMost) - ClientLimits.FrameOverhead;
 
     internal static InvalidRequestException? Broken(
-        IReadOnlyList<WriteOperation> operations, ClusterView view, out int bytes)
+        WriteOperation[] operations, ClusterView view, out int bytes)
     {
         // The numbers and lengths around keys and values have their room too.
         long total = 64;
         bytes = 0;
-        if (operations.Count is 0 or > ClientLimits.Operations)
-            return new($"The write has {operations.Count} operations; it must have 1 to {ClientLimits.Operations}.");
-        for (var i = 0; i < operations.Count; i++)
+        if (operations.Length is 0 or > ClientLimits.Operations)
+            return new($"The write has {operations.Length} operations; it must have 1 to {ClientLimits.Operations}.");
+        for (var i = 0; i < operations.Length; i++)
         {
             var operation = operations[i];
             if (Broken(operation.Key, view) is { } broken) return broken;

@@ -54,7 +54,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<WriteResult> PutAsync(
         Key key, ReadOnlyMemory<byte> value, bool returnPrevious, CancellationToken cancellationToken = default) =>
-        WriteAsync([new WriteOperation(OperationKind.Put, key, value)], returnPrevious, cancellationToken);
+        WriteAllAsync([new(OperationKind.Put, key, value)], returnPrevious, cancellationToken);
 
     /// <summary>Stores the UTF-8 form of a string.</summary>
     public Task<WriteResult> PutAsync(Key key, string value, CancellationToken cancellationToken = default) =>
@@ -83,7 +83,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// for.</summary>
     public Task<WriteResult> DeleteAsync(
         Key key, bool returnPrevious, CancellationToken cancellationToken = default) =>
-        WriteAsync([new WriteOperation(OperationKind.Delete, key, default)], returnPrevious, cancellationToken);
+        WriteAllAsync([new(OperationKind.Delete, key, default)], returnPrevious, cancellationToken);
 
     /// <summary>
     /// Stores a value if the key still has the version that was seen.
@@ -104,7 +104,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     public Task<WriteResult> CompareAndSetAsync(
         Key key, ReadOnlyMemory<byte> value, long expectedUid, bool returnPrevious,
         CancellationToken cancellationToken = default) =>
-        WriteAsync([new WriteOperation(OperationKind.Put, key, value, expectedUid)], returnPrevious, cancellationToken);
+        WriteAllAsync([new(OperationKind.Put, key, value, expectedUid)], returnPrevious, cancellationToken);
 
     /// <summary>As above, of the UTF-8 form of a string.</summary>
     public Task<WriteResult> CompareAndSetAsync(
@@ -134,6 +134,12 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         IReadOnlyList<WriteOperation> operations, bool returnPrevious, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(operations);
+        return WriteAllAsync([.. operations], returnPrevious, cancellationToken);
+    }
+
+    private Task<WriteResult> WriteAllAsync(
+        WriteOperation[] operations, bool returnPrevious, CancellationToken cancellationToken)
+    {
         if (!_options.WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
             return Task.FromException<WriteResult>(reserved);
         return Limits.Broken(operations, View, out var bytes) is { } broken

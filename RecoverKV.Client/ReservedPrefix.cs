@@ -10,9 +10,9 @@ internal static class ReservedPrefix
     internal static bool Begins(Key key) => key.Bytes.Span.StartsWith("\0grpc-"u8);
 
     /// <summary>Why a write is refused to anybody but the endpoint; null: it is not.</summary>
-    internal static InvalidRequestException? Broken(IReadOnlyList<WriteOperation> operations)
+    internal static InvalidRequestException? Broken(WriteOperation[] operations)
     {
-        for (var i = 0; i < operations.Count; i++)
+        for (var i = 0; i < operations.Length; i++)
             if (Begins(operations[i].Key)) return Reserved();
         return null;
     }

@@ -94,7 +94,7 @@ public sealed partial class ReplicaCore
     {
         if (_stopped) return;
         _now = now;
-        foreach (var request in requests)
+        foreach (var request in requests.Items())
         {
             var invalid = _state.Check(request);
             if (invalid != null) AnswerWrite(caller, request, WriteStatus.Invalid, invalid);
@@ -147,7 +147,7 @@ public sealed partial class ReplicaCore
 
     private ICaller? RemoveWaiter(WriteRequest request)
     {
-        if (!_waiters.Remove((request.Session, request.Number), out var waiter)) return null;
+        if (_waiters.Count == 0 || !_waiters.Remove((request.Session, request.Number), out var waiter)) return null;
         _waiterBytes -= waiter.Request.Encoded.Length;
         _waiterRoom -= waiter.Room;
         Count(waiter.Caller, waiter.Request, -1);

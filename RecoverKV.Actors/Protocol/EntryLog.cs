@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
@@ -106,6 +107,7 @@ public sealed class EntryLog
     /// <summary>The entry at the uid, which must be held and in memory.</summary>
     public LogEntry this[Uid uid] => Slot(uid);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref LogEntry Slot(Uid uid)
     {
         var number = uid.Value / SegmentSize;
@@ -161,9 +163,10 @@ public sealed class EntryLog
             _spareSegment = null;
         }
 
+        var requests = batch.Requests.Items();
         for (var uid = range.First; uid <= range.Last; uid = uid.Next)
         {
-            var request = batch.Requests[(int)(uid - range.First)];
+            var request = requests[(int)(uid - range.First)];
             var entry = Slot(uid) = new LogEntry(batch.Epoch, request.Encoded, request);
             _bytes += entry.Size;
             bytes += entry.Encoded.Length;

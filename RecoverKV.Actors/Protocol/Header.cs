@@ -1,3 +1,5 @@
+using RecoverKV.Client.Contracts;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R12: who speaks to whom, and for which store. It goes with every message between replicas.</summary>
@@ -32,7 +34,7 @@ public readonly record struct Header(
 
     private static bool NeedsNew(Batch batch)
     {
-        foreach (var request in batch.Requests)
+        foreach (var request in batch.Requests.Items())
             if (request.NeedsNewBuild) return true;
         return false;
     }

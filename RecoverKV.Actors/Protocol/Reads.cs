@@ -19,10 +19,11 @@ public sealed partial class ReplicaCore
     /// <summary>R5: reads that came together, each as if it had come alone.</summary>
     public void Read(TimeSpan now, ICaller caller, ReadConsistency consistency, IReadOnlyList<Read> reads)
     {
-        for (var i = 0; i < reads.Count; i++)
+        var all = reads.Items();
+        for (var i = 0; i < all.Length; i++)
         {
-            if (i % KeyValueState.Foreseen == 0) _state.Foresee(reads, i);
-            Read(now, caller, consistency, reads[i]);
+            if (i % KeyValueState.Foreseen == 0) _state.Foresee(all[i..]);
+            Read(now, caller, consistency, all[i]);
         }
     }
 

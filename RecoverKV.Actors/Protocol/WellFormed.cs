@@ -1,4 +1,5 @@
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -77,8 +78,8 @@ internal readonly struct WellFormed(Epoch known, Uid held)
     {
         if (!Is(batch.Epoch) || batch.First.Value < 1 || !Is(batch.First)) return false;
         if (batch.Requests.Count is 0 or > Batch.MostRequests) return false;
-        for (var i = 0; i < batch.Requests.Count; i++)
-            if (batch.Requests[i].Encoded.IsEmpty) return false;
+        foreach (var request in batch.Requests.Items())
+            if (request.Encoded.IsEmpty) return false;
         return true;
     }
 

@@ -28,7 +28,7 @@ internal static class WireTypes
         var mark = writer.Begin(field);
         writer.Int(1, batch.Epoch.Value);
         writer.Int(2, batch.First.Value);
-        foreach (var request in batch.Requests) writer.AlwaysBytes(3, request.Encoded.Span);
+        foreach (var request in batch.Requests.Items()) writer.AlwaysBytes(3, request.Encoded.Span);
         writer.End(mark);
     }
 

@@ -8,13 +8,17 @@ namespace RecoverKV.Actors.State;
 /// not known to be committed. A read of such a key waits. Not thread-safe.</summary>
 internal sealed class ExpectedWrites
 {
+    // Those that came behind the last read: where none comes, nobody has to know their keys.
+    private readonly Queue<(Uid Uid, WriteRequest Request)> _unread = new();
     private readonly Dictionary<Key, Uid> _lastOf = [];
 
     // The last one that may change any key: which ones is known when it is applied.
     private Uid _lastOfAny;
 
     /// <summary>The request is expected at the uid, which is above all others so far.</summary>
-    public void Add(Uid uid, WriteRequest request)
+    public void Add(Uid uid, WriteRequest request) => _unread.Enqueue((uid, request));
+
+    private void AddKeys(Uid uid, WriteRequest request)
     {
         var operations = request.Operations;
         for (var i = 0; i < operations.Length; i++) _lastOf[operations[i].Key] = uid;
@@ -29,6 +33,7 @@ internal sealed class ExpectedWrites
     /// <summary>The request at the uid is expected no more, nor are those below it.</summary>
     public void Remove(Uid uid, WriteRequest request)
     {
+        while (_unread.TryPeek(out var first) && first.Uid <= uid) _unread.Dequeue();
         if (_lastOf.Count == 0) return;
         var operations = request.Operations;
         for (var i = 0; i < operations.Length; i++) Remove(uid, operations[i].Key);
@@ -45,6 +50,7 @@ internal sealed class ExpectedWrites
     /// <summary>Nothing is expected.</summary>
     public void Clear()
     {
+        _unread.Clear();
         _lastOf.Clear();
         _lastOfAny = Uid.Zero;
     }
@@ -52,6 +58,7 @@ internal sealed class ExpectedWrites
     /// <summary>The last uid that writes a key of the read; one that is applied if none is expected to.</summary>
     public Uid LastOf(Read read)
     {
+        while (_unread.TryDequeue(out var next)) AddKeys(next.Uid, next.Request);
         var last = _lastOfAny;
         if (_lastOf.Count == 0) return last;
         for (var i = 0; i < read.Keys.Length; i++)

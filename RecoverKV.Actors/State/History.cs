@@ -1,52 +1,8 @@
-using System.Buffers.Binary;
-using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
-
-/// <summary>R13: a change of a key: what the key was before it.</summary>
-/// <param name="Revision">The revision that it is part of.</param>
-/// <param name="Key">The key.</param>
-/// <param name="Before">Its record before; null if it was absent.</param>
-internal readonly record struct Change(long Revision, Key Key, KeyRecord? Before);
-
-/// <summary>R13: consecutive changes as they stand in a checkpoint, one behind the other.</summary>
-/// <param name="First">The number of the first one.</param>
-/// <param name="Last">The number of the last one.</param>
-/// <param name="Bytes">Their bytes, which never change.</param>
-internal readonly record struct HistoryRow(long First, long Last, ReadOnlyMemory<byte> Bytes)
-{
-    /// <summary>Its checksum.</summary>
-    public ulong Checksum
-    {
-        get
-        {
-            Span<byte> numbers = stackalloc byte[2 * sizeof(long)];
-            BinaryPrimitives.WriteInt64LittleEndian(numbers, First);
-            BinaryPrimitives.WriteInt64LittleEndian(numbers[8..], Last);
-            return XxHash3.HashToUInt64(Bytes.Span, (long)XxHash3.HashToUInt64(numbers));
-        }
-    }
-
-    /// <summary>The changes from a number on, about so many bytes of them but at least one; the number must be in
-    /// it.</summary>
-    /// <exception cref="FormatException">It is malformed.</exception>
-    public HistoryRow Cut(long from, long maxBytes)
-    {
-        var (number, begin, at) = (First, 0, 0);
-        for (; at < Bytes.Length; number++)
-        {
-            if (number == from) begin = at;
-            var length = History.Read(Bytes[at..]).Length;
-            if (number > from && at + length - begin > maxBytes) break;
-            at += length;
-        }
-
-        return new HistoryRow(from, number - 1, Bytes[begin..at]);
-    }
-}
 
 /// <summary>
 /// R13: the changes of all keys since a revision, in their order, each with what was before it: so every version is in
@@ -137,6 +93,7 @@ internal sealed class History
         return Add(new Place { Segment = segment, Offset = offset }, previous, to.Length);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private long Add(Place place, long previous, int bytes)
     {
         Bytes += bytes + PlaceBytes;
@@ -154,7 +111,7 @@ internal sealed class History
     }
 
     /// <summary>A change. Its bytes never change.</summary>
-    public Change this[long number] => Read(BytesAt(At(number))).Change;
+    public Change this[long number] => Change.Read(BytesAt(At(number)));
 
     /// <summary>Fetches what the next change of the same key is linked to.</summary>
     public void Prefetch(long number)
@@ -283,31 +240,34 @@ internal sealed class History
         _pages.Clear();
     }
 
-    /// <summary>Where the number of a key's last change is kept; 0 if there is none.</summary>
+    /// <summary>Where the number of a deleted key's last change is kept; 0 if there is none.</summary>
     internal delegate ref long LastChange(Key key);
 
     /// <summary>R10: adds the changes of a row of a checkpoint, whose bytes are not copied.</summary>
     /// <param name="row">The row.</param>
     /// <param name="keys">Where most of their keys are.</param>
-    /// <param name="last">Told of each change.</param>
+    /// <param name="gone">Asked for the others.</param>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
-    public void Add(HistoryRow row, KeyTable keys, LastChange last)
+    public void Add(HistoryRow row, KeyTable keys, LastChange gone)
     {
         if (row.First != Last + 1) throw new FormatException($"history has change {row.First} behind {Last}");
         // Full, so that nothing is written behind it.
         _segments.Add(new Segment(MemoryMarshal.AsMemory(row.Bytes)) { Used = row.Bytes.Length });
         var place = new Place { Segment = _firstSegment + _segments.Count - 1 };
-        var some = new (Key Key, int Length)[KeyValueState.Foreseen];
+        Span<ChangeExtent> some = stackalloc ChangeExtent[KeyValueState.Foreseen];
         Span<int> hashes = stackalloc int[some.Length];
-        while (place.Offset < row.Bytes.Length)
+        var bytes = row.Bytes.Span;
+        while (place.Offset < bytes.Length)
         {
-            var count = ReadSome(row.Bytes[place.Offset..], some, hashes);
-            keys.Foresee(hashes[..count], this);
-            foreach (var (key, length) in some.AsSpan(0, count))
+            var count = MeasureSome(bytes[place.Offset..], some, hashes);
+            keys.Foresee(hashes[..count], this, keysOnly: true);
+            for (var i = 0; i < count; i++)
             {
-                ref var number = ref last(key);
-                number = Add(place, number, length);
-                place.Offset += length;
+                var (at, length) = (place.Offset + some[i].KeyAt, some[i].KeyLength);
+                var slot = keys.Find(bytes.Slice(at, length), hashes[i]);
+                ref var number = ref slot >= 0 ? ref keys.Change(slot) : ref gone(new Key(row.Bytes.Slice(at, length)));
+                number = Add(place, number, some[i].Length);
+                place.Offset += some[i].Length;
             }
         }
 
@@ -315,39 +275,17 @@ internal sealed class History
     }
 
     // As many changes as there are, and have room; says how many.
-    private static int ReadSome(ReadOnlyMemory<byte> bytes, Span<(Key Key, int Length)> changes, Span<int> hashes)
+    private static int MeasureSome(ReadOnlySpan<byte> bytes, Span<ChangeExtent> changes, Span<int> hashes)
     {
         var count = 0;
         for (; count < changes.Length && !bytes.IsEmpty; count++)
         {
-            var (change, length) = Read(bytes);
-            (changes[count], hashes[count]) = ((change.Key, length), change.Key.GetHashCode());
-            bytes = bytes[length..];
+            var change = changes[count] = Change.Measure(bytes);
+            hashes[count] = Key.HashOf(bytes.Slice(change.KeyAt, change.KeyLength));
+            bytes = bytes[change.Length..];
         }
 
         return count;
-    }
-
-    /// <summary>Reads the change at the begin of some bytes, and says how many it has.</summary>
-    /// <exception cref="FormatException">It is malformed.</exception>
-    internal static (Change Change, int Length) Read(ReadOnlyMemory<byte> bytes)
-    {
-        var rest = bytes.Span;
-        var revision = Varint.Next(ref rest);
-        var key = Take(bytes, ref rest, Varint.Next(ref rest));
-        var length = Varint.Next(ref rest);
-        if (length == 0) return (new Change(revision, new Key(key), null), bytes.Length - rest.Length);
-        var fields = RecordFields.Next(ref rest);
-        var value = Take(bytes, ref rest, length - 1);
-        return (new Change(revision, new Key(key), new KeyRecord(key, value, fields)), bytes.Length - rest.Length);
-    }
-
-    private static ReadOnlyMemory<byte> Take(ReadOnlyMemory<byte> bytes, ref ReadOnlySpan<byte> rest, long length)
-    {
-        if (length < 0 || length > rest.Length) throw new FormatException("a change of history has no end");
-        var taken = bytes.Slice(bytes.Length - rest.Length, (int)length);
-        rest = rest[(int)length..];
-        return taken;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

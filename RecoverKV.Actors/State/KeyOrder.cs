@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RecoverKV.Actors.State;
 
 /// <summary>
@@ -9,17 +11,27 @@ namespace RecoverKV.Actors.State;
 /// <remarks>Invariants: the keys of a leaf are at or above its own <see cref="Leaf.From"/> and below the next one's;
 /// the first leaf's is empty; two neighbours together have more than half a leaf of slots.</remarks>
 /// <param name="keyOf">The key at a slot.</param>
-internal sealed class KeyOrder(Func<int, ReadOnlyMemory<byte>> keyOf)
+internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
 {
     private const int LeafSize = 512;
     private const int SmallestLeaf = 8;
     private readonly List<Leaf> _leaves = [new Leaf([])];
+
+    // Where a slot was added last. It is a hint only: anything may have happened there since.
+    private int _nearLeaf, _nearAt;
 
     private sealed class Leaf(byte[] from)
     {
         public byte[] From { get; } = from;
         public int[] Slots { get; private set; } = new int[SmallestLeaf];
         public int Count { get; private set; }
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public void Insert(int at, int slot)
+        {
+            if (at == Count && at < Slots.Length) Slots[Count++] = slot;
+            else Insert(at, [slot]);
+        }
 
         public void Insert(int at, ReadOnlySpan<int> slots)
         {
@@ -46,30 +58,30 @@ internal sealed class KeyOrder(Func<int, ReadOnlyMemory<byte>> keyOf)
     internal int LeafCount => _leaves.Count;
 
     /// <summary>Adds a slot, whose key no other slot has.</summary>
-    public void Add(int slot)
+    public void Add(int slot, ReadOnlySpan<byte> key)
     {
-        var key = keyOf(slot).Span;
-        // Keys that come in their order need no search, and fill the leaves.
-        var last = _leaves[^1];
-        var isLast = last.Count > 0 && keyOf(last.Slots[last.Count - 1]).Span.SequenceCompareTo(key) < 0;
-        var number = isLast ? _leaves.Count - 1 : LeafOf(key);
+        // Keys often come in their order, or almost, whatever others there are behind them.
+        var isNear = IsOf(_nearLeaf, key);
+        var number = isNear ? _nearLeaf : LeafOf(key);
         var leaf = _leaves[number];
-        var at = isLast ? leaf.Count : IndexIn(leaf, key);
+        var at = isNear ? IndexNear(leaf, key, _nearAt) : IndexIn(leaf, key);
         if (leaf.Count == LeafSize)
         {
-            Split(number, isLast ? LeafSize : LeafSize / 2, key);
+            // Those that come behind all others fill the leaves.
+            Split(number, at == LeafSize && number == _leaves.Count - 1 ? LeafSize : LeafSize / 2, key);
             number = LeafOf(key);
             leaf = _leaves[number];
             at = IndexIn(leaf, key);
         }
 
-        leaf.Insert(at, [slot]);
+        leaf.Insert(at, slot);
+        (_nearLeaf, _nearAt) = (number, at);
     }
 
     /// <summary>Takes a slot out, whose key is still in the table.</summary>
     public void Remove(int slot)
     {
-        var key = keyOf(slot).Span;
+        var key = keyOf(slot);
         var number = LeafOf(key);
         var leaf = _leaves[number];
         leaf.Remove(IndexIn(leaf, key), 1);
@@ -111,13 +123,18 @@ internal sealed class KeyOrder(Func<int, ReadOnlyMemory<byte>> keyOf)
         return count;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsOf(int number, ReadOnlySpan<byte> key) =>
+        number < _leaves.Count && key.SequenceCompareTo(_leaves[number].From) >= 0
+        && (number == _leaves.Count - 1 || key.SequenceCompareTo(_leaves[number + 1].From) < 0);
+
     // The leaf that has the key, or would.
     private int LeafOf(ReadOnlySpan<byte> key)
     {
         int low = 1, high = _leaves.Count;
-        // Keys that come almost in their order are mostly in the last one.
-        for (var middle = high - 1; low < high; middle = (low + high) / 2)
+        while (low < high)
         {
+            var middle = (low + high) / 2;
             if (key.SequenceCompareTo(_leaves[middle].From) < 0) high = middle;
             else low = middle + 1;
         }
@@ -126,13 +143,28 @@ internal sealed class KeyOrder(Func<int, ReadOnlyMemory<byte>> keyOf)
     }
 
     // The first place of the leaf whose key is not below this one.
-    private int IndexIn(Leaf leaf, ReadOnlySpan<byte> key)
+    private int IndexIn(Leaf leaf, ReadOnlySpan<byte> key) => IndexIn(leaf, key, 0, leaf.Count);
+
+    // The same, in steps that double from where it is likely to be (Bentley, Yao: An almost optimal algorithm for
+    // unbounded searching, 1976).
+    private int IndexNear(Leaf leaf, ReadOnlySpan<byte> key, int at)
     {
         int low = 0, high = leaf.Count;
+        for (var step = 1; at >= low && at < high; step *= 2)
+        {
+            if (keyOf(leaf.Slots[at]).SequenceCompareTo(key) < 0) (low, at) = (at + 1, at + step);
+            else (high, at) = (at, at - step);
+        }
+
+        return low == high ? low : IndexIn(leaf, key, low, high);
+    }
+
+    private int IndexIn(Leaf leaf, ReadOnlySpan<byte> key, int low, int high)
+    {
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (keyOf(leaf.Slots[middle]).Span.SequenceCompareTo(key) < 0) low = middle + 1;
+            if (keyOf(leaf.Slots[middle]).SequenceCompareTo(key) < 0) low = middle + 1;
             else high = middle;
         }
 
@@ -143,8 +175,8 @@ internal sealed class KeyOrder(Func<int, ReadOnlyMemory<byte>> keyOf)
     private void Split(int number, int at, ReadOnlySpan<byte> key)
     {
         var leaf = _leaves[number];
-        var first = at < leaf.Count ? keyOf(leaf.Slots[at]).Span : key;
-        var next = new Leaf(Separator(keyOf(leaf.Slots[at - 1]).Span, first));
+        var first = at < leaf.Count ? keyOf(leaf.Slots[at]) : key;
+        var next = new Leaf(Separator(keyOf(leaf.Slots[at - 1]), first));
         next.Insert(0, leaf.Slots.AsSpan(at, leaf.Count - at));
         leaf.Remove(at, leaf.Count - at);
         _leaves.Insert(number + 1, next);

@@ -183,11 +183,10 @@ internal sealed class KeySpace
 
     /// <summary>R10: puts a row of history back, when all keys are.</summary>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
-    public void Restore(HistoryRow row) => History.Add(row, _keys, LastChangeOf);
+    public void Restore(HistoryRow row) => History.Add(row, _keys, LastChangeOfGone);
 
-    private ref long LastChangeOf(Key key)
+    private ref long LastChangeOfGone(Key key)
     {
-        if (_keys.Find(key) is >= 0 and var slot) return ref _keys.Change(slot);
         var gone = _gone.Find(key);
         return ref _gone.Change(gone >= 0 ? gone : _gone.Add(key, default, default));
     }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
@@ -10,9 +9,7 @@ namespace RecoverKV.Actors.State;
 /// </summary>
 internal sealed class KeyTable
 {
-    private const int PageBits = 10;
-    private const int PageSize = 1 << PageBits;
-    private readonly List<Entry[]> _slots = [];
+    private readonly Paged<Entry> _slots = new();
     private readonly RecordMemory _records;
     private readonly SlotsByHash _byHash = new();
     private readonly KeyOrder _order;
@@ -25,15 +22,15 @@ internal sealed class KeyTable
         public RecordAddress Record;
 
         /// <summary>R13: the key's last change in <see cref="History"/>; of a free slot the next one + 1, or
-        /// 0.</summary>
+        /// 0. Between <see cref="Append"/> and <see cref="Index"/> the key's hash.</summary>
         public long Change;
     }
 
     /// <summary>An empty table.</summary>
     public KeyTable()
     {
-        _records = new RecordMemory((slot, record) => Slot(slot).Record = record);
-        _order = new KeyOrder(Key);
+        _records = new RecordMemory((slot, record) => _slots[slot].Record = record);
+        _order = new KeyOrder(slot => _records.KeyBytes(_slots[slot].Record));
     }
 
     /// <summary>How many keys there are.</summary>
@@ -53,51 +50,52 @@ internal sealed class KeyTable
     // The entry, some of a bucket, and a place in the order with as much room.
     private const int BytesOfKey = 16 + 20 + 2 * sizeof(int);
 
-    // Slots are below this number.
-    private int _slotCount;
-
     /// <summary>The slot of a key; -1 if it is absent.</summary>
-    public int Find(Key key)
+    public int Find(Key key) => Find(key.Bytes.Span, key.GetHashCode());
+
+    /// <summary>The same, by its bytes and its hash.</summary>
+    public int Find(ReadOnlySpan<byte> key, int hash)
     {
-        var search = _byHash.Find(key.GetHashCode());
+        var search = _byHash.Find(hash);
         while (search.Next() is >= 0 and var slot)
-            if (Key(slot).Span.SequenceEqual(key.Bytes.Span)) return slot;
+            if (_records.KeyBytes(_slots[slot].Record).SequenceEqual(key)) return slot;
         return -1;
     }
 
-    /// <summary>Looks at the places of many keys before <see cref="Find"/> does so for each: the processor fetches them
-    /// from memory beside each other then, and not one behind the other. Changes nothing.</summary>
+    /// <summary>Looks at the places of many keys before each is searched for: the processor fetches them from memory
+    /// beside each other then, and not one behind the other. Changes nothing.</summary>
     /// <param name="hashes">Those of the keys.</param>
     /// <param name="history">Where their last changes are, if they are about to be changed.</param>
-    public void Foresee(ReadOnlySpan<int> hashes, History? history = null)
+    /// <param name="keysOnly">Whether nobody will look at their values.</param>
+    public void Foresee(ReadOnlySpan<int> hashes, History? history = null, bool keysOnly = false)
     {
         foreach (var hash in hashes) _byHash.Prefetch(hash);
         Span<int> slots = stackalloc int[hashes.Length];
         var found = 0;
         foreach (var hash in hashes)
-            if (_byHash.Find(hash).Next() is >= 0 and var slot) Cache.Prefetch(ref Slot(slots[found++] = slot));
+            if (_byHash.Find(hash).Next() is >= 0 and var slot) Cache.Prefetch(ref _slots[slots[found++] = slot]);
         foreach (var slot in slots[..found])
         {
-            ref var entry = ref Slot(slot);
-            _records.Prefetch(entry.Record);
+            ref var entry = ref _slots[slot];
+            _records.Prefetch(entry.Record, keysOnly ? Cache.Line / 2 : 5 * Cache.Line / 2);
             history?.Prefetch(entry.Change);
         }
     }
 
     /// <summary>R13: the number of the last change of the key at the slot, if history still has it.</summary>
-    public ref long Change(int slot) => ref Slot(slot).Change;
+    public ref long Change(int slot) => ref _slots[slot].Change;
 
     /// <summary>All of the record at the slot.</summary>
-    public KeyRecord Record(int slot) => _records.Record(Slot(slot).Record);
+    public KeyRecord Record(int slot) => _records.Record(_slots[slot].Record);
 
     /// <summary>The key at the slot. Its bytes never change.</summary>
-    public ReadOnlyMemory<byte> Key(int slot) => _records.Key(Slot(slot).Record);
+    public ReadOnlyMemory<byte> Key(int slot) => _records.Key(_slots[slot].Record);
 
     /// <summary>The value at the slot. Its bytes never change.</summary>
-    public ReadOnlyMemory<byte> Value(int slot) => _records.Value(Slot(slot).Record);
+    public ReadOnlyMemory<byte> Value(int slot) => _records.Value(_slots[slot].Record);
 
     /// <summary>The fields of the record at the slot.</summary>
-    public RecordFields Fields(int slot) => _records.Fields(Slot(slot).Record);
+    public RecordFields Fields(int slot) => _records.Fields(_slots[slot].Record);
 
     /// <summary>The slots of the range in the order of their keys, or the other way round. The table must not change
     /// meanwhile.
@@ -122,7 +120,7 @@ internal sealed class KeyTable
     /// <summary>Adds a key that is absent, and says at which slot.</summary>
     public int Add(Key key, ReadOnlySpan<byte> value, RecordFields fields)
     {
-        var slot = Append(key.Bytes.Span, value, fields);
+        var slot = Keep(key.Bytes.Span, value, fields);
         _byHash.Add(key.GetHashCode(), slot);
         return slot;
     }
@@ -131,33 +129,41 @@ internal sealed class KeyTable
     /// <see cref="Index"/>, which is faster for many of them.</summary>
     public int Append(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields)
     {
+        var slot = Keep(key, value, fields);
+        // Now, while the key is at hand.
+        _slots[slot].Change = Client.Key.HashOf(key);
+        return slot;
+    }
+
+    private int Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields)
+    {
         var slot = TakeSlot();
-        Slot(slot).Record = _records.Add(slot, key, value, fields);
+        _slots[slot].Record = _records.Add(slot, key, value, fields);
         Count++;
-        _order.Add(slot);
+        _order.Add(slot, key);
         return slot;
     }
 
     /// <summary>Lets all keys that were appended be found.</summary>
     public void Index()
     {
+        const int Ahead = 16;
         _byHash.MakeRoom(Count);
-        for (var slot = 0; slot < _slotCount; slot += KeyValueState.Foreseen) IndexSome(slot);
-    }
-
-    private void IndexSome(int first)
-    {
-        Span<int> hashes = stackalloc int[Math.Min(KeyValueState.Foreseen, _slotCount - first)];
-        for (var i = 0; i < hashes.Length; i++) _byHash.Prefetch(hashes[i] = HashAt(first + i));
-        for (var i = 0; i < hashes.Length; i++) _byHash.Add(hashes[i], first + i);
+        for (var slot = 0; slot < Count; slot++)
+        {
+            if (slot + Ahead < Count) _byHash.Prefetch((int)_slots[slot + Ahead].Change);
+            ref var change = ref _slots[slot].Change;
+            _byHash.Add((int)change, slot);
+            change = 0;
+        }
     }
 
     /// <summary>Gives the key at the slot another value.</summary>
     public void Replace(int slot, ReadOnlySpan<byte> value, RecordFields fields)
     {
-        ref var entry = ref Slot(slot);
+        ref var entry = ref _slots[slot];
         var before = entry.Record;
-        entry.Record = _records.Add(slot, _records.Key(before).Span, value, fields);
+        entry.Record = _records.Add(slot, _records.KeyBytes(before), value, fields);
         _records.Remove(before);
     }
 
@@ -165,31 +171,20 @@ internal sealed class KeyTable
     public void Remove(int slot)
     {
         _order.Remove(slot);
-        _byHash.Remove(HashAt(slot), slot);
-        ref var entry = ref Slot(slot);
+        _byHash.Remove(Client.Key.HashOf(Key(slot).Span), slot);
+        ref var entry = ref _slots[slot];
         _records.Remove(entry.Record);
         entry = new Entry { Change = _free };
         _free = slot + 1;
         Count--;
     }
 
-    private int HashAt(int slot) => new Key(Key(slot)).GetHashCode();
-
-    // What each step of a search does: the compiler finds them too long to put them there by itself.
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private ref Entry Slot(int slot) => ref _slots[slot >> PageBits][slot & (PageSize - 1)];
-
     private int TakeSlot()
     {
-        if (_free != 0)
-        {
-            var slot = _free - 1;
-            _free = (int)Slot(slot).Change;
-            Slot(slot).Change = 0;
-            return slot;
-        }
-
-        if (_slotCount == _slots.Count * PageSize) _slots.Add(new Entry[PageSize]);
-        return _slotCount++;
+        if (_free == 0) return _slots.Add();
+        var slot = _free - 1;
+        _free = (int)_slots[slot].Change;
+        _slots[slot].Change = 0;
+        return slot;
     }
 }

@@ -29,12 +29,12 @@ public sealed partial class KeyValueState
 
     /// <summary>Prepares the answers to the next <see cref="Foreseen"/> reads: together that takes far less time than
     /// one by one. Changes nothing.</summary>
-    internal void Foresee(IReadOnlyList<Read> reads, int from)
+    internal void Foresee(ReadOnlySpan<Read> reads)
     {
-        Span<int> hashes = stackalloc int[Math.Min(Foreseen, reads.Count - from)];
+        Span<int> hashes = stackalloc int[Math.Min(Foreseen, reads.Length)];
         // Of most it is the only one.
         for (var i = 0; i < hashes.Length; i++)
-            if (reads[from + i].Keys is { Length: > 0 } keys) hashes[i] = keys[0].GetHashCode();
+            if (reads[i].Keys is { Length: > 0 } keys) hashes[i] = keys[0].GetHashCode();
         _keys.Keys.Foresee(hashes);
     }
 

@@ -72,7 +72,7 @@ public sealed partial class KeyValueState
     public int Count => _keys.Keys.Count;
 
     /// <summary>Roughly what keys, values and leases take in memory, without what deletions and overwrites leave behind
-    /// for a while, which is at most as much again; nor history, which has a bound of its own. Replicas with equal
+    /// for a while, which is at most half as much; nor history, which has a bound of its own. Replicas with equal
     /// <see cref="Applied"/> have equal ones.</summary>
     public long Bytes => _keys.Keys.Bytes + _leases.Count * LeaseTable.BytesOfLease;
 

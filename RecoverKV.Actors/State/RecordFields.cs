@@ -14,8 +14,11 @@ internal readonly record struct RecordFields(long Uid, long Created, long Modifi
     /// <summary>What clients are told of them.</summary>
     public KeyNumbers Numbers => new(Created, Modified, Version, Lease);
 
+    /// <summary>How many numbers they are.</summary>
+    public const int Count = 5;
+
     /// <summary>The most bytes that <see cref="Write"/> writes.</summary>
-    public const int MostBytes = 5 * Varint.MostBytes;
+    public const int MostBytes = Count * Varint.MostBytes;
 
     /// <summary>Writes them in few bytes, and says how many.</summary>
     public int Write(Span<byte> to)
@@ -34,10 +37,14 @@ internal readonly record struct RecordFields(long Uid, long Created, long Modifi
     /// <summary>Reads what was written, and goes behind it.</summary>
     public static RecordFields Next(ref ReadOnlySpan<byte> from)
     {
-        var modified = Varint.Next(ref from);
-        var created = modified - Varint.Next(ref from);
-        var version = Varint.Next(ref from);
-        var uid = modified + Varint.Next(ref from);
-        return new RecordFields(uid, created, modified, version, Varint.Next(ref from));
+        // A copy, which stays in registers.
+        var rest = from;
+        var modified = Varint.Next(ref rest);
+        var created = modified - Varint.Next(ref rest);
+        var version = Varint.Next(ref rest);
+        var uid = modified + Varint.Next(ref rest);
+        var lease = Varint.Next(ref rest);
+        from = rest;
+        return new RecordFields(uid, created, modified, version, lease);
     }
 }

@@ -13,9 +13,9 @@ internal readonly record struct RecordAddress(int Segment, int Offset);
 /// its bytes, a header of thirteen, and some for its <see cref="RecordFields"/>. Keys and values never change where
 /// they are: readers keep slices of them as long as they like. Not thread-safe.
 /// </summary>
-/// <remarks>Invariant: removed records take at most as many bytes as the others, apart from a few segments. Beyond
-/// that, what is left in the emptiest segment moves to the end: so no byte is copied without another one being
-/// freed.</remarks>
+/// <remarks>Invariant: removed records take at most half as many bytes as the others, apart from a few segments. Beyond
+/// that, what is left in the emptiest segment moves to the end: so for two bytes that are copied one is freed at
+/// least.</remarks>
 /// <param name="moved">Told which slot's record is where from now on.</param>
 internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 {
@@ -30,11 +30,12 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     internal const int Header = 13;
 
     private const int Removed = -1;
-    private readonly List<Segment?> _segments = [];
+    private readonly Paged<Segment> _segments = new();
     private readonly Stack<int> _freeSegments = new();
     private int _last = -1;
 
-    private sealed class Segment(int size)
+    // A number that is free has one that is all zero.
+    private struct Segment(int size)
     {
         // Every byte that is read was written before. Large ones are pinned: not to stay where they are, as all large
         // arrays do, but to lie apart from those that are needed for seconds. What these leave between others is not
@@ -42,6 +43,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         public byte[] Bytes { get; } = GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4);
         public int Used { get; set; }
         public int Live { get; set; }
+        public readonly int Room => Bytes.Length - Used;
     }
 
     /// <summary>What the records take.</summary>
@@ -56,14 +58,22 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     /// <summary>The key of a record.</summary>
     public ReadOnlyMemory<byte> Key(RecordAddress address)
     {
-        var bytes = _segments[address.Segment]!.Bytes;
+        var bytes = _segments[address.Segment].Bytes;
         return bytes.AsMemory(address.Offset + Header, KeyLength(bytes, address.Offset));
+    }
+
+    /// <summary>The same, for who does not keep it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> KeyBytes(RecordAddress address)
+    {
+        var bytes = _segments[address.Segment].Bytes;
+        return bytes.AsSpan(address.Offset + Header, KeyLength(bytes, address.Offset));
     }
 
     /// <summary>The value of a record.</summary>
     public ReadOnlyMemory<byte> Value(RecordAddress address)
     {
-        var bytes = _segments[address.Segment]!.Bytes;
+        var bytes = _segments[address.Segment].Bytes;
         var keyLength = KeyLength(bytes, address.Offset);
         return bytes.AsMemory(address.Offset + Header + keyLength, ValueLength(bytes, address.Offset));
     }
@@ -71,7 +81,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     /// <summary>The fields of a record.</summary>
     public RecordFields Fields(RecordAddress address)
     {
-        var bytes = _segments[address.Segment]!.Bytes;
+        var bytes = _segments[address.Segment].Bytes;
         var at = address.Offset + Header + KeyLength(bytes, address.Offset) + ValueLength(bytes, address.Offset);
         return RecordFields.Read(bytes.AsSpan(at));
     }
@@ -79,7 +89,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     /// <summary>All of a record.</summary>
     public KeyRecord Record(RecordAddress address)
     {
-        var bytes = _segments[address.Segment]!.Bytes;
+        var bytes = _segments[address.Segment].Bytes;
         var key = address.Offset + Header;
         var value = key + KeyLength(bytes, address.Offset);
         var fields = value + ValueLength(bytes, address.Offset);
@@ -87,12 +97,14 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
             new(bytes, key, value - key), new(bytes, value, fields - value), RecordFields.Read(bytes.AsSpan(fields)));
     }
 
-    /// <summary>Fetches the begin of a record: all of a small one.</summary>
-    public void Prefetch(RecordAddress address)
+    /// <summary>Fetches so many bytes from the begin of a record on.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Prefetch(RecordAddress address, int length)
     {
-        var bytes = _segments[address.Segment]!.Bytes;
-        var end = Math.Min(bytes.Length, address.Offset + 4 * Cache.Line);
+        var bytes = _segments[address.Segment].Bytes;
+        var end = Math.Min(bytes.Length, address.Offset + length);
         for (var at = address.Offset; at < end; at += Cache.Line) Cache.Prefetch(ref bytes[at]);
+        Cache.Prefetch(ref bytes[end - 1]);
     }
 
     /// <summary>Adds a record, which has a slot by which its owner knows it.</summary>
@@ -101,7 +113,8 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         Span<byte> written = stackalloc byte[RecordFields.MostBytes];
         var fieldsLength = fields.Write(written);
         var length = Header + key.Length + value.Length + fieldsLength;
-        var segment = SegmentFor(length, out var number);
+        var number = SegmentFor(length);
+        ref var segment = ref _segments[number];
         var offset = segment.Used;
         var record = segment.Bytes.AsSpan(offset, length);
         BinaryPrimitives.WriteInt32LittleEndian(record, slot);
@@ -123,12 +136,12 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     public void Remove(RecordAddress address)
     {
         Release(address);
-        if (UsedBytes - LiveBytes > LiveBytes + 2 * SegmentSize) Clean();
+        if (UsedBytes - LiveBytes > LiveBytes / 2 + 2 * SegmentSize) Clean();
     }
 
     private void Release(RecordAddress address)
     {
-        var segment = _segments[address.Segment]!;
+        ref var segment = ref _segments[address.Segment];
         var length = RecordLength(segment.Bytes, address.Offset);
         BinaryPrimitives.WriteInt32LittleEndian(segment.Bytes.AsSpan(address.Offset), Removed);
         segment.Live -= length;
@@ -139,39 +152,27 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 
     private void Drop(int number)
     {
-        UsedBytes -= _segments[number]!.Used;
-        _segments[number] = null;
+        UsedBytes -= _segments[number].Used;
+        _segments[number] = default;
         _freeSegments.Push(number);
     }
 
-    private Segment SegmentFor(int length, out int number)
-    {
-        if (_last >= 0 && _segments[_last] is { } last && last.Bytes.Length - last.Used >= length)
-        {
-            number = _last;
-            return last;
-        }
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int SegmentFor(int length) => _last >= 0 && _segments[_last].Room >= length ? _last : AddSegment(length);
 
+    private int AddSegment(int length)
+    {
         var size = (int)Math.Clamp(UsedBytes, FirstSegmentSize, SegmentSize);
         // A large record has a segment of its own: it would leave too much room at the end of another one.
         var alone = length > size / 4;
-        var segment = new Segment(alone ? length : size);
-        if (_freeSegments.TryPop(out number))
-        {
-            _segments[number] = segment;
-        }
-        else
-        {
-            number = _segments.Count;
-            _segments.Add(segment);
-        }
-
-        if (alone) return segment;
+        if (!_freeSegments.TryPop(out var number)) number = _segments.Add();
+        _segments[number] = new Segment(alone ? length : size);
+        if (alone) return number;
         var before = _last;
         _last = number;
         // What was removed to the last record while it was the last segment.
-        if (before >= 0 && _segments[before]!.Live == 0) Drop(before);
-        return segment;
+        if (before >= 0 && _segments[before].Live == 0) Drop(before);
+        return number;
     }
 
     private void Clean()
@@ -179,12 +180,13 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         var (emptiest, most) = (-1, 0);
         for (var i = 0; i < _segments.Count; i++)
         {
-            if (i == _last || _segments[i] is not { } segment || segment.Used - segment.Live <= most) continue;
+            var segment = _segments[i];
+            if (i == _last || segment.Used - segment.Live <= most) continue;
             (emptiest, most) = (i, segment.Used - segment.Live);
         }
 
         if (emptiest < 0) return;
-        var (bytes, used) = (_segments[emptiest]!.Bytes, _segments[emptiest]!.Used);
+        var (bytes, used) = (_segments[emptiest].Bytes, _segments[emptiest].Used);
         for (int offset = 0, length; offset < used; offset += length)
         {
             length = RecordLength(bytes, offset);

@@ -12,18 +12,14 @@ namespace RecoverKV.Actors.State;
 /// </summary>
 internal sealed class SlotsByHash
 {
-    private const int PageBits = 8;
-    private const int PageSize = 1 << PageBits;
     private const int LineSize = 7;
 
     // Of slots in a bucket: one that was not split yet since their number last doubled has up to twice as many.
     private const int Average = 4;
 
-    private readonly List<Line[]> _buckets = [];
-    private readonly List<Line[]> _further = [];
+    private readonly Paged<Line> _buckets = new();
+    private readonly Paged<Line> _further = new();
     private int _count;
-    private int _bucketCount;
-    private int _furtherCount;
 
     // One less than the power of two that is not below the number of buckets.
     private int _mask;
@@ -69,6 +65,7 @@ internal sealed class SlotsByHash
         }
 
         /// <summary>The next one; -1 if there is none.</summary>
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public int Next()
         {
             while (true)
@@ -90,6 +87,7 @@ internal sealed class SlotsByHash
     }
 
     /// <summary>Fetches the place where a search for the hash begins.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Prefetch(int hash)
     {
         // An array does not begin where a line of the cache does.
@@ -108,7 +106,7 @@ internal sealed class SlotsByHash
     /// <summary>Has enough buckets for so many slots from now on.</summary>
     public void MakeRoom(int count)
     {
-        while (_bucketCount < count / Average) AddBucket();
+        while (_buckets.Count < count / Average) AddBucket();
     }
 
     /// <summary>Takes out a slot that is there.</summary>
@@ -137,12 +135,7 @@ internal sealed class SlotsByHash
 
     private int TakeLine()
     {
-        if (_free == 0)
-        {
-            if (_furtherCount == _further.Count * PageSize) _further.Add(new Line[PageSize]);
-            return ++_furtherCount;
-        }
-
+        if (_free == 0) return _further.Add() + 1;
         var number = _free;
         ref var line = ref Further(number);
         _free = line.Next;
@@ -150,27 +143,23 @@ internal sealed class SlotsByHash
         return number;
     }
 
-    // What each search does: the compiler finds them too long to put them there by itself.
+    // What each search does: the compiler finds it too long to put it there by itself.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref Line BucketOf(int hash)
     {
         var number = hash & _mask;
-        return ref Bucket(number < _bucketCount ? number : hash & (_mask >> 1));
+        return ref _buckets[number < _buckets.Count ? number : hash & (_mask >> 1)];
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private ref Line Bucket(int number) => ref _buckets[number >> PageBits][number & (PageSize - 1)];
-
-    private ref Line Further(int number) => ref _further[(number - 1) >> PageBits][(number - 1) & (PageSize - 1)];
+    private ref Line Further(int number) => ref _further[number - 1];
 
     // The slots of one bucket are shared out between it and the new one.
     private void AddBucket()
     {
-        if (_bucketCount == _buckets.Count * PageSize) _buckets.Add(new Line[PageSize]);
-        var added = _bucketCount++;
+        var added = _buckets.Add();
         if (added == 0) return;
         if (added > _mask) _mask = (2 * _mask) + 1;
-        ref var split = ref Bucket(added & (_mask >> 1));
+        ref var split = ref _buckets[added & (_mask >> 1)];
         var line = split;
         split = default;
         while (true)

@@ -6,7 +6,7 @@ internal static class ReadsCodec
     internal static WireWriter Encode(ReadBatch batch)
     {
         var size = 48;
-        foreach (var read in batch.Reads)
+        foreach (var read in batch.Reads.Items())
         {
             size += 16;
             for (var i = 0; i < read.Keys.Length; i++) size += read.Keys[i].Length + 4;
@@ -14,7 +14,7 @@ internal static class ReadsCodec
 
         var writer = new WireWriter(size);
         writer.Int(1, (long)batch.Consistency);
-        foreach (var read in batch.Reads)
+        foreach (var read in batch.Reads.Items())
         {
             var mark = writer.Begin(2);
             writer.Int(1, read.Id);
@@ -55,14 +55,14 @@ internal static class ReadsCodec
     internal static WireWriter Encode(ReadReplies replies)
     {
         var size = 256;
-        foreach (var answer in replies.Answers)
+        foreach (var answer in replies.Answers.Items())
         {
             size += 32;
             size += WritesCodec.SizeOf(answer.Versions);
         }
 
         var writer = new WireWriter(size);
-        foreach (var answer in replies.Answers)
+        foreach (var answer in replies.Answers.Items())
         {
             var mark = writer.Begin(1);
             writer.Int(1, answer.Id);

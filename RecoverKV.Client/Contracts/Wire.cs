@@ -141,13 +141,10 @@ public sealed class WireWriter
     private void LongVarint(ulong value)
     {
         Ensure(10);
-        while (value >= 0x80)
-        {
-            _buffer[_length++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
-
-        _buffer[_length++] = (byte)value;
+        var (buffer, at) = (_buffer, _length);
+        for (; value >= 0x80; value >>= 7) buffer[at++] = (byte)(value | 0x80);
+        buffer[at] = (byte)value;
+        _length = at + 1;
     }
 
     private void Ensure(int more)
@@ -250,6 +247,7 @@ public ref struct WireReader
     /// <exception cref="FormatException">They are more than <paramref name="limit"/>.</exception>
     internal readonly int Items(int field, int limit)
     {
+        if (_position == _span.Length) return 1;
         var count = 1;
         for (var rest = this; rest.Next() is var next and not 0; rest.Skip())
             if (next == field && ++count > limit) throw ClientLimits.TooMany(limit);
@@ -285,12 +283,13 @@ public ref struct WireReader
     private ulong LongVarint()
     {
         ulong value = 0;
-        for (var shift = 0; shift < 64; shift += 7)
+        var rest = _span[_position..];
+        for (var at = 0; at < rest.Length && at < 10; at++)
         {
-            if (_position == _span.Length) throw Malformed("varint");
-            var b = _span[_position++];
-            value |= (ulong)(b & 0x7f) << shift;
-            if (b < 0x80) return value;
+            value |= (ulong)(rest[at] & 0x7f) << (7 * at);
+            if (rest[at] >= 0x80) continue;
+            _position += at + 1;
+            return value;
         }
 
         throw Malformed("varint");

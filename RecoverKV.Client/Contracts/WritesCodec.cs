@@ -6,9 +6,9 @@ internal static class WritesCodec
     internal static WireWriter Encode(WriteBatch batch)
     {
         var size = 48;
-        foreach (var request in batch.Requests) size += request.Encoded.Length + 8;
+        foreach (var request in batch.Requests.Items()) size += request.Encoded.Length + 8;
         var writer = new WireWriter(size);
-        foreach (var request in batch.Requests) writer.AlwaysBytes(1, request.Encoded.Span);
+        foreach (var request in batch.Requests.Items()) writer.AlwaysBytes(1, request.Encoded.Span);
         writer.Id(2, batch.Cluster);
         return writer;
     }
@@ -41,14 +41,14 @@ internal static class WritesCodec
     internal static WireWriter Encode(WriteReplies replies)
     {
         var size = 256;
-        foreach (var answer in replies.Answers)
+        foreach (var answer in replies.Answers.Items())
         {
             size += 48;
             size += SizeOf(answer.Previous);
         }
 
         var writer = new WireWriter(size);
-        foreach (var answer in replies.Answers)
+        foreach (var answer in replies.Answers.Items())
         {
             var mark = writer.Begin(1);
             writer.Int(1, answer.Session);

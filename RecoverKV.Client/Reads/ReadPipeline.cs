@@ -67,7 +67,7 @@ internal sealed class ReadPipeline
         {
             var now = _clock();
             if (versions is { } seen) _versionBytes += _versionBytes == 0 ? seen : (seen - _versionBytes) / 4;
-            foreach (var answer in replies.Answers)
+            foreach (var answer in replies.Answers.Items())
             {
                 if (!_open.TryGetValue(answer.Id, out var read)) continue;
                 read.Lane?.Flights.Land(read.Flight);
@@ -231,7 +231,7 @@ internal sealed class ReadPipeline
     private static long? VersionBytes(ReadReplies replies)
     {
         long bytes = 0, count = 0;
-        foreach (var answer in replies.Answers)
+        foreach (var answer in replies.Answers.Items())
         {
             for (var i = 0; i < answer.Versions.Length; i++) bytes += 32 + (answer.Versions[i]?.Value.Length ?? 0);
             count += answer.Versions.Length;

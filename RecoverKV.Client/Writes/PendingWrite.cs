@@ -7,7 +7,7 @@ namespace RecoverKV.Client.Writes;
 /// <param name="operations">What it does; empty with a command, and for the request that opens a session.</param>
 /// <param name="bytes">Its size, roughly.</param>
 /// <param name="deadline">When the call ends without an answer.</param>
-internal sealed class PendingWrite(IReadOnlyList<WriteOperation> operations, int bytes, long deadline)
+internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long deadline)
     : TaskCompletionSource<WriteResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     private CancellationTokenRegistration _registration;
@@ -20,7 +20,7 @@ internal sealed class PendingWrite(IReadOnlyList<WriteOperation> operations, int
     /// <summary>Its place among the calls of this client.</summary>
     internal long Order { get; set; }
 
-    internal IReadOnlyList<WriteOperation> Operations { get; } = operations;
+    internal WriteOperation[] Operations { get; } = operations;
 
     /// <summary>What it does instead of operations; null if it has such.</summary>
     internal Command? Command { get; init; }

@@ -18,7 +18,7 @@ internal sealed partial class WritePipeline
         {
             var now = _clock();
             bool busy = false, silent = false, redirected = false;
-            foreach (var answer in replies.Answers)
+            foreach (var answer in replies.Answers.Items())
             {
                 if (Find(answer) is not { } write) continue;
                 _flights.Land(write.Flight);

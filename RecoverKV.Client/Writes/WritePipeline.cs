@@ -56,7 +56,7 @@ internal sealed partial class WritePipeline
     }
 
     internal Task<WriteResult> Submit(
-        IReadOnlyList<WriteOperation> operations, bool returnPrevious, int bytes, long deadline,
+        WriteOperation[] operations, bool returnPrevious, int bytes, long deadline,
         CancellationToken cancellation, Command? command = null)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) is not null, typeof(RecoverKvClient));

@@ -84,7 +84,7 @@ public class PeerCodecSpec
     public void An_append_leaves_no_garbage_but_its_bytes()
     {
         var request = WriteRequestCodec.Create(1, 2, 3, [new(OperationKind.Put, "0123456789abcdef", new byte[100])]);
-        var batch = new Batch(new Epoch(7), new Uid(1), [.. Enumerable.Repeat(request, 512)]);
+        var batch = new Batch(new Epoch(7), new Uid(1), Enumerable.Repeat(request, 512).ToList());
         var append = new PeerEnvelope(
             new Header(new MemberId(new NodeId("node1"), Guid.NewGuid()), new NodeId("node2"), Guid.NewGuid(), 7),
             new Append(new Epoch(7), batch, new Uid(0)));

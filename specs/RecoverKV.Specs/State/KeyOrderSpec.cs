@@ -11,14 +11,19 @@ public sealed class KeyOrderSpec
     private readonly List<Key> _keys = [];
     private readonly KeyOrder _order;
     private readonly SortedDictionary<Key, int> _expected = [];
+    private int _looks;
 
-    public KeyOrderSpec() => _order = new KeyOrder(slot => _keys[slot].Bytes);
+    public KeyOrderSpec() => _order = new KeyOrder(slot =>
+    {
+        _looks++;
+        return _keys[slot].Bytes.Span;
+    });
 
     private void Put(Key key)
     {
         if (!_expected.TryAdd(key, _keys.Count)) return;
         _keys.Add(key);
-        _order.Add(_keys.Count - 1);
+        _order.Add(_keys.Count - 1, key.Bytes.Span);
     }
 
     private void Remove(Key key)
@@ -79,6 +84,17 @@ public sealed class KeyOrderSpec
         // What was full of deleted keys is not kept: 207 keys are left.
         Assert.InRange(_order.LeafCount, 1, 3);
         for (var i = 0; i < Keys; i += 3) Put(Number(i));
+        Check();
+    }
+
+    [Theory]
+    [InlineData(0, 3)]
+    [InlineData(3, 5)]
+    public void Keys_that_come_almost_in_their_order_are_compared_with_few_also_before_other_keys(int mix, int looks)
+    {
+        Put(Number(int.MaxValue));
+        for (var i = 0; i < 20_000; i++) Put(Number(i ^ mix));
+        Assert.InRange(_looks, 1, looks * 20_000);
         Check();
     }
 

@@ -108,7 +108,7 @@ public sealed class KeyTableSpec
     }
 
     [Fact]
-    public void Removed_records_take_at_most_as_much_memory_as_the_others_and_a_few_segments()
+    public void Removed_records_take_at_most_half_as_much_memory_as_the_others_and_a_few_segments()
     {
         const long FewSegments = 3 * 256 * 1024;
         var places = new Dictionary<int, RecordAddress>();
@@ -117,14 +117,14 @@ public sealed class KeyTableSpec
         for (var i = 0; i < 200_000; i++)
         {
             // Most writes hit few keys: old segments are left with what nobody writes again.
-            var slot = random.Next(random.Next(4) == 0 ? 5_000 : 50);
+            var slot = random.Next(random.Next(4) == 0 ? 20_000 : 50);
             var key = BitConverter.GetBytes(slot);
             var added = memory.Add(slot, key, Value(slot, random.Next(200)), new RecordFields(i, 1, i, i));
             if (places.Remove(slot, out var before)) memory.Remove(before);
             // Cleaning may have moved what was just added.
             places.TryAdd(slot, added);
             Assert.True(
-                memory.UsedBytes <= (2 * memory.LiveBytes) + FewSegments,
+                memory.UsedBytes <= (3 * memory.LiveBytes / 2) + FewSegments,
                 $"{memory.UsedBytes} of which {memory.LiveBytes} live");
         }
 

@@ -4,12 +4,16 @@ using System.Runtime.InteropServices;
 namespace RecoverKV.Host;
 
 /// <summary>
-/// Gives memory back. The collector of .NET runs as long as something is allocated; what a rush has left lies there as
-/// long as nothing is. While little happens, that is collected here, beside the work.
+/// Asks for collections beside the work, where .NET would leave much garbage. Its collector runs only as long as
+/// something is allocated: what a rush has left lies there in quiet times. And under load it lets large arrays grow to
+/// a multiple of what is alive, as it does not know how little it takes to look at those of a state.
 /// </summary>
-internal static class QuietCollector
+internal static class Collector
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2), GrowthInterval = TimeSpan.FromSeconds(0.5);
+
+    // Of what is alive.
+    private const int GarbageShare = 8;
 
     // What is allocated since the last time may be garbage by now: so much is worth a look. And so much may be
     // allocated meanwhile for it to be quiet.
@@ -23,9 +27,30 @@ internal static class QuietCollector
     private const int QuietTimesToTrim = 10;
 
     /// <summary>From now on until the process ends.</summary>
-    public static void Start() => _ = RunAsync();
+    public static void Start()
+    {
+        _ = WhenGrownAsync();
+        _ = WhenQuietAsync();
+    }
 
-    private static async Task RunAsync()
+    private static async Task WhenGrownAsync()
+    {
+        using var timer = new PeriodicTimer(GrowthInterval);
+        // The least that there was since the last time: about what was alive then.
+        var least = long.MaxValue;
+        while (await timer.WaitForNextTickAsync())
+        {
+            var bytes = GC.GetTotalMemory(forceFullCollection: false);
+            least = Math.Min(least, bytes);
+            if (bytes - least < Math.Max(Worth, least / GarbageShare)) continue;
+            least = bytes;
+            Collect();
+        }
+    }
+
+    private static void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    private static async Task WhenQuietAsync()
     {
         using var timer = new PeriodicTimer(Interval);
         var allocated = GC.GetTotalAllocatedBytes();
@@ -40,7 +65,7 @@ internal static class QuietCollector
             if (quietTimes == QuietTimesToTrim) TrimNative();
             if (!isQuiet || now - collected < Worth && Stopwatch.GetElapsedTime(at) < Longest) continue;
             (collected, at) = (now, Stopwatch.GetTimestamp());
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+            Collect();
         }
     }
 

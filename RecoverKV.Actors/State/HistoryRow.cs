@@ -1,0 +1,40 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>R13: consecutive changes as they stand in a checkpoint, one behind the other.</summary>
+/// <param name="First">The number of the first one.</param>
+/// <param name="Last">The number of the last one.</param>
+/// <param name="Bytes">Their bytes, which never change.</param>
+internal readonly record struct HistoryRow(long First, long Last, ReadOnlyMemory<byte> Bytes)
+{
+    /// <summary>Its checksum.</summary>
+    public ulong Checksum
+    {
+        get
+        {
+            Span<byte> numbers = stackalloc byte[2 * sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(numbers, First);
+            BinaryPrimitives.WriteInt64LittleEndian(numbers[8..], Last);
+            return XxHash3.HashToUInt64(Bytes.Span, (long)XxHash3.HashToUInt64(numbers));
+        }
+    }
+
+    /// <summary>The changes from a number on, about so many bytes of them but at least one; the number must be in
+    /// it.</summary>
+    /// <exception cref="FormatException">It is malformed.</exception>
+    public HistoryRow Cut(long from, long maxBytes)
+    {
+        var (number, begin, at) = (First, 0, 0);
+        for (; at < Bytes.Length; number++)
+        {
+            if (number == from) begin = at;
+            var length = Change.Measure(Bytes.Span[at..]).Length;
+            if (number > from && at + length - begin > maxBytes) break;
+            at += length;
+        }
+
+        return new HistoryRow(from, number - 1, Bytes[begin..at]);
+    }
+}
