@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.Replica;
 
 /// <summary>
 /// R10: when a replica makes a checkpoint, and its steps: the core hands the state over in parts of well under a
-/// millisecond, each when the writer asks for it, while writes go on. Used by the replica's actor only.
+/// millisecond, as fast as the writer takes them, while writes go on. Used by the replica's actor only.
 /// </summary>
 /// <param name="core">The replica.</param>
 /// <param name="folder">Its folder.</param>
@@ -31,9 +31,16 @@ internal sealed class CheckpointMaker(
     private const int PartRecords = 512;
     private const int PartBytes = 256 * 1024;
 
+    // Of one that hurries. Under full load the writer would wait for each part some ten times as long as it writes it,
+    // as its question stands behind batches of writes.
+    internal const int PartsAhead = 16;
+
     // Behind a part, in times of what it took: a third of a processor where somebody waits for it or it is overdue,
     // a tenth where writes go on, else a fortieth.
     private const int Rest = 2, LoadRest = 9, QuietRest = 39;
+
+    // See CheckpointTimes.Delay.
+    private const double Overdue = 0.1, FarOverdue = 0.2;
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(10);
 
     // Between two that are made for want of room.
@@ -50,9 +57,8 @@ internal sealed class CheckpointMaker(
     private long _lastBytes;
     private long _makingBytes;
 
-    // When the last part was handed over.
-    private Uid _partUid = last;
-    private TimeSpan _partAt;
+    // What the writer has been given, and has not done yet.
+    private int _underWay;
 
     // R13: with which change its history begins.
     private long _lastChange = core.State.History.First;
@@ -80,7 +86,7 @@ internal sealed class CheckpointMaker(
             Answer(_asking, false, "this replica takes the state of a peer, and has none of its own: see its status");
         if (_making is not null)
         {
-            if (_isWaiting) Next(now);
+            if (_isWaiting) GoOn(now);
             TellOfJournal();
         }
         else if (!core.TakesState && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now))))
@@ -133,17 +139,25 @@ internal sealed class CheckpointMaker(
         else client.Tell(new AdminReply(request.Id, false, "too many ask for a checkpoint"), gateway);
     }
 
-    /// <summary>The writer wants the next part.</summary>
+    /// <summary>The writer has done a step, and wants more.</summary>
     public void Next(TimeSpan now)
+    {
+        _underWay--;
+        GoOn(now);
+    }
+
+    private void GoOn(TimeSpan now)
     {
         if (_making is not { } making) return;
         _isWaiting = false;
-        var isWritten = core.Applied - _partUid >= CheckpointTimes.QuietWrites * (now - _partAt).TotalSeconds;
-        (_partUid, _partAt) = (core.Applied, now);
-        if (making.State.Next(PartRecords, PartBytes) is { } part)
-            writer.Tell(new StoreWriter.Write(part, RestBehind(isWritten)));
+        var delay = _times.Delay(Writes, Bytes);
+        // Two for one at most, so that no step is long.
+        var wanted = delay >= Overdue ? Math.Min(PartsAhead, _underWay + 2) : 1;
+        for (; _underWay < wanted && making.State.Next(PartRecords, PartBytes) is { } part; _underWay++)
+            writer.Tell(new StoreWriter.Write(part, RestBehind(delay)));
+        if (_underWay > 0) return;
         // Meanwhile it was found that this one must be in a new file.
-        else if (_isDamaged) Begin();
+        if (_isDamaged) Begin();
         else if (!core.MayFinish(making) || IsInTheWay(now)) _isWaiting = true;
         else
         {
@@ -159,14 +173,11 @@ internal sealed class CheckpointMaker(
 
     // None before a stop, for which nothing else goes on. Who asked for one waits for it. And where writes go on, a
     // start would have more and more to replay: the less it keeps up with them, the less it rests.
-    private int RestBehind(bool isWritten)
-    {
-        var backlog = _times.Backlog(Writes, Bytes);
-        return _whenLast is not null || isWritten && backlog >= 2 ? 0
-            : _waiting.Count + _asking.Count > 0 || backlog >= 1.5 ? Rest
-            : isWritten && backlog >= 1 ? LoadRest
-            : QuietRest;
-    }
+    private int RestBehind(double delay) =>
+        _whenLast is not null || _times.IsWritten && delay >= FarOverdue ? 0
+        : _waiting.Count + _asking.Count > 0 || delay >= Overdue ? Rest
+        : _times.IsWritten && delay >= 0 ? LoadRest
+        : QuietRest;
 
     /// <summary>The one that there is cannot be read. It is made anew, of memory, which has everything.</summary>
     public void IsDamaged(Exception cause)
@@ -231,7 +242,7 @@ internal sealed class CheckpointMaker(
 
         _waiting.AddRange(_asking);
         _asking.Clear();
-        _makingBytes = core.State.AppliedBytes;
+        (_makingBytes, _underWay) = (core.State.AppliedBytes, 1);
         (_isAnew, _isDamaged) = (_isDamaged, false);
         writer.Tell(new StoreWriter.Begin(_making.State.IsAll ? null : _lastUid, _isAnew));
     }

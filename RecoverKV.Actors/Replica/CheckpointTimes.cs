@@ -17,7 +17,7 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
     /// <summary>And reads at this node, likewise.</summary>
     internal const int QuietReads = 20_000;
 
-    // Of the writes that the settings say: with the default ones these are replayed in less than a quarter of a second.
+    // Of the writes that the settings say: with the default ones these are replayed in some tenths of a second.
     private readonly long _few = settings.Writes / 10;
 
     // Of the keys. So many writes, if to keys in any order, change most pages of the file, which is what it costs.
@@ -33,7 +33,10 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
 
     private bool IsKnown => _perSecond < double.MaxValue;
 
-    private bool IsQuiet => _perSecond < QuietWrites && _readsPerSecond < QuietReads;
+    /// <summary>Whether more is written than in a quiet time.</summary>
+    public bool IsWritten => _perSecond >= QuietWrites;
+
+    private bool IsQuiet => !IsWritten && _readsPerSecond < QuietReads;
 
     /// <summary>So many reads have come.</summary>
     public void Read(int count) => _reads += count;
@@ -56,10 +59,13 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
     /// <summary>How many keys the last one has.</summary>
     public long SavedKeys { get; set; }
 
-    /// <summary>What a start would have to replay, in times of what the settings want.</summary>
-    public double Backlog(long writes, long bytes) => Math.Max(
-        (double)writes / Math.Max(settings.Writes - SavedKeys, settings.Writes / FewestShare),
-        (double)bytes / settings.Bytes);
+    /// <summary>What was written since one became due, as a share of what the settings say; below 0 until then.
+    /// </summary>
+    /// <param name="writes">How many since the last one.</param>
+    /// <param name="bytes">Their bytes.</param>
+    public double Delay(long writes, long bytes) => Math.Max(
+        (double)(writes - Math.Max(settings.Writes - SavedKeys, settings.Writes / FewestShare)) / settings.Writes,
+        (double)(bytes - settings.Bytes) / settings.Bytes);
 
     /// <summary>Whether one is to begin.</summary>
     /// <param name="writes">How many since the last one; or changes that history gave up, if more.</param>
@@ -73,7 +79,7 @@ internal sealed class CheckpointTimes(CheckpointSettings settings)
         if (givenSize is { } size) return bytes >= GiverPatience * settings.Bytes + 2 * size;
         if (isFull) return writes > 0;
         // After a start there is often much to write; but first the node, and others beside it, should be in service.
-        return IsKnown && (Backlog(writes, bytes) >= 1
+        return IsKnown && (Delay(writes, bytes) >= 0
             || IsQuiet && writes >= Math.Max(_few, keys / ShareOfKeys * _perSecond / QuietWrites));
     }
 

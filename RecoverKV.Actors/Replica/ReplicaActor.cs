@@ -169,6 +169,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _room = new RoomWatch(
                     _core, _checkpoints, _folder, new DiskRoom(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
                 _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _log);
+                _storeWriter.Tell(StoreWriter.MoveLog.Instance);
                 ResumeTransfer();
                 _core.Start(Now, LostTail(), _folder.SilentSince);
                 if (_folder.HealFrom is { } peers)

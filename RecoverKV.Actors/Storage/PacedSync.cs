@@ -54,8 +54,9 @@ internal sealed class PacedSync(string path) : IDisposable
         return last;
     }
 
-    // Less than a millisecond would be no rest at all. A disk that hung says nothing of the next step.
-    private static void Rest(TimeSpan took) => Thread.Sleep((int)Math.Ceiling(Math.Min(took.TotalMilliseconds, 250)));
+    /// <summary>Lets this thread sleep, for a quarter of a second at most: a disk that hung says nothing of the next
+    /// step. A timer would end up to a tick of the scheduler late, ten times as long as a step takes.</summary>
+    public static void Rest(TimeSpan time) => Thread.Sleep((int)Math.Ceiling(Math.Min(time.TotalMilliseconds, 250)));
 
     /// <summary>How long the file is.</summary>
     public long Length => RandomAccess.GetLength(Opened);

@@ -55,17 +55,13 @@ internal sealed class StoreFile : IDisposable
 
     private const long CacheBytes = 4 * 1024 * 1024;
 
-    private readonly PacedSync _log, _file;
+    private readonly StoreLog _log;
     private readonly string _folder;
-
-    // Whether all of its log is in the file.
-    private bool _isMoved;
 
     private StoreFile(SqliteConnection connection, string path)
     {
-        (_connection, _log, _file) = (connection, new PacedSync(path + "-wal"), new PacedSync(path));
+        (_connection, _log) = (connection, new StoreLog(connection, path));
         (Path, _folder) = (path, System.IO.Path.GetDirectoryName(path)!);
-        _isMoved = new FileInfo(path + "-wal") is not { Exists: true, Length: > 0 };
         _session = Prepare("INSERT OR REPLACE INTO sessions VALUES (?, ?, ?, ?, ?)");
         _end = Prepare("DELETE FROM sessions WHERE id = ?");
     }
@@ -144,8 +140,6 @@ internal sealed class StoreFile : IDisposable
     /// <param name="all">Whether nothing of what it has counts any more.</param>
     public void Begin(bool all)
     {
-        // There may be room by now, or nobody reads it any more.
-        if (!_isMoved) Sync();
         _log.Begin();
         BeginChanges(keepsKeys: !all);
         if (all)
@@ -277,52 +271,11 @@ internal sealed class StoreFile : IDisposable
         JournalFile.Execute(_connection, "COMMIT");
         // Its log would have all of it else; what a power loss makes of it is found when all is there. Left in memory,
         // it would keep the journals waiting for it when somebody has the whole disk synced.
-        JournalFile.Execute(_connection, "PRAGMA wal_checkpoint(PASSIVE)");
-        _file.Run();
+        _log.MoveUnsynced();
     }
 
-    /// <summary>All that was written is on the disk. Where that is full it stays in the log of the file, until there is
-    /// room.</summary>
-    public void Sync()
-    {
-        _log.Finish();
-        try
-        {
-            _isMoved = MoveLog() is not null;
-            _file.Finish();
-            if (_isMoved) EmptyLog();
-        }
-        catch (SqliteException e) when (JournalFile.IsPassing(e))
-        {
-            _isMoved = false;
-        }
-    }
-
-    // The next start would read all of it, to find nothing of use. Whoever reads the file now keeps it as it is.
-    private void EmptyLog()
-    {
-        if (_log.Length > PacedSync.ShortBytes)
-        {
-            // A write that changes nothing begins the log anew. Only once that is on the disk may the rest be cut: the
-            // first transactions of a log without its last ones would take the file's pages back in time.
-            JournalFile.Execute(_connection, $"PRAGMA application_id = {ApplicationId}");
-            _log.Finish();
-            if (MoveLog() == 1) _log.Shorten();
-        }
-
-        _isMoved = MoveLog("TRUNCATE") is not null;
-    }
-
-    // How many pages it has, if all are in the file now: not while somebody reads what that was before.
-    private long? MoveLog(string mode = "PASSIVE")
-    {
-        using var command = _connection.CreateCommand();
-        command.CommandText = $"PRAGMA wal_checkpoint({mode})";
-        using var reader = command.ExecuteReader();
-        return reader.Read() && reader.GetInt64(0) == 0 && reader.GetInt64(1) == reader.GetInt64(2)
-            ? reader.GetInt64(1)
-            : null;
-    }
+    /// <inheritdoc cref="StoreLog.Sync"/>
+    public void Sync() => _log.Sync();
 
     /// <summary>R10: all keys and sessions that it has.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
@@ -362,7 +315,6 @@ internal sealed class StoreFile : IDisposable
 
         _connection.Dispose();
         _log.Dispose();
-        _file.Dispose();
     }
 
     private void Put(LeaseRecord lease)

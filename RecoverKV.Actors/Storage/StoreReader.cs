@@ -13,9 +13,12 @@ internal static class StoreReader
     private const int RecordOverhead = 80;
 
     /// <summary>Reads the whole file into an empty state; null if it has no checkpoint yet.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="state">The state.</param>
+    /// <param name="leavesLog">Whether a long log of the file is left to <see cref="StoreWriter.MoveLog"/>.</param>
     /// <exception cref="FormatException">It is damaged, or of another version.</exception>
     /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
-    public static StoreHead? Load(string path, KeyValueState state)
+    public static StoreHead? Load(string path, KeyValueState state, bool leavesLog = false)
     {
         using var connection = OpenForReading(path);
         if (StoreHead.Read(connection) is not { } head) return null;
@@ -25,6 +28,7 @@ internal static class StoreReader
         foreach (var session in StoreRows.Sessions(connection).OrderBy(s => s.Used).ToList())
             state.Sessions.Restore(session);
         state.Restored(head.Base.Applied, head.Totals);
+        if (leavesLog) StoreLog.Leave(connection, path);
         return head;
     }
 

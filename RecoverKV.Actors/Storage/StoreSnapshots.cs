@@ -47,7 +47,8 @@ internal sealed class StoreSnapshotsSetup(string journal, Func<KeyValueState> ne
         var begun = Stopwatch.GetTimestamp();
         if (JournalFile.WrongHeader(Store) is { } wrong) throw new FormatException(wrong);
         var state = NewState();
-        return new LoadedStore(StoreReader.Load(Store, state), state, Stopwatch.GetElapsedTime(begun));
+        var head = StoreReader.Load(Store, state, leavesLog: true);
+        return new LoadedStore(head, state, Stopwatch.GetElapsedTime(begun));
     }
 }
 

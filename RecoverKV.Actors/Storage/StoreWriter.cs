@@ -7,8 +7,8 @@ using RecoverKV.Actors.State;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R10: writes a replica's checkpoints, part by part as it is given them, on a thread of its own. It asks for the next
-/// part when it has written one, and rested as long as it was told to: so little is on its way.
+/// R10: writes a replica's checkpoints, part by part as it is given them, on a thread of its own. It asks for more
+/// when it has written one, and rested as long as it was told to; after a failure not for those that were on their way.
 /// </summary>
 internal sealed class StoreWriter : ReceiveActor
 {
@@ -18,6 +18,14 @@ internal sealed class StoreWriter : ReceiveActor
     // What is damaged in the file was met when something was written, and is not read at a start.
     private bool _isDamaged;
     private bool _isAnew;
+
+    /// <summary>The checkpoint has been read: move what an earlier run has left in its log. Before all others, and
+    /// without an answer: where it fails, the next checkpoint tries again.</summary>
+    public sealed class MoveLog
+    {
+        /// <summary>The only one.</summary>
+        public static readonly MoveLog Instance = new();
+    }
 
     /// <summary>Begin a checkpoint: of what changed since the one that there is, which must be of this uid (0: there is
     /// none); or of all keys, without a uid; or of all keys in a new file, as this one is damaged.</summary>
@@ -70,6 +78,11 @@ internal sealed class StoreWriter : ReceiveActor
     public StoreWriter(string path, string replica)
     {
         (_path, _replica) = (path, replica);
+        Receive<MoveLog>(_ =>
+        {
+            if (File.Exists(_path) && StoreLog.LengthOf(_path) > 0)
+                Attempt(() => (_file = StoreFile.Open(_path)).Sync(), Abandon);
+        });
         Receive<Begin>(begin => Work(() =>
         {
             _isDamaged |= begin.IsAnew;
@@ -95,7 +108,7 @@ internal sealed class StoreWriter : ReceiveActor
             var taken = new Taken(Attempt(() => Keep(take), DropIncoming));
             // Where nodes share a machine, the others' writes should not have to wait for it. Only as long as the work,
             // as this node is not in service before all of it is written; not behind the last part.
-            if (take.Chunk.Next is not null) Rest(Stopwatch.GetElapsedTime(begun));
+            if (take.Chunk.Next is not null) PacedSync.Rest(Stopwatch.GetElapsedTime(begun));
             Context.Parent.Tell(taken);
         });
         Receive<Drop>(_ => Quietly(DropIncoming));
@@ -219,16 +232,9 @@ internal sealed class StoreWriter : ReceiveActor
         var begun = Stopwatch.GetTimestamp();
         // Parts that come after a failure go nowhere.
         if (!Tried(action) || _file is null) return;
-        Rest(rest * Stopwatch.GetElapsedTime(begun));
+        PacedSync.Rest(rest * Stopwatch.GetElapsedTime(begun));
         Context.Parent.Tell(More.Instance);
     }
-
-    // On this thread: a timer would end up to a tick of the scheduler late, ten times as long as a part takes. A disk
-    // that hung says nothing of the next part.
-    private static void Rest(TimeSpan time) =>
-        Thread.Sleep((int)Math.Ceiling(Math.Min(time.TotalMilliseconds, MostRest)));
-
-    private const int MostRest = 250;
 
     private bool Tried(Action action)
     {

@@ -10,8 +10,8 @@ namespace RecoverKV.Chaos.Size;
 /// <param name="cancellation">Ends the run.</param>
 internal sealed class SizeRun(int keys, TextWriter output, CancellationToken cancellation)
 {
-    // Between two kills: not what lies between two checkpoints, so that each meets another moment of one.
-    private const int Overwrites = 700_000;
+    // Between two kills: enough for several checkpoints, as it takes that long to see whether they keep up.
+    private const int Overwrites = 1_700_000;
     private const int Scans = 10_000, Rows = 100, Parts = 6;
     private static readonly TimeSpan Steady = TimeSpan.FromSeconds(12);
     private readonly SizeTable _table = new(output);

@@ -12,7 +12,7 @@ using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Replica;
 
-/// <summary>R10: a checkpoint that is under way when a peer begins to take the one before.</summary>
+/// <summary>R10: the steps of a checkpoint, their pace, and what comes between them.</summary>
 public sealed class CheckpointMakerSpec : TestKit
 {
     private readonly TemporaryFolder _temporary = new();
@@ -29,7 +29,7 @@ public sealed class CheckpointMakerSpec : TestKit
         _kit.Receive(1, Beat(1, _kit.Now, 300));
     }
 
-    private CheckpointMaker Maker(CoreKit kit, long writes = 100, long bytes = 1_000_000) => new(
+    private CheckpointMaker Maker(CoreKit kit, long writes = 300, long bytes = 1_000_000) => new(
         kit.Core, _folder, new CheckpointSettings(writes, bytes), _writer, _client,
         Logging.GetLogger(Sys, this), Uid.Zero, 0);
 
@@ -170,37 +170,88 @@ public sealed class CheckpointMakerSpec : TestKit
         Assert.IsType<StoreWriter.Finish>(HandOver());
     }
 
-    [Theory]
-    [InlineData(1000, 1_000_000, true, false, 2)]
-    [InlineData(300, 1_000_000, false, true, 9)]
-    [InlineData(250, 1_000_000, false, true, 2)]
-    [InlineData(200, 1_000_000, false, false, 2)]
-    [InlineData(200, 1_000_000, false, true, 0)]
-    [InlineData(1000, 300, false, true, 0)]
-    [InlineData(1000, 1_000_000, false, true, 39)]
-    [InlineData(300, 1_000_000, false, false, 39)]
-    public void It_rests_little_where_somebody_waits_for_it_or_a_start_would_have_more_and_more_to_replay(
-        long writes, long bytes, bool isAsked, bool goesOn, int rest)
+    private void Write(int count)
     {
+        for (var end = _kit.Core.Applied.Value + count; _kit.Core.Applied.Value is var at && at < end;)
+        {
+            _kit.Receive(1, Append(1, at + 1, at + 100));
+            _kit.DiskCatchesUp();
+            _kit.Receive(1, Beat(1, _kit.Now, at + 100));
+            Assert.Equal(U(at + 100), _kit.Core.Applied);
+        }
+    }
+
+    // Of 20,000 keys, in a quiet second.
+    private CheckpointMaker BeginLarge(long writes, long bytes = 100_000_000)
+    {
+        Write(19_700);
         var maker = Maker(_kit, writes, bytes);
         maker.Tick(_kit.Now);
         _kit.Later(1000);
         maker.Tick(_kit.Now);
         _writer.ExpectMsg<StoreWriter.Begin>();
-        if (isAsked) maker.Ask(new CheckpointNode(1), _client);
-        maker.Next(_kit.Now);
-        _writer.ExpectMsg<StoreWriter.Write>();
+        return maker;
+    }
 
-        _kit.Later(10);
-        if (goesOn)
+    [Theory]
+    [InlineData(100_000, 100_000_000, true, false, 2)]
+    [InlineData(25_000, 100_000_000, false, true, 9)]
+    [InlineData(22_000, 100_000_000, false, true, 2)]
+    [InlineData(10_000, 100_000_000, false, false, 2)]
+    [InlineData(20_000, 100_000_000, false, true, 0)]
+    [InlineData(100_000, 300, false, true, 0)]
+    [InlineData(100_000, 100_000_000, false, true, 39)]
+    [InlineData(20_000, 100_000_000, false, false, 39)]
+    public void It_rests_little_where_somebody_waits_for_it_or_a_start_would_have_more_and_more_to_replay(
+        long writes, long bytes, bool isAsked, bool goesOn, int rest)
+    {
+        var maker = BeginLarge(writes, bytes);
+        if (isAsked) maker.Ask(new CheckpointNode(1), _client);
+        if (goesOn) Write(CheckpointTimes.QuietWrites);
+        _kit.Later(1000);
+        maker.Tick(_kit.Now);
+        // Writes come in batches: that none came between two parts says nothing.
+        for (var i = 0; i < 2; i++)
         {
-            _kit.Receive(1, Append(1, 301, 400));
-            _kit.DiskCatchesUp();
-            _kit.Receive(1, Beat(1, _kit.Now, 400));
-            Assert.Equal(U(400), _kit.Core.Applied);
+            maker.Next(_kit.Now);
+            Assert.Equal(rest, _writer.ExpectMsg<StoreWriter.Write>().Rest);
+            _kit.Later(1);
+        }
+    }
+
+    // The writer does all that it was given, and only then the replica hears of it; how many parts each time.
+    private List<int> Turns(CheckpointMaker maker, int most = 1000)
+    {
+        var turns = new List<int>();
+        for (var done = 1; turns.Count < most; turns.Add(done))
+        {
+            for (var i = 0; i < done; i++) maker.Next(_kit.Now);
+            var given = new List<object>();
+            while (_writer.HasMessages) given.Add(_writer.ReceiveOne());
+            if (given is [StoreWriter.Finish]) break;
+            Assert.NotEmpty(given);
+            // Not the end while a part may still fail.
+            Assert.All(given, g => Assert.IsType<StoreWriter.Write>(g));
+            done = given.Count;
         }
 
-        maker.Next(_kit.Now);
-        Assert.Equal(rest, _writer.ExpectMsg<StoreWriter.Write>().Rest);
+        return turns;
+    }
+
+    [Theory]
+    [InlineData(20_000, 100_000_000, 1)]
+    [InlineData(10_000, 100_000_000, CheckpointMaker.PartsAhead)]
+    [InlineData(100_000, 300, CheckpointMaker.PartsAhead)]
+    public void An_overdue_one_does_not_wait_for_a_busy_replica_with_each_part(long writes, long bytes, int parts) =>
+        Assert.Equal(parts, Turns(BeginLarge(writes, bytes)).Max());
+
+    [Fact]
+    public void Parts_that_were_under_way_when_one_failed_are_not_waited_for_by_the_next_one()
+    {
+        var maker = BeginLarge(10_000);
+        Assert.Equal([2, 4, 8], Turns(maker, 3));
+        maker.Failed(_kit.Now, new FormatException("store.db was deleted"));
+        _writer.ExpectMsg<StoreWriter.Begin>();
+        Assert.Equal([2, 4, 8], Turns(maker)[..3]);
     }
 }

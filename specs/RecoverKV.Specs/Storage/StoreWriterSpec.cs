@@ -68,6 +68,39 @@ public sealed class StoreWriterSpec : TestKit
         return ended;
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_long_log_of_a_killed_writer_is_moved_by_the_next_one_and_not_by_the_start(bool isCommitted)
+    {
+        Assert.IsType<StoreWriter.Done>(Save());
+        var expected = _state.Digest;
+        for (var i = 0; i < 100; i++) Do(Put($"k{i}", new string('v', 100_000)));
+        using var killed = new TemporaryFolder();
+        var store = killed.File(StoreFile.Name);
+        // Who reads keeps the log from being moved.
+        using (var reader = StoreReader.OpenForReading(Store))
+        using (reader.BeginTransaction(deferred: true))
+        {
+            Assert.Empty(StoreRows.Keys(reader, null));
+            Assert.IsType<StoreWriter.Done>(Save());
+            File.Copy(Store, store);
+            File.WriteAllBytes(store + "-wal", File.ReadAllBytes(Store + "-wal")[..^(isCommitted ? 0 : PageSize)]);
+            if (isCommitted) expected = _state.Digest;
+        }
+
+        var start = new StoreSnapshotsSetup(killed.File(JournalFile.Name), () => new KeyValueState());
+        Assert.Equal(expected, start.Load().State.Digest);
+        Assert.True(StoreLog.LengthOf(store) > PacedSync.ShortBytes);
+
+        Stop();
+        _writer = _replica.ChildActorOf(Props.Create(() => new StoreWriter(store, Replica)));
+        _replica.Send(_writer, StoreWriter.MoveLog.Instance);
+        AwaitCondition(() => StoreLog.LengthOf(store) == 0, Patience);
+        Stop();
+        Assert.Equal(expected, start.Load().State.Digest);
+    }
+
     /// <summary>The journal forgets what a checkpoint has: it must be where a start looks for it.</summary>
     [Theory]
     [InlineData(false, false)]

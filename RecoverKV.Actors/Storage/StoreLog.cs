@@ -1,0 +1,99 @@
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>R10: the write-ahead log of a <see cref="StoreFile"/>: brings it to the disk, moves it into the file, and
+/// gives its room back, each in small steps. Not thread-safe.</summary>
+/// <param name="connection">The one that writes, and syncs nothing by itself; it is closed before this is.</param>
+/// <param name="path">The file.</param>
+internal sealed class StoreLog(SqliteConnection connection, string path) : IDisposable
+{
+    private readonly PacedSync _log = new(path + "-wal"), _file = new(path);
+
+    // Whether all of it is in the file.
+    private bool _isMoved = LengthOf(path) == 0;
+
+    /// <summary>How long that of a file is; 0 if there is none.</summary>
+    public static long LengthOf(string path) => new FileInfo(path + "-wal") is { Exists: true } log ? log.Length : 0;
+
+    /// <summary>A long one stays as it is when this connection is closed: else that would move all of it at once, and
+    /// wait for the disk. What was read of it is on the disk from now on, as its writer may not have come to that.
+    /// </summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public static void Leave(SqliteConnection reader, string path)
+    {
+        if (LengthOf(path) <= PacedSync.ShortBytes) return;
+        using (var log = new PacedSync(path + "-wal")) log.Finish();
+        DurableFiles.FlushFolder(Path.GetDirectoryName(path)!);
+        raw.sqlite3_db_config(reader.Handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
+    }
+
+    /// <summary>A transaction is about to begin.</summary>
+    public void Begin()
+    {
+        // There may be room by now, or nobody reads it any more.
+        if (!_isMoved) Sync();
+        _log.Begin();
+    }
+
+    /// <summary>Brings most of what the transaction has written so far to the disk.</summary>
+    public void Run() => _log.Run();
+
+    /// <summary>Moves it into the file, and most of that to the disk, without care for a loss of power.</summary>
+    public void MoveUnsynced()
+    {
+        Move();
+        _file.Run();
+    }
+
+    /// <summary>All that was written is on the disk. Where that is full it stays in the log of the file, until there is
+    /// room.</summary>
+    public void Sync()
+    {
+        _log.Finish();
+        try
+        {
+            _isMoved = Move() is not null;
+            _file.Finish();
+            if (_isMoved) Empty();
+        }
+        catch (SqliteException e) when (JournalFile.IsPassing(e))
+        {
+            _isMoved = false;
+        }
+    }
+
+    // The next start would read all of it, to find nothing of use. Whoever reads the file now keeps it as it is.
+    private void Empty()
+    {
+        if (_log.Length > PacedSync.ShortBytes)
+        {
+            // A write that changes nothing begins the log anew. Only once that is on the disk may the rest be cut: the
+            // first transactions of a log without its last ones would take the file's pages back in time.
+            JournalFile.Execute(connection, $"PRAGMA application_id = {StoreFile.ApplicationId}");
+            _log.Finish();
+            if (Move() == 1) _log.Shorten();
+        }
+
+        _isMoved = Move("TRUNCATE") is not null;
+    }
+
+    // How many pages it has, if all are in the file now: not while somebody reads what that was before.
+    private long? Move(string mode = "PASSIVE")
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = $"PRAGMA wal_checkpoint({mode})";
+        using var reader = command.ExecuteReader();
+        return reader.Read() && reader.GetInt64(0) == 0 && reader.GetInt64(1) == reader.GetInt64(2)
+            ? reader.GetInt64(1)
+            : null;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _log.Dispose();
+        _file.Dispose();
+    }
+}
