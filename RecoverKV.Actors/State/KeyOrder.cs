@@ -156,7 +156,7 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
             else (high, at) = (at, at - step);
         }
 
-        return low == high ? low : IndexIn(leaf, key, low, high);
+        return IndexIn(leaf, key, low, high);
     }
 
     private int IndexIn(Leaf leaf, ReadOnlySpan<byte> key, int low, int high)

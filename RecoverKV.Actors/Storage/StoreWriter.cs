@@ -166,8 +166,8 @@ internal sealed class StoreWriter : ReceiveActor
     {
         Close();
         var isOfNoUse = _isDamaged || !File.Exists(_path);
-        foreach (var log in isOfNoUse ? new[] { by + "-wal" } : [_path + "-wal", by + "-wal"])
-            if (File.Exists(log) && new FileInfo(log).Length > 0) throw new IOException($"{log} is still in use");
+        foreach (var file in isOfNoUse ? new[] { by } : [_path, by])
+            if (StoreLog.LengthOf(file) > 0) throw new IOException($"{file}-wal is still in use");
         foreach (var file in JournalFile.Files(_path).Where(f => f != _path)) File.Delete(file);
         DurableFiles.Move(by, _path);
         _isDamaged = false;
