@@ -69,8 +69,33 @@ internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int
         }
         while (!until.IsCompleted);
         await until;
-        return (await Task.WhenAll(puts)).Order().ElementAt(puts.Count * 99 / 100);
+        return P99(await Task.WhenAll(puts));
     }
+
+    /// <summary>Overwrites by so many callers, each one behind the other; p99 in milliseconds.</summary>
+    /// <param name="callers">How many.</param>
+    /// <param name="isEnough">Told how many are done.</param>
+    public async Task<double> P99Async(int callers, Func<int, bool> isEnough)
+    {
+        var done = 0;
+        var times = await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
+        {
+            var own = new List<double>();
+            do
+            {
+                var begun = Stopwatch.GetTimestamp();
+                await PutAsync(Random.Shared.Next(keys));
+                own.Add(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
+            }
+            while (!isEnough(Interlocked.Increment(ref done)));
+            return own;
+        }));
+        return P99([.. times.SelectMany(own => own)]);
+    }
+
+    private static double P99(double[] times) => times.Order().ElementAt((int)(times.Length * 0.99));
+
+    public Task CheckpointAllAsync() => Task.WhenAll(Nodes.Select(CheckpointAsync));
 
     public Task CheckpointAsync(string node) => client.CheckpointAsync(node, cancellation);
 

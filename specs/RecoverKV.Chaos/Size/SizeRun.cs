@@ -10,9 +10,12 @@ namespace RecoverKV.Chaos.Size;
 /// <param name="cancellation">Ends the run.</param>
 internal sealed class SizeRun(int keys, TextWriter output, CancellationToken cancellation)
 {
+    // Behind a checkpoint: too few for the next one to be due.
+    private const int Undisturbed = 250_000;
+
     // Between two kills: enough for several checkpoints, as it takes that long to see whether they keep up.
     private const int Overwrites = 1_700_000;
-    private const int Scans = 10_000, Rows = 100, Parts = 6;
+    private const int Scans = 10_000, Rows = 100, Parts = 6, Callers = 256;
     private static readonly TimeSpan Steady = TimeSpan.FromSeconds(12);
     private readonly SizeTable _table = new(output);
 
@@ -23,10 +26,11 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
         {
             _table.Add("memory of the largest node when all keys are put, MB", store.Resident, "N0");
             await RestartAsync(store, "right after all keys were put");
-            await Task.WhenAll(store.Nodes.Select(store.CheckpointAsync));
+            await store.CheckpointAllAsync();
             for (var i = 0; i < runs; i++) await RestartAsync(store, "after a checkpoint");
             for (var i = 0; i < runs; i++) await ScanAsync(store.Client);
             for (var i = 0; i < runs; i++) await DisturbAsync(store);
+            for (var i = 0; i < runs; i++) await DisturbCallersAsync(store);
             for (var i = 0; i < runs; i++)
             {
                 await OverwriteAsync(store, Overwrites, "under full load");
@@ -83,6 +87,15 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
             await ReadAsync(
                 KeyRange.Prefix(LargeStore.KeyOf(Random.Shared.Next(keys / Rows) * Rows)[..^2]), Math.Min(Rows, keys));
         _table.Add("scan of 100 rows by prefix, one caller, mean ms", clock.Elapsed.TotalMilliseconds / Scans, "0.00");
+    }
+
+    private async Task DisturbCallersAsync(LargeStore store)
+    {
+        await store.CheckpointAllAsync();
+        _table.Add($"p99 of puts by {Callers} callers, ms", await store.P99Async(Callers, done => done >= Undisturbed));
+        var all = store.CheckpointAllAsync();
+        _table.Add("the same while all three checkpoint", await store.P99Async(Callers, _ => all.IsCompleted));
+        await all;
     }
 
     private async Task DisturbAsync(LargeStore store)
