@@ -253,7 +253,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
                 await store.PartitionAsync(server, [.. store.Servers.Where(s => s != server)], cancellation);
                 return true;
             }
-            catch (NotAllowedException) when (clock.Elapsed < patience)
+            catch (NotAllowedException) when (_disturbed && clock.Elapsed < patience)
             {
                 return false;
             }

@@ -30,10 +30,13 @@ public sealed class CheckSpec
     [Fact]
     public async Task What_the_store_does_not_allow_is_not_run()
     {
-        var results = await RunAsync(new MemoryStore { Allows = false });
+        var store = new MemoryStore { Allows = false };
+        var results = await RunAsync(store);
         Assert.Equal([3, 4, 5, 7, 8, 9], Indexes(results, Verdict.NotRun));
         Assert.All(results.Where(r => r.Verdict == Verdict.NotRun), r => Assert.Equal("chaos is off", r.Seen));
         Assert.Equal("4 of 10 passed, 6 not run", CheckTable.Summary(results));
+        // No order is given again, as if its server were starting.
+        Assert.Equal(6, store.Refused);
     }
 
     [Fact]
@@ -75,6 +78,8 @@ public sealed class CheckSpec
         public bool ShowsOldInPartition { get; init; }
 
         public bool Allows { get; init; } = true;
+
+        public int Refused { get; private set; }
 
         public bool ForgetsWhenStopped { get; init; }
 
@@ -137,7 +142,9 @@ public sealed class CheckSpec
 
         private void Allow()
         {
-            if (!Allows) throw new NotAllowedException("chaos is off");
+            if (Allows) return;
+            Refused++;
+            throw new NotAllowedException("chaos is off");
         }
     }
 }
