@@ -5,8 +5,11 @@ namespace RecoverKV.MultiNode.Specs;
 /// <summary>R6: a node that was away asks its peers for exactly what it missed.</summary>
 public sealed class RejoinSpec
 {
-    // Slow machines must not ask twice: the counts below are exact.
-    private const string PatientFetches = "recoverkv.fetch-timeout = 20s";
+    // Slow machines must not ask twice. But the chunk that an election overtakes comes again (HealingSpec), and a node
+    // is taken in by one: so chunks are far smaller than what the node has already.
+    private const int Chunk = 25;
+    private static readonly string PatientFetches =
+        $"recoverkv.fetch-timeout = 20s\nrecoverkv.fetch.entries = {Chunk}\nrecoverkv.fetch.in-flight = 1";
 
     [Theory]
     // The peers have what is missing in memory.
@@ -22,12 +25,14 @@ public sealed class RejoinSpec
         var down = cluster.Nodes.First(n => n != sequencer);
         await down.CrashAsync();
         await Load.WriteAsync(cluster, "meanwhile", 3000);
-        var after = (await cluster.StatusesAsync())[sequencer]!.CommittedUid;
-        Assert.True(after >= before + 3000);
+        var after = (await cluster.StatusesAsync())[sequencer]!;
+        var missed = after.CommittedUid - before;
+        Assert.True(missed >= 3000);
 
         await cluster.StartAsync(down);
         await cluster.AssertAllEqualAsync();
-        Assert.Equal(after - before, await down.FetchedUidsAsync());
+        var elections = (await cluster.StatusesAsync())[down]!.Epoch - after.Epoch;
+        Assert.InRange(await down.FetchedUidsAsync(), missed, missed + elections * Chunk);
         // Nobody else had a gap.
         foreach (var node in cluster.Nodes.Where(n => n != down)) Assert.Equal(0, await node.FetchedUidsAsync());
     }
@@ -43,12 +48,14 @@ public sealed class RejoinSpec
         await cluster.IsolateAsync(away);
         await cluster.WaitUntilAsync("the node has no lease", s => !s.IsAlive(away));
         await Load.WriteAsync(cluster, "meanwhile", 1000);
-        var after = (await cluster.StatusesAsync())[sequencer]!.CommittedUid;
+        var after = (await cluster.StatusesAsync())[sequencer]!;
+        var missed = after.CommittedUid - before;
 
         await cluster.HealAsync();
         await cluster.AssertAllEqualAsync();
+        var elections = (await cluster.StatusesAsync())[away]!.Epoch - after.Epoch;
         // The sequencer itself re-sends what was under way when the link was cut.
-        Assert.InRange(await away.FetchedUidsAsync(), 1, after - before);
+        Assert.InRange(await away.FetchedUidsAsync(), 1, missed + elections * Chunk);
     }
 
     [Fact]

@@ -66,6 +66,20 @@ public sealed class HealingSpec
     }
 
     [Fact]
+    public void R6_what_an_election_overtakes_is_not_taken_but_asked_of_the_donor()
+    {
+        var kit = Zombie([Batch(1, 1, 2)]);
+        kit.Receive(1, new Commit(E(1), U(5))).Exactly(Asks(1, 1, 3, 5));
+        kit.Receive(1, new RequestPromise(E(2), E(1)));
+        kit.DiskCatchesUp();
+        kit.Receive(1, Sends(1, Batch(1, 3, 5))).Nothing();
+        kit.Receive(1, new Synchronize(E(2), kit.Core.View, U(5), Node(1)))
+            .Exactly(To(1, new Synchronized(E(2), U(2))), To(1, new Fetch(E(2), 2, Range(3, 5))));
+        kit.Receive(1, new Entries(E(2), 2, [Batch(1, 3, 5)])).Exactly(Journals(Batch(1, 3, 5), committed: 5));
+        Assert.Equal(6L, kit.Core.FetchedUids);
+    }
+
+    [Fact]
     public void R6_a_peer_that_is_silent_or_has_nothing_is_replaced_by_another()
     {
         var silent = Gaps();
