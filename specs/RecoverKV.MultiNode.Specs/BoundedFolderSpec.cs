@@ -1,7 +1,9 @@
 using System.Globalization;
 using RecoverKV.Client;
+using RecoverKV.Specs;
+using RecoverKV.Specs.Host;
 
-namespace RecoverKV.Specs.Host;
+namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R10: a data folder grows with the data, and not with the number of writes.</summary>
 public sealed class BoundedFolderSpec : IDisposable

@@ -1,4 +1,6 @@
-namespace RecoverKV.Specs.Host;
+using RecoverKV.Specs.Host;
+
+namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>Nodes with other frames than the default, and clients that know it from them only.</summary>
 public sealed class FrameSizeSpec : IDisposable

@@ -1,7 +1,9 @@
 using System.Globalization;
 using RecoverKV.Client;
+using RecoverKV.Specs;
+using RecoverKV.Specs.Host;
 
-namespace RecoverKV.Specs.Host;
+namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A store without room for more data: it says so, serves what it has, and goes on when there is
 /// room.</summary>
