@@ -282,11 +282,10 @@ internal sealed partial class WritePipeline
             return null;
         }
 
-        // Half of all writes in each message: while one is stored, the next one is on its way.
-        var most = Math.Clamp((ready + _flights.Calls + 1) / 2, Timing.MessageFew, Timing.MessageCalls);
-        var writes = new List<PendingWrite>(Math.Min(ready, most));
+        // All that wait: each message costs every replica a write to its disk, and three messages between nodes.
+        var writes = new List<PendingWrite>(Math.Min(ready, Timing.MessageCalls));
         var room = table.MessageBytes;
-        while (_window.HasRoom && _again.TryPeek(out var write) && Fits(write, writes.Count, most, room))
+        while (_window.HasRoom && _again.TryPeek(out var write) && Fits(write, writes.Count, room))
         {
             _again.Dequeue();
             write.Queued = false;
@@ -302,16 +301,16 @@ internal sealed partial class WritePipeline
             room -= write.Bytes;
         }
 
-        CollectWaiting(writes, most, room);
+        CollectWaiting(writes, room);
         if (writes.Count == 0) return null;
         var flight = _flights.Depart(now, writes.Count);
         foreach (var write in writes) write.Sent(sequencer, flight, now);
         return new Message(sequencer, writes, _session?.LowWater ?? 0, table.View.Cluster);
     }
 
-    private void CollectWaiting(List<PendingWrite> writes, int most, int room)
+    private void CollectWaiting(List<PendingWrite> writes, int room)
     {
-        while (_window.HasRoom && _waiting.First is { } write && Fits(write, writes.Count, most, room))
+        while (_window.HasRoom && _waiting.First is { } write && Fits(write, writes.Count, room))
         {
             if (write.Task.IsCompleted)
             {
@@ -352,8 +351,8 @@ internal sealed partial class WritePipeline
         if (!write.Task.IsCompleted) _waiting.AddBack(write);
     }
 
-    private static bool Fits(PendingWrite write, int count, int most, int room) =>
-        count == 0 || count < most && write.Bytes <= room;
+    private static bool Fits(PendingWrite write, int count, int room) =>
+        count == 0 || count < Timing.MessageCalls && write.Bytes <= room;
 
     /// <summary>What to send where. Only writes without a wire form yet get the low-water mark.</summary>
     private sealed record Message(NodeRoute To, List<PendingWrite> Writes, long LowWater, Guid Store);

@@ -15,23 +15,21 @@ public sealed class WritePipelineSpec
     public async Task Calls_that_come_while_messages_are_unanswered_go_together()
     {
         await _h.OpenSessionAsync();
-        var calls = Enumerable.Range(0, 100).Select(i => _h.Put($"k{i}")).ToArray();
+        var calls = Enumerable.Range(0, 600).Select(i => _h.Put($"k{i}")).ToArray();
 
-        // Each message has at least as many calls as the last one, and of many calls no more than half.
+        // A message takes all that wait, as far as it can; beside others at least as many as the last one.
         Assert.Equal([1, 1, 1], Sizes());
         _h.Answer(7, 2, WriteStatus.Done);
-        Assert.Equal([1, 1, 1, 50], Sizes());
+        Assert.Equal([1, 1, 1, 512], Sizes());
         _h.Answer(7, 3, WriteStatus.Done);
         _h.Answer(7, 4, WriteStatus.Done);
-        Assert.Equal([1, 1, 1, 50], Sizes());
+        Assert.Equal([1, 1, 1, 512], Sizes());
         _h.Answer(7, 5, WriteStatus.Done);
-        Assert.Equal([1, 1, 1, 50, 32], Sizes());
-        _h.Answer(7, 55, WriteStatus.Done);
 
-        Assert.Equal([1, 1, 1, 50, 32, 15], Sizes());
-        Assert.Equal(Enumerable.Range(2, 100).Select(n => (long)n), _h.Requests.Select(r => r.Request.Number));
-        Assert.Equal("k99", _h.Requests[^1].Request.Operations[0].Key.ToString());
-        Assert.Equal(5, calls.Count(c => c.IsCompleted));
+        Assert.Equal([1, 1, 1, 512, 85], Sizes());
+        Assert.Equal(Enumerable.Range(2, 600).Select(n => (long)n), _h.Requests.Select(r => r.Request.Number));
+        Assert.Equal("k599", _h.Requests[^1].Request.Operations[0].Key.ToString());
+        Assert.Equal(4, calls.Count(c => c.IsCompleted));
 
         IEnumerable<int> Sizes() => _h.Sent.Select(s => ((WriteBatch)s.Message).Requests.Count);
     }
