@@ -48,8 +48,8 @@ internal sealed class ReplicaJournalSetup(string path, Durability durability, st
 internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 {
     // Replayed events that the replica has not applied yet: bounds the memory of a replay, as each may have
-    // batch.bytes; and the collector moves what it meets of them.
-    private const int ReplayAhead = 24;
+    // batch.bytes. And about so many requests in them, as the collector moves each one that it meets.
+    private const int EventsAhead = 24, RequestsAhead = 2048;
     private readonly ReplicaJournalSetup _setup = Context.System.Settings.Setup.Get<ReplicaJournalSetup>().Value;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
     private readonly Strand _strand = Strands.Of(Context.System);
@@ -285,7 +285,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
                 throw new FormatException($"event {row.Number} follows event {before}: those between are missing");
             before = row.Number;
             sent++;
-            WaitForRoom(replica);
+            WaitForRoom(replica, row.Fact);
             replica.Tell(
                 new ReplayedMessage(new Persistent(row.Fact, row.Number, id, "", false, null, writer)),
                 ActorRefs.NoSender);
@@ -298,10 +298,12 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         return highest;
     }
 
-    private static void WaitForRoom(IActorRef replica)
+    private static void WaitForRoom(IActorRef replica, Fact next)
     {
         if (replica is not ActorRefWithCell local) return;
+        var requests = (next as EntriesAppended)?.Batch.Requests.Count ?? 0;
+        var ahead = Math.Clamp(RequestsAhead / (requests + 1), 1, EventsAhead);
         var wait = new SpinWait();
-        while (local.Underlying.NumberOfMessages > ReplayAhead && !local.IsTerminated) wait.SpinOnce();
+        while (local.Underlying.NumberOfMessages > ahead && !local.IsTerminated) wait.SpinOnce();
     }
 }
