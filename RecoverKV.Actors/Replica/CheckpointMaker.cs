@@ -50,6 +50,9 @@ internal sealed class CheckpointMaker(
     private Action? _whenLast;
     private bool _isWaiting;
 
+    // Whether the last one has kept the room of its log for the next.
+    private bool _hasHurried;
+
     // The one that there is; and whether the one under way takes its place.
     private bool _isDamaged, _isAnew;
     private TimeSpan _notBefore = TimeSpan.MinValue;
@@ -92,6 +95,11 @@ internal sealed class CheckpointMaker(
         else if (!core.TakesState && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now))))
         {
             Begin();
+        }
+        else if (_hasHurried && !_times.IsWritten)
+        {
+            _hasHurried = false;
+            writer.Tell(StoreWriter.MoveLog.Instance);
         }
     }
 
@@ -161,8 +169,9 @@ internal sealed class CheckpointMaker(
         else if (!core.MayFinish(making) || IsInTheWay(now)) _isWaiting = true;
         else
         {
+            _hasHurried = _whenLast is null && FallsBehind(delay);
             writer.Tell(new StoreWriter.Finish(
-                new StoreHead(folder.PersistenceId, core.Cluster, making.State.Totals, making.Base)));
+                new StoreHead(folder.PersistenceId, core.Cluster, making.State.Totals, making.Base), _hasHurried));
         }
     }
 
@@ -174,10 +183,12 @@ internal sealed class CheckpointMaker(
     // None before a stop, for which nothing else goes on. Who asked for one waits for it. And where writes go on, a
     // start would have more and more to replay: the less it keeps up with them, the less it rests.
     private int RestBehind(double delay) =>
-        _whenLast is not null || _times.IsWritten && delay >= FarOverdue ? 0
+        _whenLast is not null || FallsBehind(delay) ? 0
         : _waiting.Count + _asking.Count > 0 || delay >= Overdue ? Rest
         : _times.IsWritten && delay >= 0 ? LoadRest
         : QuietRest;
+
+    private bool FallsBehind(double delay) => _times.IsWritten && delay >= FarOverdue;
 
     /// <summary>The one that there is cannot be read. It is made anew, of memory, which has everything.</summary>
     public void IsDamaged(Exception cause)

@@ -32,9 +32,9 @@ internal sealed class PacedSync(string path) : IDisposable
     /// to the rest.
     /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
-    public void Run() => _from = Sync(_from, _from + Ahead);
+    public void Run() => _from = Sync(_from, _from + Ahead, rests: true);
 
-    private long Sync(long from, long to)
+    private long Sync(long from, long to, bool rests)
     {
         if (!OperatingSystem.IsLinux() || !File.Exists(path)) return from;
         var end = Math.Min(to, RandomAccess.GetLength(Opened));
@@ -47,7 +47,7 @@ internal sealed class PacedSync(string path) : IDisposable
                     $"{path} cannot be synced: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
             var took = Stopwatch.GetElapsedTime(begun);
             if (took <= Nothing) continue;
-            if (from + Step < end) Rest(took);
+            if (rests && from + Step < end) Rest(took);
             last = from;
         }
 
@@ -78,10 +78,11 @@ internal sealed class PacedSync(string path) : IDisposable
         _file ??= File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
     /// <summary>All that was written is on the disk when it returns.</summary>
+    /// <param name="rests">Whether there are rests between the steps.</param>
     /// <exception cref="IOException">The disk fails.</exception>
-    public void Finish()
+    public void Finish(bool rests = true)
     {
-        Sync(0, long.MaxValue);
+        Sync(0, long.MaxValue, rests);
         RandomAccess.FlushToDisk(Opened);
     }
 

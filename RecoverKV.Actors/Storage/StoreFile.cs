@@ -218,7 +218,9 @@ internal sealed class StoreFile : IDisposable
     }
 
     /// <summary>All changes are written: from now on it is of another uid, on the disk.</summary>
-    public void Finish(StoreHead head)
+    /// <param name="head">What it says of itself then.</param>
+    /// <param name="hurries">See <see cref="StoreLog.Sync"/>.</param>
+    public void Finish(StoreHead head, bool hurries = false)
     {
         JournalFile.Execute(_connection, string.Create(
             CultureInfo.InvariantCulture, $"DELETE FROM history WHERE last < {_historyFrom}"));
@@ -229,7 +231,7 @@ internal sealed class StoreFile : IDisposable
         // log anew.
         JournalFile.Execute(_connection, "COMMIT");
         DurableFiles.FlushFolder(_folder);
-        Sync();
+        _log.Sync(hurries);
         // What it keeps in memory is of no use until the next one.
         _keys?.Dispose();
         _keys = null;

@@ -49,14 +49,16 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
 
     /// <summary>All that was written is on the disk. Where that is full it stays in the log of the file, until there is
     /// room.</summary>
-    public void Sync()
+    /// <param name="hurries">Whether the next transaction follows soon: then there are no rests, and the log keeps its
+    /// room for it. To give that back and to get it again takes a fifth of the time of a checkpoint.</param>
+    public void Sync(bool hurries = false)
     {
-        _log.Finish();
+        _log.Finish(rests: !hurries);
         try
         {
             _isMoved = Move() is not null;
-            _file.Finish();
-            if (_isMoved) Empty();
+            _file.Finish(rests: !hurries);
+            if (_isMoved) Empty(keepsRoom: hurries);
         }
         catch (SqliteException e) when (JournalFile.IsPassing(e))
         {
@@ -65,15 +67,17 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
     }
 
     // The next start would read all of it, to find nothing of use. Whoever reads the file now keeps it as it is.
-    private void Empty()
+    private void Empty(bool keepsRoom)
     {
         if (_log.Length > PacedSync.ShortBytes)
         {
-            // A write that changes nothing begins the log anew. Only once that is on the disk may the rest be cut: the
-            // first transactions of a log without its last ones would take the file's pages back in time.
+            // A write that changes nothing begins the log anew. Only once that is on the disk may the rest be cut, or
+            // written over: the first transactions of a log without its last ones would take the file back in time.
             JournalFile.Execute(connection, $"PRAGMA application_id = {StoreFile.ApplicationId}");
             _log.Finish();
-            if (Move() == 1) _log.Shorten();
+            var isBegunAnew = Move() == 1;
+            if (isBegunAnew && keepsRoom) return;
+            if (isBegunAnew) _log.Shorten();
         }
 
         _isMoved = Move("TRUNCATE") is not null;

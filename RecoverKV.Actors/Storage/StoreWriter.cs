@@ -19,8 +19,8 @@ internal sealed class StoreWriter : ReceiveActor
     private bool _isDamaged;
     private bool _isAnew;
 
-    /// <summary>The checkpoint has been read: move what an earlier run has left in its log. Before all others, and
-    /// without an answer: where it fails, the next checkpoint tries again.</summary>
+    /// <summary>Move what an earlier run has left in the log of the file, and give the log's room back. Not while a
+    /// checkpoint is written, and without an answer: where it fails, the next checkpoint tries again.</summary>
     public sealed class MoveLog
     {
         /// <summary>The only one.</summary>
@@ -34,8 +34,9 @@ internal sealed class StoreWriter : ReceiveActor
     /// <summary>Write a part, and rest so many times as long as that took.</summary>
     public sealed record Write(StatePart Part, int Rest = 0);
 
-    /// <summary>All is written.</summary>
-    public sealed record Finish(StoreHead Head);
+    /// <summary>All is written. One that hurries leaves the room of its log to the next one, or to
+    /// <see cref="MoveLog"/>.</summary>
+    public sealed record Finish(StoreHead Head, bool Hurries = false);
 
     /// <summary>Asks for the next part.</summary>
     public sealed class More
@@ -81,7 +82,7 @@ internal sealed class StoreWriter : ReceiveActor
         Receive<MoveLog>(_ =>
         {
             if (File.Exists(_path) && StoreLog.LengthOf(_path) > 0)
-                Attempt(() => (_file = StoreFile.Open(_path)).Sync(), Abandon);
+                Attempt(() => (_file ??= StoreFile.Open(_path)).Sync(), Abandon);
         });
         Receive<Begin>(begin => Work(() =>
         {
@@ -96,7 +97,7 @@ internal sealed class StoreWriter : ReceiveActor
         {
             Tried(() =>
             {
-                _file!.Finish(finish.Head);
+                _file!.Finish(finish.Head, finish.Hurries);
                 if (_isAnew) Replace(AnewPath);
                 CheckIs(finish.Head.Base.Applied);
                 Context.Parent.Tell(new Done(finish.Head, new FileInfo(_path).Length));

@@ -41,12 +41,12 @@ public sealed class CheckpointMakerSpec : TestKit
     }
 
     // It is asked for parts as long as there are any; what it then says, if anything.
-    private object? HandOver()
+    private object? HandOver(CheckpointMaker? maker = null)
     {
         object? next;
         do
         {
-            _maker.Next(_kit.Now);
+            (maker ?? _maker).Next(_kit.Now);
             next = _writer.HasMessages ? _writer.ReceiveOne() : null;
         }
         while (next is StoreWriter.Write);
@@ -217,6 +217,29 @@ public sealed class CheckpointMakerSpec : TestKit
             Assert.Equal(rest, _writer.ExpectMsg<StoreWriter.Write>().Rest);
             _kit.Later(1);
         }
+    }
+
+    [Theory]
+    [InlineData(20_000, true)]
+    [InlineData(100_000, false)]
+    public void One_that_falls_behind_keeps_the_room_of_its_log_until_the_load_ends(long writes, bool hurries)
+    {
+        var maker = BeginLarge(writes);
+        Write(CheckpointTimes.QuietWrites);
+        _kit.Later(1000);
+        maker.Tick(_kit.Now);
+        var finish = Assert.IsType<StoreWriter.Finish>(HandOver(maker));
+        Assert.Equal(hurries, finish.Hurries);
+        maker.Done(_kit.Now, new StoreWriter.Done(finish.Head, 1));
+        // So that no other one begins, which would see to it.
+        _kit.Receive(3, new FetchState(E(1), 1, finish.Head.Base.Applied, null));
+        maker.Tick(_kit.Now);
+        Assert.False(_writer.HasMessages);
+        _kit.Later(1000);
+        maker.Tick(_kit.Now);
+        maker.Tick(_kit.Now);
+        if (hurries) _writer.ExpectMsg<StoreWriter.MoveLog>();
+        Assert.False(_writer.HasMessages);
     }
 
     // The writer does all that it was given, and only then the replica hears of it; how many parts each time.

@@ -50,7 +50,7 @@ public sealed class StoreWriterSpec : TestKit
     private void Do(params WriteOperation[] operations) =>
         _state.Apply(_state.Applied.Next, Write(1, _state.Applied.Value, operations));
 
-    private object Save()
+    private object Save(bool hurries = false, Action? beforeEnd = null)
     {
         var capture = _state.Capture();
         _replica.Send(_writer, new StoreWriter.Begin(capture.IsAll ? null : _last));
@@ -61,8 +61,9 @@ public sealed class StoreWriterSpec : TestKit
         }
 
         if (_replica.ExpectMsg<object>(Patience) is StoreWriter.Failed wrong) return wrong;
+        beforeEnd?.Invoke();
         _replica.Send(_writer, new StoreWriter.Finish(new StoreHead(
-            Replica, Guid.Empty, capture.Totals, LogBase.None with { Applied = capture.Uid })));
+            Replica, Guid.Empty, capture.Totals, LogBase.None with { Applied = capture.Uid }), hurries));
         var ended = _replica.ExpectMsg<object>(Patience);
         if (ended is StoreWriter.Done) _last = capture.Uid;
         return ended;
@@ -99,6 +100,44 @@ public sealed class StoreWriterSpec : TestKit
         AwaitCondition(() => StoreLog.LengthOf(store) == 0, Patience);
         Stop();
         Assert.Equal(expected, start.Load().State.Digest);
+    }
+
+    [Fact]
+    public void Nothing_counts_of_a_log_whose_room_is_kept_and_it_is_given_back_later()
+    {
+        void PutAll(char filling)
+        {
+            for (var i = 0; i < 30; i++) Do(Put($"k{i}", new string(filling, 100_000)));
+        }
+
+        Assert.IsType<StoreWriter.Done>(Save());
+        // So that the log has two transactions.
+        using (var reader = StoreReader.OpenForReading(Store))
+        {
+            JournalFile.Execute(reader, "BEGIN");
+            Assert.Empty(StoreRows.Keys(reader, null));
+            Do(Put("k0", "first"));
+            Assert.IsType<StoreWriter.Done>(Save());
+            PutAll('a');
+            Assert.IsType<StoreWriter.Done>(Save(hurries: true, beforeEnd: reader.Close));
+        }
+
+        // Power fails while the next one is written: of that only a page amid the log has come to the disk.
+        var log = File.ReadAllBytes(Store + "-wal");
+        Assert.True(log.Length > PacedSync.ShortBytes);
+        log.AsSpan(log.Length / 2, PageSize).Fill(0xFF);
+        var copy = _folder.File("copy.db");
+        File.Copy(Store, copy);
+        File.WriteAllBytes(copy + "-wal", log);
+        Assert.Equal(_state.Digest, StoreReader.Load(copy, new KeyValueState())!.Totals.Digest);
+
+        PutAll('b');
+        Assert.IsType<StoreWriter.Done>(Save(hurries: true));
+        _replica.Send(_writer, StoreWriter.MoveLog.Instance);
+        AwaitCondition(() => StoreLog.LengthOf(Store) == 0, Patience);
+        Stop();
+        Assert.False(File.Exists(Store + "-wal"));
+        Assert.Equal(_state.Digest, StoreReader.Load(Store, new KeyValueState())!.Totals.Digest);
     }
 
     /// <summary>The journal forgets what a checkpoint has: it must be where a start looks for it.</summary>
