@@ -7,8 +7,8 @@ public sealed class RejoinSpec
 {
     // Slow machines must not ask twice. But the chunk that an election overtakes comes again (HealingSpec), and a node
     // is taken in by one: so chunks are far smaller than what the node has already.
-    private const int Chunk = 25;
-    private static readonly string PatientFetches =
+    internal const int Chunk = 25;
+    internal static readonly string PatientFetches =
         $"recoverkv.fetch-timeout = 20s\nrecoverkv.fetch.entries = {Chunk}\nrecoverkv.fetch.in-flight = 1";
 
     [Theory]

@@ -11,7 +11,7 @@ public sealed class WipedFolderSpec
     [Fact]
     public async Task A_wiped_node_receives_everything_under_a_new_incarnation()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        await using var cluster = await TestCluster.StartAsync(3, RejoinSpec.PatientFetches);
         await Load.WriteAsync(cluster, "before", 500);
         var wiped = cluster.Nodes[1];
         var identity = Identity(wiped);
@@ -21,9 +21,9 @@ public sealed class WipedFolderSpec
         await cluster.StartAsync(wiped);
         Assert.NotEqual(identity, Identity(wiped));
         await cluster.AssertAllEqualAsync();
-        var uid = (await cluster.StatusesAsync())[wiped]!.Uid;
-        // What the election that takes it in overtakes comes twice.
-        Assert.True(await wiped.FetchedUidsAsync() >= uid);
+        var status = (await cluster.StatusesAsync())[wiped]!;
+        // Each election may overtake a chunk, which comes twice then.
+        Assert.InRange(await wiped.FetchedUidsAsync(), status.Uid, status.Uid + status.Epoch * RejoinSpec.Chunk);
 
         // From now on it counts like any other: it and one old member are a majority.
         await cluster.Nodes.First(n => n != wiped).CrashAsync();
