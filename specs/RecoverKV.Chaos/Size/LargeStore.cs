@@ -11,7 +11,7 @@ namespace RecoverKV.Chaos.Size;
 internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int keys, CancellationToken cancellation)
 {
     /// <summary>Callers of a full load.</summary>
-    public const int Callers = 1024;
+    public const int FullLoad = 1024;
 
     /// <summary>Puts a second of a steady load.</summary>
     public const int Rate = 2000;
@@ -131,7 +131,7 @@ internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int
     private Task LoadAsync(int count, Func<int, int> key)
     {
         var next = -1;
-        return Task.WhenAll(Enumerable.Range(0, Callers).Select(async _ =>
+        return Task.WhenAll(Enumerable.Range(0, FullLoad).Select(async _ =>
         {
             while (Interlocked.Increment(ref next) is var i && i < count) await PutAsync(key(i));
         }));

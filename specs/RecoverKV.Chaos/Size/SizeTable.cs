@@ -25,7 +25,7 @@ internal sealed class SizeTable(TextWriter output)
 
         {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC. Three nodes with the default settings, and their load, on one machine of
         {Environment.ProcessorCount} cores. Keys of 16 bytes, values of 100; overwrites are of keys in any order.
-        Full load is {LargeStore.Callers:N0} callers, steady load {LargeStore.Rate:N0} puts a second. In the end all
+        Full load is {LargeStore.FullLoad:N0} callers, steady load {LargeStore.Rate:N0} puts a second. In the end all
         replicas were equal, and had one revision for each put.
 
         | what | median (range) |
