@@ -31,8 +31,9 @@ internal sealed class PacedSync(string path) : IDisposable
     /// <summary>What was appended since the last time is on the disk then, for the most part; <see cref="Finish"/> sees
     /// to the rest.
     /// </summary>
+    /// <param name="end">About where it ends, if the file may be longer.</param>
     /// <exception cref="IOException">The disk fails.</exception>
-    public void Run() => _from = Sync(_from, _from + Ahead, rests: true);
+    public void Run(long end = long.MaxValue) => _from = Sync(_from, Math.Min(end, _from + Ahead), rests: true);
 
     private long Sync(long from, long to, bool rests)
     {

@@ -24,7 +24,7 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
     public static void Leave(SqliteConnection reader, string path)
     {
         if (LengthOf(path) <= PacedSync.ShortBytes) return;
-        using (var log = new PacedSync(path + "-wal")) log.Finish();
+        using (var log = new PacedSync(path + "-wal")) log.Finish(rests: false);
         DurableFiles.FlushFolder(Path.GetDirectoryName(path)!);
         raw.sqlite3_db_config(reader.Handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
     }
@@ -35,10 +35,18 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
         // There may be room by now, or nobody reads it any more.
         if (!_isMoved) Sync();
         _log.Begin();
+        _ = Written(resets: true);
     }
 
     /// <summary>Brings most of what the transaction has written so far to the disk.</summary>
-    public void Run() => _log.Run();
+    public void Run() => _log.Run(end: Written(resets: false));
+
+    // Bytes of the pages that SQLite has put into the log.
+    private long Written(bool resets)
+    {
+        raw.sqlite3_db_status(connection.Handle, raw.SQLITE_DBSTATUS_CACHE_WRITE, out var pages, out _, resets ? 1 : 0);
+        return (long)pages * StoreFile.PageBytes;
+    }
 
     /// <summary>Moves it into the file, and most of that to the disk, without care for a loss of power.</summary>
     public void MoveUnsynced()
@@ -50,7 +58,7 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
     /// <summary>All that was written is on the disk. Where that is full it stays in the log of the file, until there is
     /// room.</summary>
     /// <param name="hurries">Whether the next transaction follows soon: then there are no rests, and the log keeps its
-    /// room for it. To give that back and to get it again takes a fifth of the time of a checkpoint.</param>
+    /// room for it.</param>
     public void Sync(bool hurries = false)
     {
         _log.Finish(rests: !hurries);
