@@ -206,7 +206,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         catch (Exception e)
         {
             var cause = e;
-            while (cause.InnerException != null) cause = cause.InnerException;
+            while (cause.InnerException is not null) cause = cause.InnerException;
             throw new NodeFailedException(
                 settings.AkkaOverrides.IsEmpty || cause is SocketException or IOException
                     ? $"{settings.Self.Node} cannot listen on {settings.BindHost}:{settings.BindPort}: {cause.Message}"

@@ -54,7 +54,7 @@ internal sealed class GatewayActor : UntypedActor
             case ClientConnection.Gone:
                 _replica?.Forward(message);
                 break;
-            case IClientMessage when _replica != null:
+            case IClientMessage when _replica is not null:
                 _replica.Forward(message);
                 break;
             case IClientMessage:
@@ -68,7 +68,7 @@ internal sealed class GatewayActor : UntypedActor
 
     private bool Allows(string? secret) =>
         _settings.Chaos
-        || _settings.ChaosSecret.Length > 0 && secret != null && CryptographicOperations.FixedTimeEquals(
+        || _settings.ChaosSecret.Length > 0 && secret is not null && CryptographicOperations.FixedTimeEquals(
             Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(_settings.ChaosSecret));
 
     private void Refuse(long id) => Sender.Tell(new AdminReply(id, false, "this node has recoverkv.chaos = off"));
@@ -82,7 +82,7 @@ internal sealed class GatewayActor : UntypedActor
             return;
         }
 
-        if (_replica == null)
+        if (_replica is null)
         {
             Sender.Tell(new AdminReply(stop.Id, false, OutOfService));
             return;

@@ -92,7 +92,7 @@ public sealed partial class ReplicaCore
     // From here on as after a loss that the host knows of.
     private void DoubtDisk(string reason, bool isLoud = false)
     {
-        if (_lost != null) return;
+        if (_lost is not null) return;
         _lost = $"{reason}: it takes no part until a majority shows that it does without this disk";
         if (isLoud) Effects.Add(new Effect.Warning($"{_self}: {_lost}"));
         else Notice($"{_self}: {_lost}");

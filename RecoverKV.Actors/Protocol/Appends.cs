@@ -97,9 +97,9 @@ public sealed partial class ReplicaCore
         foreach (var request in requests.Items())
         {
             var invalid = _state.Check(request);
-            if (invalid != null) AnswerWrite(caller, request, WriteStatus.Invalid, invalid);
-            else if (!LeadsOn || _leavingSince != null) AnswerWrite(caller, request, WriteStatus.NotSequencer);
-            else if (_leading != null && _state.Answered(request, _options.AnswerBytes) is { } answer)
+            if (invalid is not null) AnswerWrite(caller, request, WriteStatus.Invalid, invalid);
+            else if (!LeadsOn || _leavingSince is not null) AnswerWrite(caller, request, WriteStatus.NotSequencer);
+            else if (_leading is not null && _state.Answered(request, _options.AnswerBytes) is { } answer)
                 // A retry of what is done. It is not logged again, and hence no use of its session.
                 Effects.Add(new Effect.AnswerWrite(caller, answer));
             else if (_waiters.TryGetValue((request.Session, request.Number), out var waiter))
@@ -116,16 +116,16 @@ public sealed partial class ReplicaCore
             else
             {
                 AddWaiter(caller, request);
-                if (_leading != null) Enqueue(_leading, request);
+                if (_leading is not null) Enqueue(_leading, request);
             }
         }
 
-        if (_leading != null) Number(_leading);
+        if (_leading is not null) Number(_leading);
         Settle();
     }
 
     // This node leads, or campaigns to lead on: what waits is numbered once the next view is active.
-    private bool LeadsOn => _leading != null || _campaign?.Former != null;
+    private bool LeadsOn => _leading is not null || _campaign?.Former is not null;
 
     // Also while no view is active in which they could be numbered.
     private bool IsBusy =>
@@ -271,13 +271,13 @@ public sealed partial class ReplicaCore
     // In the name of the view that took the entries only: a later one may not be on disk itself.
     private void Acknowledge(Epoch epoch)
     {
-        if (_view.Epoch != epoch || _promised.Epoch != epoch || _leading != null) return;
+        if (_view.Epoch != epoch || _promised.Epoch != epoch || _leading is not null) return;
         Send(_view.Sequencer, new Appended(_view.Epoch, AcknowledgedUid, _log.Durable.Highest));
     }
 
     private void OnAppended(MemberId from, Appended message)
     {
-        if (_leading != null && message.Epoch == _view.Epoch)
+        if (_leading is not null && message.Epoch == _view.Epoch)
             Acknowledged(_leading, from, message.Contiguous, message.Highest);
     }
 

@@ -49,7 +49,7 @@ public sealed partial class ReplicaCore
 
     private void StartCanvass(Epoch handover, NodeId[]? wanted)
     {
-        if (_canvassing != null || _campaign != null) return;
+        if (_canvassing is not null || _campaign is not null) return;
         _canvassing = new Canvassing
         {
             Epoch = Epoch.Max(_promised.Epoch, _highestSeen).Next,
@@ -83,10 +83,10 @@ public sealed partial class ReplicaCore
 
     private void CanvassTick()
     {
-        if (_canvassing == null || _now - _canvassing.StartedAt < _options.ResendInterval) return;
+        if (_canvassing is null || _now - _canvassing.StartedAt < _options.ResendInterval) return;
         NoteVainCanvass(_canvassing);
         _canvassing = null;
-        if (_leading == null) _electionAt = _now + Jitter(_options.ElectionJitter);
+        if (_leading is null) _electionAt = _now + Jitter(_options.ElectionJitter);
     }
 
     private void StartCampaign(Canvassing canvass)
@@ -119,23 +119,23 @@ public sealed partial class ReplicaCore
     private void CampaignTick(Campaign campaign)
     {
         // Who leads on holds up the writes that wait, and knows how to go on without who does not answer.
-        var limit = campaign.Former == null ? _options.CampaignTimeout : _options.CampaignTimeout / 2;
+        var limit = campaign.Former is null ? _options.CampaignTimeout : _options.CampaignTimeout / 2;
         if (_now - campaign.ProgressAt > limit)
         {
             GiveUp("no progress");
             return;
         }
 
-        if (campaign.Base == null) EvaluatePromises(campaign);
-        else if (campaign.View == null) EvaluateSynchronized(campaign);
+        if (campaign.Base is null) EvaluatePromises(campaign);
+        else if (campaign.View is null) EvaluateSynchronized(campaign);
         if (_campaign != campaign || _now - campaign.SentAt < _options.ResendInterval) return;
         campaign.SentAt = _now;
-        if (campaign.View != null)
+        if (campaign.View is not null)
         {
             foreach (var node in _options.Nodes)
                 if (!campaign.Accepted.Any(m => m.Node == node)) Send(node, new InstallView(campaign.View));
         }
-        else if (campaign.Base != null)
+        else if (campaign.Base is not null)
         {
             foreach (var member in campaign.Targets) SendSynchronize(campaign, member);
         }
@@ -155,7 +155,7 @@ public sealed partial class ReplicaCore
         if (campaign.Former is { } former && _now - former.QuorumAt <= 2 * Lease)
         {
             // One member's trouble does not end the tenure: once more, without who did not answer.
-            var answered = campaign.View != null ? campaign.Accepted : campaign.Promises.Keys.ToHashSet();
+            var answered = campaign.View is not null ? campaign.Accepted : campaign.Promises.Keys.ToHashSet();
             NodeId[] wanted = [.. (campaign.Wanted ?? _options.Nodes).Where(n => answered.Any(m => m.Node == n))];
             BeginCampaign(Epoch.Max(_promised.Epoch, _highestSeen).Next, campaign.Handover, wanted, former);
             return;
@@ -212,7 +212,7 @@ public sealed partial class ReplicaCore
         var promised = campaign.Members
             .Where(m => campaign.Promises.ContainsKey(m) && !campaign.Amnesiacs.Contains(m)).ToArray();
         var wanted = promised
-            .Where(m => campaign.Wanted == null || m == _self || campaign.Wanted.Contains(m.Node)).ToArray();
+            .Where(m => campaign.Wanted is null || m == _self || campaign.Wanted.Contains(m.Node)).ToArray();
         campaign.Targets = IsMajority(wanted.Length, Majority(campaign)) ? wanted : promised;
         foreach (var member in campaign.Targets) SendSynchronize(campaign, member);
     }

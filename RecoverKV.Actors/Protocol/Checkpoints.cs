@@ -18,7 +18,7 @@ public sealed partial class ReplicaCore
     /// It may be used once all of it is written, and <see cref="MayFinish"/>.</summary>
     internal Checkpoint? BeginCheckpoint()
     {
-        if (_stopped || _barred != null || _lost != null) return null;
+        if (_stopped || _barred is not null || _lost is not null) return null;
         var (settled, index, replayFrom) = _log.Settled(_facts + 1);
         var whole = new LogBase(
             _state.Applied, _facts, replayFrom, settled, index, _promised, _view, _knownCommitted, _rightTo,

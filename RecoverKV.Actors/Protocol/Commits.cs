@@ -62,7 +62,7 @@ public sealed partial class ReplicaCore
             var request = _log[uid].Request;
             var change = _state.History.Last + 1;
             var answer = _state.Apply(
-                uid, request, Mutated(Mutations.SessionsNotReplicated) && _leading == null, RoomForAnswer(request));
+                uid, request, Mutated(Mutations.SessionsNotReplicated) && _leading is null, RoomForAnswer(request));
             _watches.Applied(change);
             if (RemoveWaiter(request) is { } caller) Effects.Add(new Effect.AnswerWrite(caller, answer));
             _log.Applied(uid);
@@ -86,8 +86,8 @@ public sealed partial class ReplicaCore
 
     // What a transaction reads is for who waits for it.
     private long RoomForAnswer(Client.Contracts.WriteRequest request) =>
-        request.Command != null && _waiters.TryGetValue((request.Session, request.Number), out var waiter)
-            && waiter.Caller != null ? _options.AnswerBytes : 0;
+        request.Command is not null && _waiters.TryGetValue((request.Session, request.Number), out var waiter)
+            && waiter.Caller is not null ? _options.AnswerBytes : 0;
 
     // ---- Writes that may already be committed elsewhere: on this disk, acknowledged, not known committed. What is not
     // on this disk cannot be committed, so reads need not wait for it.

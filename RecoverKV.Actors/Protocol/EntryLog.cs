@@ -137,14 +137,14 @@ public sealed class EntryLog
             var first = gap.First;
             while (first <= gap.Last)
             {
-                if (take != null && !take(first))
+                if (take is not null && !take(first))
                 {
                     first = first.Next;
                     continue;
                 }
 
                 var last = first;
-                while (last < gap.Last && (take == null || take(last.Next))) last = last.Next;
+                while (last < gap.Last && (take is null || take(last.Next))) last = last.Next;
                 yield return Slice(batch, first, last);
                 first = last.Next;
             }

@@ -57,11 +57,11 @@ public sealed partial class ReplicaCore
         }
 
         // What comes with the state need not be fetched.
-        if (_transfer != null) return;
+        if (_transfer is not null) return;
         var atOnce = Math.Min(_fetchesAtOnce, _options.FetchesInFlight);
         if (_fetches.Count >= atOnce || _facts - _persisted > UnsyncedFacts) return;
         if (_fetches.Values.Any(f => _now - f.SentAt < Soon)) return;
-        if (!LacksEntries && _synchronization == null && !Mutated(Mutations.HealBeyondCommitted)) return;
+        if (!LacksEntries && _synchronization is null && !Mutated(Mutations.HealBeyondCommitted)) return;
         if (HealingGoal() is not { } goal) return;
         var peers = goal.Peers.Where(n => n != _self.Node).ToArray();
         if (peers.Length == 0 || TakesStateInstead(peers, goal.Target)) return;
@@ -170,7 +170,7 @@ public sealed partial class ReplicaCore
         if (any)
         {
             _gaveAt[from.Node] = _now;
-            if (_synchronization == null) Acknowledge();
+            if (_synchronization is null) Acknowledge();
         }
         else if (useless)
         {

@@ -54,9 +54,9 @@ public sealed partial class ReplicaCore
     /// </summary>
     public string? Reason(TimeSpan now)
     {
-        if (_barred != null) return _barred;
+        if (_barred is not null) return _barred;
         foreach (var stranger in _strangers.Values)
-            if (stranger.Text != null && now - stranger.HeardAt < Lately) return stranger.Text;
+            if (stranger.Text is not null && now - stranger.HeardAt < Lately) return stranger.Text;
         if (Trouble(now) is { } trouble) return trouble;
         if (_transfer is { } transfer) return transfer.Progress(now);
         if (now < _transferNotBefore && LacksEntries)
@@ -87,14 +87,14 @@ public sealed partial class ReplicaCore
                 + $"{_view.FrameSize}: it can be raised, not lowered";
         }
 
-        if (_barred != null) Warn($"{_self} takes no part: {_barred}");
+        if (_barred is not null) Warn($"{_self} takes no part: {_barred}");
     }
 
     /// <returns>Whether the message is this replica's business.</returns>
     private bool Accepts(Header header, PeerMessage message)
     {
         var why = Refusal(header, message);
-        if (why == null && message is not Hello && _barred == null)
+        if (why is null && message is not Hello && _barred is null)
         {
             if (_strangers.Count > 0) _strangers.Remove(header.From.Node);
             if (_view.Epoch == Epoch.Zero) _heard.Add(header.From.Node);
@@ -103,8 +103,8 @@ public sealed partial class ReplicaCore
         }
 
         if (message is Hello hello && header.IsReadable && header.To == _self.Node) why ??= Difference(header, hello);
-        if (why == null && message is Hello) return false;
-        TurnAway(header, why ?? _barred, answer: message is not Hello || why != null);
+        if (why is null && message is Hello) return false;
+        TurnAway(header, why ?? _barred, answer: message is not Hello || why is not null);
         return false;
     }
 
@@ -175,7 +175,7 @@ public sealed partial class ReplicaCore
         var text = why is { Length: > 0 } ? why : stranger.Header == header ? stranger.Text : null;
         var isNew = text != stranger.Text;
         (stranger.Header, stranger.Text, stranger.HeardAt) = (header, text, _now);
-        if (text != null && text != _barred && _now - stranger.SaidAt >= (isNew ? SayAgain : Remind))
+        if (text is not null && text != _barred && _now - stranger.SaidAt >= (isNew ? SayAgain : Remind))
         {
             stranger.SaidAt = _now;
             Warn(text);

@@ -14,11 +14,11 @@ public sealed partial class ReplicaCore
     private bool LacksEntries => _log.Held.Contiguous < _knownCommitted;
 
     // R8: whoever may not fill its gaps is not asked to join a view.
-    private bool IsCutOff => _healFrom != null && LacksEntries && HealingPeers.Length == 0;
+    private bool IsCutOff => _healFrom is not null && LacksEntries && HealingPeers.Length == 0;
 
     // R6: the in-sync members, but for this one.
     private NodeId[] HealingPeers =>
-        [.. _view.InSync.Where(n => n != _self.Node && (_healFrom == null || _healFrom.Contains(n)))];
+        [.. _view.InSync.Where(n => n != _self.Node && (_healFrom is null || _healFrom.Contains(n)))];
 
     /// <summary>For tests: the replica fills its gaps from these peers only (R6), and tries it anew at once. What makes
     /// or follows a view is not limited: appends, heartbeats, elections.</summary>
@@ -26,7 +26,7 @@ public sealed partial class ReplicaCore
     /// <param name="peers">Null for all.</param>
     public void HealFrom(TimeSpan now, IReadOnlyCollection<NodeId>? peers)
     {
-        if (_stopped || _lost != null) return;
+        if (_stopped || _lost is not null) return;
         _now = now;
         _healFrom = peers;
         ForgetFetches();

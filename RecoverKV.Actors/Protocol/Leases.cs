@@ -33,12 +33,12 @@ public sealed partial class ReplicaCore
     private void UpdateFreshness()
     {
         if (_freshWhenApplied is not { } fresh || fresh.Committed > _state.Applied) return;
-        if (_freshAt == null || fresh.At > _freshAt) _freshAt = fresh.At;
+        if (_freshAt is null || fresh.At > _freshAt) _freshAt = fresh.At;
         _freshWhenApplied = null;
     }
 
     private bool HasLease(TimeSpan now) =>
-        _promised.Epoch == _view.Epoch && _view.IsInSync(_self) && _leavingSince == null
+        _promised.Epoch == _view.Epoch && _view.IsInSync(_self) && _leavingSince is null
         && _state.Applied == _knownCommitted && !_stopped
         && (_leaseUntil is { } until && now < until || Mutated(Mutations.NoLeaseCheck));
 
@@ -75,13 +75,13 @@ public sealed partial class ReplicaCore
 
     private void OnHeartbeat(Heartbeat message)
     {
-        if (_leavingSince != null || !IsViewDurable) return;
+        if (_leavingSince is not null || !IsViewDurable) return;
         CheckOwnTail(message.Committed);
         CheckOwnData(message.Agreed);
-        if (_lost != null) return;
+        if (_lost is not null) return;
         _lastHeartbeat = _now;
         _wasLed = true;
-        if (_canvassing != null && _canvassing.Handover == Epoch.Zero) _canvassing = null;
+        if (_canvassing is not null && _canvassing.Handover == Epoch.Zero) _canvassing = null;
         ResetElectionTimer();
         TakeEcho(message.LeaseRun, message.LeaseFrom, message.Committed);
         MarkAt(message.Committed, message.Round, message.Slice);
@@ -103,7 +103,7 @@ public sealed partial class ReplicaCore
         if (!_view.IsInSync(_self)) return;
         if (Mutated(Mutations.LeaseFromArrival)) clock = _now;
         var until = clock + Lease * UsablePart;
-        if (_leaseUntil == null || until > _leaseUntil) _leaseUntil = until;
+        if (_leaseUntil is null || until > _leaseUntil) _leaseUntil = until;
     }
 
     // A run acknowledges no round that began after its end, and a member's runs follow each other: who acknowledges a
@@ -152,7 +152,7 @@ public sealed partial class ReplicaCore
             while (member.Readings.TryPeek(out var reading) && reading.ReceivedAt <= round.StartedAt)
             {
                 member.Readings.Dequeue();
-                first |= member.GrantedAt == null;
+                first |= member.GrantedAt is null;
                 (member.EchoRun, member.EchoClock, member.GrantedAt) = (reading.Run, reading.Clock, reading.ReceivedAt);
             }
         }

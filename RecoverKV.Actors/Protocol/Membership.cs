@@ -46,7 +46,7 @@ public sealed partial class ReplicaCore
         foreach (var (request, waiter) in _waiters)
         {
             if (kept.Contains(request)) continue;
-            if (waiter.Caller == null) RemoveWaiter(waiter.Request);
+            if (waiter.Caller is null) RemoveWaiter(waiter.Request);
             else Enqueue(leading, waiter.Request);
         }
 
@@ -106,7 +106,7 @@ public sealed partial class ReplicaCore
     private void LeadingTick(Leading leading)
     {
         // With a disk that takes nothing it could not be elected again, nor vote, for want of a promise on disk.
-        if (_now - leading.QuorumAt > 2 * Lease && _diskTrouble == null)
+        if (_now - leading.QuorumAt > 2 * Lease && _diskTrouble is null)
         {
             Notice($"{_self} no longer reaches a majority and steps down");
             StepDown();
@@ -136,7 +136,7 @@ public sealed partial class ReplicaCore
     // majority; it is made up with slow ones if need be.
     private void ConsiderNextSet(Leading leading)
     {
-        if (_canvassing != null || _now < leading.OpensAt || _leavingSince != null) return;
+        if (_canvassing is not null || _now < leading.OpensAt || _leavingSince is not null) return;
         var wanted = new HashSet<NodeId>();
         var spare = new List<Follower>();
         var changes = false;
@@ -172,7 +172,7 @@ public sealed partial class ReplicaCore
     private bool IsStalled(Follower follower) =>
         follower.Contiguous < _leading!.NextUid.Previous
         && _now - follower.ProgressAt
-            > (follower.Member == _self && _diskTrouble != null ? 1 : StallFactor) * _options.SilenceLimit;
+            > (follower.Member == _self && _diskTrouble is not null ? 1 : StallFactor) * _options.SilenceLimit;
 
     private const int StallFactor = 5;
 
@@ -189,7 +189,7 @@ public sealed partial class ReplicaCore
     // Ends leading or campaigning. Whoever waits is sent to the next sequencer, where a retry is safe (R9).
     private void StepDown()
     {
-        if (_leading == null && _campaign == null) return;
+        if (_leading is null && _campaign is null) return;
         _leading = null;
         _campaign = null;
         _canvassing = null;
@@ -212,7 +212,7 @@ public sealed partial class ReplicaCore
     {
         if (_stopped) return;
         _now = now;
-        if (_leavingSince == null)
+        if (_leavingSince is null)
         {
             _leavingSince = now;
             EndLease();
@@ -225,7 +225,7 @@ public sealed partial class ReplicaCore
     private void LeaveTick()
     {
         if (_leavingSince is not { } since || _left) return;
-        if (_options.Nodes.Length == 1 || !_view.IsInSync(_self) || _lost != null || _now - since > 2 * Lease)
+        if (_options.Nodes.Length == 1 || !_view.IsInSync(_self) || _lost is not null || _now - since > 2 * Lease)
         {
             StepDown();
             _left = true;
@@ -234,8 +234,8 @@ public sealed partial class ReplicaCore
         else if (_now - _leavingSaidAt > _options.ResendInterval)
         {
             _leavingSaidAt = _now;
-            if (_leading != null) HandOver(_leading, slow: false);
-            else if (_campaign == null && _view.Epoch == _promised.Epoch)
+            if (_leading is not null) HandOver(_leading, slow: false);
+            else if (_campaign is null && _view.Epoch == _promised.Epoch)
                 Send(_view.Sequencer, new Leaving(_view.Epoch, _options.Run));
         }
     }
@@ -246,7 +246,7 @@ public sealed partial class ReplicaCore
         var successor = leading.Followers.Values
             .Where(f => f.Member != _self && _view.IsInSync(f.Member) && !IsSilent(f) && (!slow || IsWell(f)))
             .MaxBy(f => f.Contiguous);
-        if (successor == null || _now < leading.OpensAt) return false;
+        if (successor is null || _now < leading.OpensAt) return false;
         Send(successor.Member.Node, new Handover(_view.Epoch, slow));
         return true;
     }
@@ -256,14 +256,14 @@ public sealed partial class ReplicaCore
     private void OnHandover(MemberId from, Handover message)
     {
         if (message.Epoch != _view.Epoch || from.Node != _view.Sequencer || !_view.IsInSync(_self)) return;
-        if (_leavingSince != null || _leading != null) return;
-        if (message.Slow && _canvassing == null && _campaign == null) PutInDoubt(from.Node, run: 0, slow: true);
+        if (_leavingSince is not null || _leading is not null) return;
+        if (message.Slow && _canvassing is null && _campaign is null) PutInDoubt(from.Node, run: 0, slow: true);
         StartCanvass(message.Epoch, wanted: [.. _view.InSync.Where(n => n != from.Node)]);
     }
 
     private void OnLeaving(MemberId from, Leaving message)
     {
-        if (_leading == null || message.Epoch != _view.Epoch) return;
+        if (_leading is null || message.Epoch != _view.Epoch) return;
         if (!_leading.Followers.TryGetValue(from, out var follower)) return;
         // A late copy must not cancel the wait for the lease of a run that came after it.
         // Of one that has acknowledged nothing in this tenure no run was granted anything; the next word of another

@@ -162,5 +162,5 @@ public sealed partial class ReplicaCore
     private bool Mutated(Mutations mistake) => _state.Mutated(mistake);
 
     private bool IsMajority(int count, int majority) => count >= majority
-        || (Mutated(Mutations.ShrinkWithoutMajority) && count > 0 && (_leading ?? _campaign?.Former) != null);
+        || (Mutated(Mutations.ShrinkWithoutMajority) && count > 0 && (_leading ?? _campaign?.Former) is not null);
 }

@@ -19,8 +19,8 @@ public sealed partial class ReplicaCore
         if (candidate == _self && LeadsOn) return true;
         var isSequencer = candidate.Node == _view.Sequencer && _view.HasMember(candidate) && candidate != _self;
         if (isSequencer || handover == _view.Epoch) return true;
-        if (Mutated(Mutations.PromiseUnderLease) && _leading == null) return true;
-        return _leading == null && _now - _lastHeartbeat >= Lease;
+        if (Mutated(Mutations.PromiseUnderLease) && _leading is null) return true;
+        return _leading is null && _now - _lastHeartbeat >= Lease;
     }
 
     private void OnCanvass(MemberId from, Canvass message)
@@ -28,7 +28,7 @@ public sealed partial class ReplicaCore
         // A replica without a view, where there is one, lost its disk: it must not take elections away from members
         // (R11).
         var belongs = message.View > Epoch.Zero || _view.Epoch == Epoch.Zero;
-        var can = _diskTrouble == null && !BeginsNoStore(message.View);
+        var can = _diskTrouble is null && !BeginsNoStore(message.View);
         var would = belongs && can && MayPromise(from, message.Epoch, message.Handover);
         Send(from.Node, new CanvassReply(message.Epoch, would, _promised.Epoch));
     }
@@ -61,15 +61,15 @@ public sealed partial class ReplicaCore
     private void OnRefuse(MemberId from, Refuse message)
     {
         _highestSeen = Epoch.Max(_highestSeen, message.Promised);
-        if (_leading != null && message.Epoch == _view.Epoch && message.Promised == message.Epoch)
+        if (_leading is not null && message.Epoch == _view.Epoch && message.Promised == message.Epoch)
             NoteOtherHistory(from, message.Epoch);
-        if (_campaign != null && message.Epoch == _campaign.Epoch && message.Promised > _campaign.Epoch)
+        if (_campaign is not null && message.Epoch == _campaign.Epoch && message.Promised > _campaign.Epoch)
         {
             // Who leads on needs only a majority, and its canvass found one.
-            if (_campaign.Former == null) GiveUp($"{from} has promised epoch {message.Promised}");
+            if (_campaign.Former is null) GiveUp($"{from} has promised epoch {message.Promised}");
         }
-        else if (_leading != null && message.Epoch == _view.Epoch && message.Promised > _view.Epoch
-            && _now >= _leading.OpensAt && _leavingSince == null)
+        else if (_leading is not null && message.Epoch == _view.Epoch && message.Promised > _view.Epoch
+            && _now >= _leading.OpensAt && _leavingSince is null)
         {
             // A member came back with a higher epoch: lead again above it.
             StartCanvass(Epoch.Zero, wanted: [.. _view.InSync]);
@@ -91,7 +91,8 @@ public sealed partial class ReplicaCore
     // anybody does.
     private void ElectionTick()
     {
-        if (_leading != null || _campaign != null || _canvassing != null || _leavingSince != null) return;
+        if (_leading is not null || _campaign is not null || _canvassing is not null) return;
+        if (_leavingSince is not null) return;
         if (_now < _electionAt) return;
         if (_view.Epoch > Epoch.Zero && !_view.IsInSync(_self)) return;
         if (_view.Epoch > Epoch.Zero ? _now - _lastHeartbeat < Lease : BeginsNoStore(Epoch.Zero)) return;

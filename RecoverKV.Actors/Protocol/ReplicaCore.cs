@@ -79,7 +79,7 @@ public sealed partial class ReplicaCore
         _leaseTimes = new LeaseTimes(state.Leases);
         state.Leases.Granted = lease =>
         {
-            if (_leading != null) _leaseTimes.Granted(_now, lease);
+            if (_leading is not null) _leaseTimes.Granted(_now, lease);
         };
         _watches = new WatchTable(
             state, (caller, answer) => Effects.Add(new Effect.AnswerWatch(caller, answer)), options.AnswerBytes);
@@ -103,7 +103,7 @@ public sealed partial class ReplicaCore
     public bool IsViewDurable => _persisted >= _viewFact;
 
     /// <summary>Whether this node leads now.</summary>
-    public bool IsSequencer => _leading != null;
+    public bool IsSequencer => _leading is not null;
 
     /// <summary>When a majority last answered this node as the sequencer; null if it does not lead.</summary>
     internal TimeSpan? MajorityHeardAt => _leading?.QuorumAt;
@@ -151,7 +151,7 @@ public sealed partial class ReplicaCore
     /// <summary>What this replica may do now.</summary>
     public NodeMode Mode(TimeSpan now)
     {
-        if (!_view.IsInSync(_self) || _barred != null || _lost != null) return NodeMode.Zombie;
+        if (!_view.IsInSync(_self) || _barred is not null || _lost is not null) return NodeMode.Zombie;
         return HasLease(now) ? NodeMode.Alive : NodeMode.Ready;
     }
 
@@ -235,7 +235,7 @@ public sealed partial class ReplicaCore
         var silent = now - _lastHeartbeat;
         if (_view.Epoch > Epoch.Zero) _electionAt -= silent < Lease ? silent : Lease;
         // What a start before this one may not have come to.
-        if (_lost == null) Compact();
+        if (_lost is null) Compact();
         Notice($"{_self} starts at uid {Contiguous}, committed {Committed}, promised {_promised.Epoch}, {_view}");
         Settle();
     }
@@ -243,18 +243,18 @@ public sealed partial class ReplicaCore
     /// <summary>Time has passed. To be called every 10 to 20 ms; it times heartbeats, elections and resends.</summary>
     public void Tick(TimeSpan now)
     {
-        if (_stopped || _barred != null) return;
+        if (_stopped || _barred is not null) return;
         _now = now;
-        if (_lost != null)
+        if (_lost is not null)
         {
             LeaveTick();
             return;
         }
 
         MeasureSlowness();
-        if (_leading != null) LeadingTick(_leading);
+        if (_leading is not null) LeadingTick(_leading);
         CanvassTick();
-        if (_campaign != null) CampaignTick(_campaign);
+        if (_campaign is not null) CampaignTick(_campaign);
         ElectionTick();
         LeaveTick();
         RefuseReadsWithoutLease();
@@ -276,7 +276,7 @@ public sealed partial class ReplicaCore
         _log.Persisted(number);
         ExpectDurable();
         // What waited for the disk is not said in the name of a doubtful one.
-        if (_lost != null) _whenDurable.Clear();
+        if (_lost is not null) _whenDurable.Clear();
         while (_whenDurable.TryPeek(out var next) && next.Fact <= number)
         {
             _whenDurable.Dequeue();
@@ -286,7 +286,7 @@ public sealed partial class ReplicaCore
         if (_log.Durable.Contiguous > before)
         {
             SynchronizationProgressed();
-            if (_leading != null) SelfAppended(_leading);
+            if (_leading is not null) SelfAppended(_leading);
             ApplyCommitted();
             Heal();
         }
@@ -306,7 +306,7 @@ public sealed partial class ReplicaCore
         if (Accepts(header, message) && IsWellFormed(header.From, message))
         {
             if (!LacksEntries) _reachedAt = now;
-            if (_lost != null) ReceiveWithoutTail(header.From, message);
+            if (_lost is not null) ReceiveWithoutTail(header.From, message);
             else Dispatch(header.From, message);
         }
 
@@ -369,7 +369,7 @@ public sealed partial class ReplicaCore
     // of a view that was missed is asked for it.
     private bool InView(MemberId from, PeerMessage message)
     {
-        if (message.Epoch == _view.Epoch && from.Node == _view.Sequencer) return _leading == null;
+        if (message.Epoch == _view.Epoch && from.Node == _view.Sequencer) return _leading is null;
         if (message.Epoch == _view.Epoch && _view.Epoch > Epoch.Zero)
         {
             NoteOtherHistory(from, message.Epoch);
@@ -377,7 +377,7 @@ public sealed partial class ReplicaCore
         }
 
         if (message.Epoch > _view.Epoch) Send(from.Node, new ViewWanted(message.Epoch));
-        return Mutated(Mutations.NoEpochGate) && message.Epoch <= _view.Epoch && _leading == null;
+        return Mutated(Mutations.NoEpochGate) && message.Epoch <= _view.Epoch && _leading is null;
     }
 
     // Messages to this replica itself take the same way as those of others, at the end of the input.

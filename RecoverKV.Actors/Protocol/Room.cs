@@ -36,11 +36,11 @@ public sealed partial class ReplicaCore
     }
 
     /// <summary>Whether the host has said that its disk has no room.</summary>
-    internal bool IsDiskFull => _diskFull != null;
+    internal bool IsDiskFull => _diskFull is not null;
 
     private Lack Lacks =>
         (_state.Bytes >= _options.MemoryQuota ? Lack.Memory : Lack.None)
-        | (_diskFull != null || _state.FileBytes >= _mostOnDisk ? Lack.Disk : Lack.None);
+        | (_diskFull is not null || _state.FileBytes >= _mostOnDisk ? Lack.Disk : Lack.None);
 
     // Why this sequencer cannot take what needs so much room; null if it can. What is under way counts as if all of it
     // was new: so the state never needs more than the quota, where all members have the same one.
@@ -77,9 +77,9 @@ public sealed partial class ReplicaCore
 
     // For the operator, also where something small would still be taken.
     private string? FullAlready =>
-        _leading != null
+        _leading is not null
             ? Full(Math.Max(1, _options.MemoryQuota / 64), _mostOnDisk / 64) is { } full
                 ? $"the store is full: {full}" : null
-        : _diskFull != null ? $"has no room on its disk: {_diskFull}"
+        : _diskFull is not null ? $"has no room on its disk: {_diskFull}"
         : Lacks != Lack.None ? $"has no room: {NoMemory(_self.Node)}" : null;
 }

@@ -44,7 +44,7 @@ public sealed partial class ReplicaCore
         var standstill = passed > Patience;
         _ownTicks.Add(passed, standstill ? passed : TimeSpan.Zero, SlownessWindow);
         // While this process stood still nothing was seen: what came meanwhile may still wait to be received.
-        if (_leading == null || standstill) return;
+        if (_leading is null || standstill) return;
         var held = HeldByAMajority(_leading);
         foreach (var follower in _leading.Followers.Values) Measure(follower, held, passed);
         ReviewDoubts(_leading);
@@ -124,7 +124,7 @@ public sealed partial class ReplicaCore
     {
         if (!_ownTicks.IsSlow && !IsSlow(leading.Followers[_self])) return;
         if (Mutated(Mutations.SlowMemberKept)) return;
-        if (_canvassing != null || _leavingSince != null || _now < _handOverAt) return;
+        if (_canvassing is not null || _leavingSince is not null || _now < _handOverAt) return;
         if (!HandOver(leading, slow: true)) return;
         Notice($"{_self} is slow and hands over");
         var isFirst = _now > _handOverAt + LongestDoubt || _handOverPause == TimeSpan.Zero;

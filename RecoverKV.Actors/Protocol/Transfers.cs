@@ -86,7 +86,7 @@ public sealed partial class ReplicaCore
 
     /// <summary>R10: whether a state is on its way to this replica: a checkpoint of the own one would be of no
     /// use.</summary>
-    internal bool TakesState => _transfer != null;
+    internal bool TakesState => _transfer is not null;
 
     /// <summary>R10: whether a peer, or a backup, takes this replica's checkpoint: a new one would end that. A peer
     /// does until it is in service, as then it needs the log behind the checkpoint no more; or is silent for long.
@@ -307,7 +307,7 @@ public sealed partial class ReplicaCore
         // As with an own checkpoint: the facts that it has seen must be in the journal.
         WhenDurable(() =>
         {
-            if (_stopped || _lost != null) return;
+            if (_stopped || _lost is not null) return;
             _stopped = true;
             StepDown();
             RefuseBlockedReads();

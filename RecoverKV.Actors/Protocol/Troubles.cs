@@ -12,11 +12,11 @@ public sealed partial class ReplicaCore
     /// is nothing to tell.</summary>
     private string? Trouble(TimeSpan now)
     {
-        if (_lost != null) return _lost;
-        if (_diskTrouble != null) return $"its disk takes nothing for now: {_diskTrouble}";
+        if (_lost is not null) return _lost;
+        if (_diskTrouble is not null) return $"its disk takes nothing for now: {_diskTrouble}";
         if (Current(_otherHistory) is { } other) return other;
         if (Current(_differs) is { } differs) return differs;
-        if (KnownSequencer(now) != null) return null;
+        if (KnownSequencer(now) is not null) return null;
         if (Current(_amnesia) is { } amnesia) return amnesia;
         if (BeginsNoStore(_view.Epoch))
             return $"it succeeds a replica that lost its data, and waits for a node that has {Store(Cluster)}; it "
@@ -39,7 +39,7 @@ public sealed partial class ReplicaCore
         if (_stopped) return;
         _now = now;
         _diskTrouble = what;
-        if (_leading != null) RefuseWhatWaits(_leading);
+        if (_leading is not null) RefuseWhatWaits(_leading);
         Settle();
     }
 
@@ -47,7 +47,7 @@ public sealed partial class ReplicaCore
     internal string? JournalTrouble => _diskTrouble;
 
     // Why no write can commit for now, if disks are the reason.
-    private string? Blocked => _diskTrouble != null
+    private string? Blocked => _diskTrouble is not null
         ? $"the disk of the sequencer, {_self.Node}, takes nothing: {_diskTrouble}"
         : _leading?.Blocked;
 
@@ -91,7 +91,7 @@ public sealed partial class ReplicaCore
 
     private void NoteVainCanvass(Canvassing canvass)
     {
-        if (_leading != null || _view.Epoch == Epoch.Zero) return;
+        if (_leading is not null || _view.Epoch == Epoch.Zero) return;
         var reasons = _view.Members.Where(m => !canvass.Would.Contains(m)).Select(m =>
             canvass.Answered.Contains(m) ? $"{m.Node} does not vote for it"
             : canvass.Answered.Any(a => a.Node == m.Node) ? $"{m.Node} has another disk than it had"
@@ -106,7 +106,7 @@ public sealed partial class ReplicaCore
     // R11: promisers that lost what is known to be committed, and no healthy majority with a donor without them.
     private void NoteVainCampaign(Campaign campaign)
     {
-        if (campaign.Base != null || campaign.Amnesiacs.Count == 0) return;
+        if (campaign.Base is not null || campaign.Amnesiacs.Count == 0) return;
         var lost = campaign.Amnesiacs.OrderBy(m => m.Node.Name, StringComparer.Ordinal)
             .Select(m => $"{m.Node} has them up to {campaign.Promises[m].Contiguous}");
         var text = $"no sequencer can be elected: writes up to uid {Vouched(campaign)} were committed, "

@@ -38,7 +38,7 @@ public sealed partial class ReplicaCore
 
     private void UpkeepTick(Leading leading)
     {
-        if (_leavingSince != null || OlderMember(leading) != null) return;
+        if (_leavingSince is not null || OlderMember(leading) is not null) return;
         var due = _leaseTimes.Due(_now, MostLeasesEnded);
         if (due.Count > 0) Propose(leading, new EndLeases(due));
         if (Mutated(Mutations.EndingKeptAlive))
@@ -73,7 +73,7 @@ public sealed partial class ReplicaCore
         }
 
         var history = _state.History;
-        var isFull = _diskFull != null
+        var isFull = _diskFull is not null
             || leading.Followers.Values.Any(f => f.Lacks.HasFlag(Lack.Disk) && _view.IsInSync(f.Member));
         if (isFull) to = _state.Revision;
         else if (history.KeptBytes > _options.HistoryBytes)
@@ -106,7 +106,7 @@ public sealed partial class ReplicaCore
     {
         if (_stopped) return;
         _now = now;
-        var leads = _leading != null && (HasLease(now) || Mutated(Mutations.KeepAliveWithoutLease))
+        var leads = _leading is not null && (HasLease(now) || Mutated(Mutations.KeepAliveWithoutLease))
             && _state.Applied >= _view.FirstUid.Previous;
         Effects.Add(new Effect.AnswerLeases(caller, new LeaseReply(
             request.Id, leads ? ReadStatus.Done : ReadStatus.NotAlive, leads ? Answer(request) : [])));

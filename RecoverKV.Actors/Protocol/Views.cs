@@ -21,7 +21,7 @@ public sealed partial class ReplicaCore
             return;
         }
 
-        if (_synchronization == null)
+        if (_synchronization is null)
         {
             _synchronization = message;
             ForgetFetches();
@@ -107,7 +107,7 @@ public sealed partial class ReplicaCore
     // was handed over to, may have to wait for leases of the view before.
     private TimeSpan NextLease(Campaign campaign)
     {
-        var waited = campaign.Former == null && campaign.Handover == Epoch.Zero;
+        var waited = campaign.Former is null && campaign.Handover == Epoch.Zero;
         return waited ? _options.Lease : Later(_options.Lease, LeaseOf(campaign.Base!));
     }
 
@@ -184,7 +184,7 @@ public sealed partial class ReplicaCore
     {
         if (message.Epoch != _view.Epoch || _view.Epoch != _promised.Epoch) return;
         // Its sequencer, for who has missed it; its members, for who must start over (R11).
-        if (_leading != null || _view.IsInSync(_self) && IsViewDurable) Send(from.Node, new InstallView(_view));
+        if (_leading is not null || _view.IsInSync(_self) && IsViewDurable) Send(from.Node, new InstallView(_view));
     }
 
     private void OnAcceptedView(MemberId from, AcceptedView message)

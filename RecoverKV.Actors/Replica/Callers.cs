@@ -203,7 +203,7 @@ internal sealed class Callers(int maxMessageBytes)
 
     private static long SizeOf(ReadAnswer answer) => 64 + SizeOf(answer.Versions) + SizeOf(answer.Text);
 
-    private static long SizeOf(string? text) => text == null ? 0 : Encoding.UTF8.GetMaxByteCount(text.Length);
+    private static long SizeOf(string? text) => text is null ? 0 : Encoding.UTF8.GetMaxByteCount(text.Length);
 
     private static long SizeOf(Client.Contracts.Version?[] versions)
     {

@@ -30,7 +30,7 @@ internal sealed class PeerLinks
     public void Cut(IEnumerable<NodeId>? reachable) => _reachable = reachable?.ToHashSet();
 
     /// <summary>Whether messages pass between this node and the other one.</summary>
-    public bool IsOpen(NodeId peer) => _peers.ContainsKey(peer) && (_reachable == null || _reachable.Contains(peer));
+    public bool IsOpen(NodeId peer) => _peers.ContainsKey(peer) && (_reachable is null || _reachable.Contains(peer));
 
     /// <summary>Whether a message that claims to be from a node is let in. One of a node that is not configured is the
     /// core's to refuse (R12).</summary>

@@ -434,7 +434,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void RememberStore()
     {
         var now = Now;
-        if (now < _storeRetryAt || !_core.IsViewDurable || _core.KnownSequencer(now) == null) return;
+        if (now < _storeRetryAt || !_core.IsViewDurable || _core.KnownSequencer(now) is null) return;
         try
         {
             _folder.Cluster = _core.Cluster;

@@ -126,7 +126,7 @@ public sealed class SessionTable
     private static WriteAnswer? Find(Session session, WriteRequest request)
     {
         var answer = session.Answers.Find(request.Number);
-        return answer != null && request.ReturnPrevious && answer.Previous.Length == 0 && request.Operations.Length > 0
+        return answer is { Previous.Length: 0 } && request.ReturnPrevious && request.Operations.Length > 0
             ? answer with { PreviousOmitted = true }
             : answer;
     }

@@ -75,7 +75,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The node that leads, as it says itself and all running nodes agree.</summary>
     public async Task<TestNode> SequencerAsync()
     {
-        var statuses = await WaitUntilAsync("all follow one sequencer", s => OneSequencer(s) != null);
+        var statuses = await WaitUntilAsync("all follow one sequencer", s => OneSequencer(s) is not null);
         return this[OneSequencer(statuses)];
     }
 
@@ -131,7 +131,7 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             var statuses = await StatusesAsync();
             if (condition(statuses)) return statuses;
-            if (Nodes.FirstOrDefault(n => n.EndedBy != null) is { } ended)
+            if (Nodes.FirstOrDefault(n => n.EndedBy is not null) is { } ended)
                 throw await FailureAsync(
                     $"{ended.Name} ended of its own accord ({ended.EndedBy}), while {what} was waited for");
             await Task.Delay(PollInterval);
@@ -143,7 +143,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Waits until all running nodes are ALIVE in one view and have the same committed writes, with none
     /// under way.</summary>
     public Task<Statuses> WaitUntilHealedAsync() => WaitUntilAsync("all nodes are ALIVE and equal", s =>
-        OneSequencer(s) != null
+        OneSequencer(s) is not null
         && s.Values.All(n => n.Mode == NodeMode.Alive && n.Gap == 0 && n.Uid == n.AppliedUid)
         && s.Values.Select(n => n.Uid).Distinct().Count() == 1);
 
@@ -158,7 +158,7 @@ internal sealed class TestCluster : IAsyncDisposable
             foreach (var node in Nodes.Where(n => n.IsRunning)) dumps.Add((node.Name, await DumpAsync(node)));
             var after = await WaitUntilHealedAsync();
             // A late copy of a write may still have come to the sequencer.
-            if (dumps.Exists(d => d.State == null) || before.Values.First().Uid != after.Values.First().Uid) continue;
+            if (dumps.Exists(d => d.State is null) || before.Values.First().Uid != after.Values.First().Uid) continue;
             foreach (var (node, state) in dumps)
             {
                 Ledger.AssertIs(state!, node);

@@ -20,7 +20,7 @@ internal sealed class TestNode(string name, int port, string data, Config config
 
     public string Data => data;
 
-    public bool IsRunning => _running != null;
+    public bool IsRunning => _running is not null;
 
     /// <summary>What it was last started from; a spec can tell a node that was started again by it.</summary>
     public RecoverKvNode? Run => _running;

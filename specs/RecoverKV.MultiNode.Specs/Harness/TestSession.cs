@@ -70,7 +70,7 @@ internal sealed class TestSession
 
             // Without an answer the hint may be the reason.
             hint = reply?.View?.Sequencer;
-            if (hint == null || hint == node.Name || last?.Status == WriteStatus.Busy) await Task.Delay(Pause);
+            if (hint is null || hint == node.Name || last?.Status == WriteStatus.Busy) await Task.Delay(Pause);
         }
 
         throw await _cluster.FailureAsync(

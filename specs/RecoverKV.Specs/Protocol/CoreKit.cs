@@ -81,7 +81,7 @@ internal sealed class CoreKit
             // Elections at exact instants; jitter has a spec of its own.
             ElectionJitter = TimeSpan.Zero,
         };
-        return new CoreKit(options == null ? made : options(made), journal, mutations, lost, silent, before);
+        return new CoreKit(options is null ? made : options(made), journal, mutations, lost, silent, before);
     }
 
     /// <summary>The number of the run of every core that is started here.</summary>

@@ -196,7 +196,7 @@ public sealed class EntryLogSpec
                 var run = new Run(changes);
                 var durable = run.Durable.ToHashSet();
                 var named = run.Log.FactsFrom(U(first), U(first + more), bytes);
-                Assert.Equal(durable.Contains(first), named != null);
+                Assert.Equal(durable.Contains(first), named is not null);
                 if (named is not { } facts) return;
                 var read = run.Journal[((int)facts.First - 1)..(int)facts.Last];
                 Assert.InRange(facts.Last, facts.First, run.Persisted);

@@ -28,7 +28,7 @@ public sealed partial class PuritySpec
     private static string Folder(string name, [CallerFilePath] string here = "")
     {
         // Up from this file to the root of the repository, wherever it was cloned to.
-        for (var folder = new DirectoryInfo(here).Parent; folder != null; folder = folder.Parent)
+        for (var folder = new DirectoryInfo(here).Parent; folder is not null; folder = folder.Parent)
         {
             if (File.Exists(Path.Combine(folder.FullName, "RecoverKV.sln")))
                 return Path.Combine(folder.FullName, "RecoverKV.Actors", name);
@@ -66,5 +66,5 @@ public sealed partial class PuritySpec
     [InlineData("var a = 1; /* DateTime */ // Task\nvar b = \"Random // \\\" \"; // Akka", null)]
     [InlineData("private SplitMix64 _random; // \"Tasks\" of a RandomizedThing\nvar x = Randomized;", null)]
     public void The_check_sees_code_and_not_comments(string source, string? found) =>
-        Assert.Equal(found == null ? [] : [found], Violations(source, Impure()));
+        Assert.Equal(found is null ? [] : [found], Violations(source, Impure()));
 }

@@ -31,7 +31,7 @@ internal sealed class JournalHarness : IAsyncDisposable
         Folder = DataFolder.Open(path, Node);
         var settings = Settings(path, durability);
         var config = AkkaConfig.Of(settings);
-        if (plugin != null)
+        if (plugin is not null)
             config = ConfigurationFactory.ParseString(
                 $"{AkkaConfig.JournalPlugin}.class = \"{plugin.FullName}, {plugin.Assembly.GetName().Name}\"")
                 .WithFallback(config);
