@@ -100,7 +100,7 @@ public sealed partial class ReplicaCore
         EndLease();
         _watches.EndAll();
         _synchronization = null;
-        ForgetFetches();
+        _healer.ForgetFetches();
     }
 
     private void StartOver(string reason)

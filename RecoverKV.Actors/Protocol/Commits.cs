@@ -71,7 +71,7 @@ public sealed partial class ReplicaCore
 
         // Who missed nothing must not have to go on elsewhere from a revision that is gone.
         if (_state.Compacted > compacted) _watches.TellProgress();
-        UpdateFreshness();
+        _readLease.Applied(_state.Applied);
         _log.Evict(_state.Applied, _options.LogBytesInMemory);
         ServeBlockedReads();
     }

@@ -57,8 +57,7 @@ public abstract record Effect
     /// <summary>Tell of a watch.</summary>
     public sealed record AnswerWatch(ICaller Caller, WatchAnswer Answer) : Effect;
 
-    /// <summary>R6: read entries from the journal, pick those of the range by <see cref="JournalEntries.Select"/>, and
-    /// send them as <see cref="Entries"/>.</summary>
+    /// <summary>R6: read facts from the journal, and hand them to <see cref="ReplicaCore.JournalRead"/>.</summary>
     /// <param name="To">The node that asked.</param>
     /// <param name="Request">What it asked, cut to the uids whose entries are in these facts.</param>
     /// <param name="FirstFact">The first fact to read.</param>

@@ -3,25 +3,6 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
 
-/// <summary>An entry of the log.</summary>
-/// <param name="Epoch">Its epoch.</param>
-/// <param name="Encoded">The wire form of its request.</param>
-/// <param name="Decoded">The request itself while it has not been applied; afterwards a peer may still ask for it, but
-/// hardly any does, and its objects would burden the garbage collector.</param>
-public readonly record struct LogEntry(Epoch Epoch, ReadOnlyMemory<byte> Encoded, WriteRequest? Decoded)
-{
-    /// <summary>Roughly what it takes in memory beyond the request's bytes.</summary>
-    private const int Overhead = 64;
-
-    /// <summary>Its request.</summary>
-    public WriteRequest Request => Decoded ?? WriteRequestCodec.Decode(Encoded);
-
-    /// <summary>Roughly what it takes in memory.</summary>
-    public int Size => Encoded.Length + Overhead;
-
-    internal bool IsNone => Encoded.IsEmpty;
-}
-
 /// <summary>
 /// The entries of one replica, ordered by uid, gaps allowed (R3): which are appended, which of them are on disk, and
 /// which fact holds which. Applied entries leave memory when they grow beyond a bound; the journal keeps them.
@@ -126,7 +107,7 @@ public sealed class EntryLog
     public void Applied(Uid uid)
     {
         ref var slot = ref Slot(uid);
-        slot = new LogEntry(slot.Epoch, IsReplaying ? slot.Encoded : _applied.Keep(slot.Encoded), null);
+        slot = slot with { Encoded = IsReplaying ? slot.Encoded : _applied.Keep(slot.Encoded), Decoded = null };
     }
 
     /// <summary>The parts of the batch whose uids are not held yet, and that <paramref name="take"/> accepts.</summary>
@@ -166,8 +147,7 @@ public sealed class EntryLog
         var requests = batch.Requests.Items();
         for (var uid = range.First; uid <= range.Last; uid = uid.Next)
         {
-            var request = requests[(int)(uid - range.First)];
-            var entry = Slot(uid) = new LogEntry(batch.Epoch, request.Encoded, request);
+            var entry = Slot(uid) = new LogEntry(batch.Epoch, requests[(int)(uid - range.First)]);
             _bytes += entry.Size;
             bytes += entry.Encoded.Length;
         }
@@ -232,31 +212,8 @@ public sealed class EntryLog
 
     /// <summary>Consecutive entries on disk from <paramref name="range"/>'s first uid on, cut to the bounds; empty if
     /// the first is not there. All must be in memory.</summary>
-    public Batch[] Read(UidRange range, int maxEntries, long maxBytes)
-    {
-        var batches = new List<Batch>();
-        var run = new List<WriteRequest>();
-        var (epoch, first) = (Epoch.Zero, range.First);
-        long bytes = 0;
-        var count = 0;
-        for (var uid = range.First; uid <= range.Last && count < maxEntries; uid = uid.Next, count++)
-        {
-            if (!_durable.Contains(uid) || Find(uid) is not { } entry) break;
-            bytes += entry.Encoded.Length + Batch.EntryOverhead;
-            if (count > 0 && bytes > maxBytes) break;
-            if (run.Count > 0 && entry.Epoch != epoch)
-            {
-                batches.Add(new Batch(epoch, first, run));
-                run = [];
-            }
-
-            if (run.Count == 0) (epoch, first) = (entry.Epoch, uid);
-            run.Add(entry.Request);
-        }
-
-        if (run.Count > 0) batches.Add(new Batch(epoch, first, run));
-        return [.. batches];
-    }
+    public Batch[] Read(UidRange range, int maxEntries, long maxBytes) =>
+        EntryRun.Select(range, uid => _durable.Contains(uid) ? Find(uid) : null, maxEntries, maxBytes);
 
     /// <summary>The facts that hold the entries from <paramref name="first"/> on, and up to which uid they do; null if
     /// the first is not on disk. See <see cref="FactIndex.From"/>.</summary>

@@ -34,6 +34,7 @@ public readonly record struct Header(
 
     private static bool NeedsNew(Batch batch)
     {
+        if (batch.Requests is EntryRun run) return run.Entries.Any(e => e.NeedsNewBuild);
         foreach (var request in batch.Requests.Items())
             if (request.NeedsNewBuild) return true;
         return false;

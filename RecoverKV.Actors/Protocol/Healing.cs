@@ -7,27 +7,7 @@ public sealed partial class ReplicaCore
     // A replica whose disk cannot keep up asks for no more.
     private const int UnsyncedFacts = 1024;
 
-    private readonly Dictionary<long, (NodeId Peer, UidRange Range, TimeSpan SentAt)> _fetches = [];
-    private readonly Dictionary<NodeId, TimeSpan> _peerFailedAt = [];
-
-    // Who sent something that was lacking, and when last.
-    private readonly Dictionary<NodeId, TimeSpan> _gaveAt = [];
-
-    // Ids of different runs differ: a late answer to an earlier run is none to this one.
-    private const long FetchIdsOfARun = 0x3FFF_FFFF_FF00_0000;
-    private long _fetchId;
-    private int _nextPeer;
-
-    // How many fetches may be under way: over a thin link, where they come too late, one at a time.
-    private int _fetchesAtOnce = int.MaxValue;
-
-    // Where answers come sooner than this, one at a time: more would only delay new writes. A long link is filled all
-    // the same.
-    private TimeSpan Soon => _options.FetchTimeout / 40;
-
-    // Those that were given up: what comes too late is as good.
-    private readonly Queue<(long Id, NodeId Peer, UidRange Range)> _late = new();
-    private const int MostLate = 32;
+    private readonly Healer _healer;
 
     /// <summary>How many entries peers have sent to this replica since its start, to fill its gaps.</summary>
     public long FetchedUids { get; private set; }
@@ -47,61 +27,16 @@ public sealed partial class ReplicaCore
     // Asks for some of what is missing, of the peers in turn.
     private void Heal()
     {
-        foreach (var (id, fetch) in _fetches.Where(f => _now - f.Value.SentAt > _options.FetchTimeout).ToArray())
-        {
-            _fetches.Remove(id);
-            _peerFailedAt[fetch.Peer] = _now;
-            _fetchesAtOnce = 1;
-            _late.Enqueue((id, fetch.Peer, fetch.Range));
-            if (_late.Count > MostLate) _late.Dequeue();
-        }
-
+        _healer.Expire(_now);
         // What comes with the state need not be fetched.
-        if (_transfer is not null) return;
-        var atOnce = Math.Min(_fetchesAtOnce, _options.FetchesInFlight);
-        if (_fetches.Count >= atOnce || _facts - _persisted > UnsyncedFacts) return;
-        if (_fetches.Values.Any(f => _now - f.SentAt < Soon)) return;
+        if (_transfer is not null || !_healer.MayAsk(_now) || _facts - _persisted > UnsyncedFacts) return;
         if (!LacksEntries && _synchronization is null && !Mutated(Mutations.HealBeyondCommitted)) return;
         if (HealingGoal() is not { } goal) return;
         var peers = goal.Peers.Where(n => n != _self.Node).ToArray();
         if (peers.Length == 0 || TakesStateInstead(peers, goal.Target)) return;
-
-        var asked = new UidSet();
-        foreach (var fetch in _fetches.Values) asked.Add(fetch.Range);
-        foreach (var gap in _log.Held.Missing(new UidRange(_log.Held.Contiguous.Next, goal.Target)))
-        {
-            foreach (var (first, last) in asked.Missing(gap))
-            {
-                Ask(PickPeer(peers), new UidRange(first, Uid.Min(last, first + (_options.FetchEntries - 1))));
-                return;
-            }
-        }
+        if (_healer.Ask(_now, _log.Held, goal.Target, peers) is var (peer, id, range))
+            Send(peer, new Fetch(_promised.Epoch, id, range));
     }
-
-    // What was asked for in the name of another log is not taken.
-    private void ForgetFetches()
-    {
-        _fetches.Clear();
-        _late.Clear();
-    }
-
-    private void Ask(NodeId peer, UidRange range)
-    {
-        _fetches.Add(++_fetchId, (peer, range, _now));
-        Send(peer, new Fetch(_promised.Epoch, _fetchId, range));
-    }
-
-    // The peers in turn; one that failed lately only if all did, and one that said that it has forgotten what is
-    // lacking last of all.
-    private NodeId PickPeer(NodeId[] peers)
-    {
-        var among = new[] { peers.Where(p => !HasFailed(p)), peers.Where(p => !HasCompacted(p)), peers }
-            .Select(some => some.ToArray()).First(some => some.Length > 0);
-        return among[_nextPeer++ % among.Length];
-    }
-
-    private bool HasFailed(NodeId peer) =>
-        _peerFailedAt.TryGetValue(peer, out var at) && _now - at <= 2 * _options.FetchTimeout;
 
     // Answers a peer, from memory or from the journal. Committed entries are the same for everybody; more than those is
     // given only to who has promised the same epoch, to be synchronised with this donor.
@@ -136,21 +71,16 @@ public sealed partial class ReplicaCore
         Send(from.Node, new Entries(message.Epoch, message.Id, batches));
     }
 
+    /// <summary>R6: the host has read facts for a peer, which gets the entries that it asked for.</summary>
+    /// <param name="asked">What was to be read.</param>
+    /// <param name="facts">Those of them that the journal still has, in order.</param>
+    public void JournalRead(Effect.ServeFromJournal asked, IReadOnlyList<Fact> facts) => Send(asked.To, new Entries(
+        asked.Request.Epoch, asked.Request.Id,
+        EntryRun.Select(asked, facts, _options.FetchEntries, _options.FetchBytes)));
+
     private void OnEntries(MemberId from, Entries message)
     {
-        UidRange asked;
-        if (_fetches.TryGetValue(message.Id, out var fetch) && fetch.Peer == from.Node)
-        {
-            asked = fetch.Range;
-            _fetches.Remove(message.Id);
-            if (_fetchesAtOnce < _options.FetchesInFlight) _fetchesAtOnce++;
-        }
-        else
-        {
-            asked = _late.FirstOrDefault(l => l.Id == message.Id && l.Peer == from.Node).Range;
-            if (asked == default || message.Batches.Length == 0) return;
-        }
-
+        if (_healer.Answered(from.Node, message) is not { } asked) return;
         if (message.Batches.Length > 0) _reachedAt = _now;
         FetchedUids += message.Batches.Sum(b => b.Requests.Count);
         var (any, useless) = (false, message.Batches.Length == 0);
@@ -169,13 +99,13 @@ public sealed partial class ReplicaCore
 
         if (any)
         {
-            _gaveAt[from.Node] = _now;
+            _healer.Gave(_now, from.Node);
             if (_synchronization is null) Acknowledge();
         }
         else if (useless)
         {
             // Not at once again: it would answer the same.
-            _peerFailedAt[from.Node] = _now;
+            _healer.Failed(_now, from.Node);
             return;
         }
 

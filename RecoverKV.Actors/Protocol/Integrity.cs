@@ -23,10 +23,10 @@ public sealed partial class ReplicaCore
     private Mark? _marked;
     private readonly Queue<Mark> _marks = new();
 
-    private sealed record Mark(Epoch Epoch, Uid At, long Round, StateSlice? Slice, DataMark Data = default);
+    internal sealed record Mark(Epoch Epoch, Uid At, long Round, StateSlice? Slice, DataMark Data = default);
 
     /// <summary>The data at a uid as each has told it.</summary>
-    private sealed record Comparison(Mark Own)
+    internal sealed record Comparison(Mark Own)
     {
         public Dictionary<MemberId, DataMark> Told { get; } = [];
 

@@ -29,9 +29,9 @@ public sealed partial class ReplicaCore
         if (_stopped || _lost is not null) return;
         _now = now;
         _healFrom = peers;
-        ForgetFetches();
+        _healer.ForgetFetches();
         GiveUpTransfer();
-        _peerFailedAt.Clear();
+        _healer.ForgetFailures();
         Heal();
         Settle();
     }

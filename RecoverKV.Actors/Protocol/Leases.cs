@@ -3,13 +3,10 @@ namespace RecoverKV.Actors.Protocol;
 // R5, leases: the right to answer linearizable reads until an instant of one's own clock.
 public sealed partial class ReplicaCore
 {
-    // The part of the lease time that a reader may use; the rest covers clocks that run at different rates.
-    private const double UsablePart = 0.9;
-
     // Of heartbeat rounds too: without a majority none is echoed, for as long as a tenure then lasts.
     private const int MostReadings = 256;
 
-    private TimeSpan? _leaseUntil;
+    private readonly ReadLease _readLease = new();
 
     // That of the accepted view, whatever this node's configuration says: all members go by one, also while it is being
     // changed from node to node.
@@ -18,33 +15,14 @@ public sealed partial class ReplicaCore
     private TimeSpan LeaseOf(View view) =>
         view.Lease > TimeSpan.Zero && !Mutated(Mutations.LeaseOfEachNode) ? view.Lease : _options.Lease;
 
-    /// <summary>A round of heartbeats: who acknowledged it, and when it began.</summary>
-    private sealed class HeartbeatRound(TimeSpan startedAt)
-    {
-        public TimeSpan StartedAt { get; } = startedAt;
-        public HashSet<MemberId> Acknowledged { get; } = [];
-    }
-
-    // How fresh the applied state is: it has everything that was committed at _freshAt, by this replica's clock; the
-    // other is the next such instant, once the uid is applied.
-    private TimeSpan? _freshAt;
-    private (TimeSpan At, Uid Committed)? _freshWhenApplied;
-
-    private void UpdateFreshness()
-    {
-        if (_freshWhenApplied is not { } fresh || fresh.Committed > _state.Applied) return;
-        if (_freshAt is null || fresh.At > _freshAt) _freshAt = fresh.At;
-        _freshWhenApplied = null;
-    }
-
     private bool HasLease(TimeSpan now) =>
         _promised.Epoch == _view.Epoch && _view.IsInSync(_self) && _leavingSince is null
         && _state.Applied == _knownCommitted && !_stopped
-        && (_leaseUntil is { } until && now < until || Mutated(Mutations.NoLeaseCheck));
+        && (_readLease.Runs(now) || Mutated(Mutations.NoLeaseCheck));
 
     private void EndLease()
     {
-        _leaseUntil = null;
+        _readLease.End();
         RefuseBlockedReads();
     }
 
@@ -98,12 +76,9 @@ public sealed partial class ReplicaCore
     {
         if (run != _options.Run) return;
         // Before a new sequencer commits its predecessor's last uids it does not know which of them were.
-        if (committed >= _view.FirstUid.Previous) _freshWhenApplied ??= (clock, committed);
-        UpdateFreshness();
-        if (!_view.IsInSync(_self)) return;
-        if (Mutated(Mutations.LeaseFromArrival)) clock = _now;
-        var until = clock + Lease * UsablePart;
-        if (_leaseUntil is null || until > _leaseUntil) _leaseUntil = until;
+        if (committed >= _view.FirstUid.Previous) _readLease.Knows(clock, committed);
+        _readLease.Applied(_state.Applied);
+        if (_view.IsInSync(_self)) _readLease.Extend(Mutated(Mutations.LeaseFromArrival) ? _now : clock, Lease);
     }
 
     // A run acknowledges no round that began after its end, and a member's runs follow each other: who acknowledges a

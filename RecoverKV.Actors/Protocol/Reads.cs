@@ -9,12 +9,7 @@ public sealed partial class ReplicaCore
 {
     private const long ScanPageBytes = 1024 * 1024;
 
-    private readonly PriorityQueue<BlockedRead, Uid> _blockedReads = new();
-    private long _blockedBytes;
-
-    // One of the three is set.
-    private readonly record struct BlockedRead(
-        ICaller Caller, long Bytes, Read? Read = null, ScanRequest? Scan = null, WatchRequest? Watch = null);
+    private readonly BlockedReads _blockedReads;
 
     /// <summary>R5: reads that came together, each as if it had come alone.</summary>
     public void Read(TimeSpan now, ICaller caller, ReadConsistency consistency, IReadOnlyList<Read> reads)
@@ -39,12 +34,12 @@ public sealed partial class ReplicaCore
         }
         else if (consistency == ReadConsistency.Stale)
         {
-            Answer(caller, read, StaleAge());
+            Answer(caller, read, _readLease.Age(now));
         }
         else if (consistency == ReadConsistency.Available && AnswersAlone(now))
         {
             // Zero would say that it is not stale.
-            Answer(caller, read, StaleAge() is var age and not 0 ? age : 1);
+            Answer(caller, read, _readLease.Age(now) is var age and not 0 ? age : 1);
         }
         else if (!HasLease(now))
         {
@@ -54,7 +49,8 @@ public sealed partial class ReplicaCore
         {
             var waitFor = _state.WaitsFor(read);
             if (waitFor <= _state.Applied || Mutated(Mutations.PendingReadsServed)) Answer(caller, read, 0);
-            else if (!TryBlock(caller, read, waitFor)) AnswerRead(caller, new ReadAnswer(read.Id, ReadStatus.Busy, []));
+            else if (!_blockedReads.TryAdd(caller, read, waitFor))
+                AnswerRead(caller, new ReadAnswer(read.Id, ReadStatus.Busy, []));
         }
 
         Settle();
@@ -72,58 +68,14 @@ public sealed partial class ReplicaCore
             || (HasLease(now) && _log.Durable.Contiguous <= _state.Applied))
             AnswerScan(caller, request);
         else if (!HasLease(now)) RefuseScan(caller, request);
-        else if (!TryBlock(caller, request)) RefuseScan(caller, request, ReadStatus.Busy);
+        else if (!_blockedReads.TryAdd(caller, request, _log.Durable.Contiguous))
+            RefuseScan(caller, request, ReadStatus.Busy);
         Settle();
-    }
-
-    // What waits has memory of its own: a small key must not keep the message of 4 MiB that it came with.
-    private bool TryBlock(ICaller caller, Read read, Uid waitFor)
-    {
-        var bytes = WaitingQuestion.Bytes(read);
-        if (!HasRoomToBlock(caller, bytes)) return false;
-        Block(new BlockedRead(caller, bytes, WaitingQuestion.Detach(read)), waitFor);
-        return true;
-    }
-
-    private bool TryBlock(ICaller caller, ScanRequest request)
-    {
-        var bytes = WaitingQuestion.Bytes(request);
-        if (!HasRoomToBlock(caller, bytes)) return false;
-        Block(new BlockedRead(caller, bytes, Scan: WaitingQuestion.Detach(request)), _log.Durable.Contiguous);
-        return true;
-    }
-
-    private bool TryBlock(ICaller caller, WatchRequest request)
-    {
-        var bytes = WaitingQuestion.Bytes(request);
-        if (!HasRoomToBlock(caller, bytes)) return false;
-        request = request with { Range = request.Range.Detach() };
-        _waitingWatches[(caller, request.Id)] = request;
-        Block(new BlockedRead(caller, bytes, Watch: request), _log.Durable.Contiguous);
-        return true;
-    }
-
-    private bool HasRoomToBlock(ICaller caller, long bytes) =>
-        _blockedReads.Count < _options.WaitingReads && _blockedBytes + bytes <= _options.WaitingReadBytes
-        && caller.Share.Reads < Share.Of(_options.WaitingReads)
-        && caller.Share.ReadBytes + bytes <= Share.Of(_options.WaitingReadBytes);
-
-    private void Block(BlockedRead blocked, Uid waitFor)
-    {
-        _blockedReads.Enqueue(blocked, waitFor);
-        Count(blocked, 1);
-    }
-
-    private void Count(BlockedRead blocked, int sign)
-    {
-        _blockedBytes += sign * blocked.Bytes;
-        blocked.Caller.Share.Reads += sign;
-        blocked.Caller.Share.ReadBytes += sign * blocked.Bytes;
     }
 
     private void ServeBlockedReads()
     {
-        while (_blockedReads.TryPeek(out var blocked, out var waitFor) && waitFor <= _state.Applied)
+        while (_blockedReads.AnyUpTo(_state.Applied))
         {
             if (!HasLease(_now))
             {
@@ -131,8 +83,7 @@ public sealed partial class ReplicaCore
                 return;
             }
 
-            _blockedReads.Dequeue();
-            Count(blocked, -1);
+            var blocked = _blockedReads.Take();
             if (blocked.Read is { } read) Answer(blocked.Caller, read, 0);
             else if (blocked.Watch is { } watch)
             {
@@ -144,14 +95,14 @@ public sealed partial class ReplicaCore
 
     private void RefuseReadsWithoutLease()
     {
-        if (_blockedReads.Count > 0 && !HasLease(_now)) RefuseBlockedReads();
+        if (!_blockedReads.IsEmpty && !HasLease(_now)) RefuseBlockedReads();
     }
 
     private void RefuseBlockedReads()
     {
-        while (_blockedReads.TryDequeue(out var blocked, out _))
+        while (!_blockedReads.IsEmpty)
         {
-            Count(blocked, -1);
+            var blocked = _blockedReads.Take();
             if (blocked.Read is { } read) AnswerRead(blocked.Caller, new ReadAnswer(read.Id, ReadStatus.NotAlive, []));
             else if (blocked.Watch is { } watch)
             {
@@ -160,8 +111,6 @@ public sealed partial class ReplicaCore
             else RefuseScan(blocked.Caller, blocked.Scan!);
         }
     }
-
-    private long StaleAge() => _freshAt is { } at ? (long)Math.Ceiling((_now - at).TotalMilliseconds) : -1;
 
     private void Answer(ICaller caller, Read read, long age) => AnswerRead(caller, _state.Answer(read, age));
 

@@ -4,17 +4,18 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
-/// One replica, and the sequencer while this node leads: the rules R1-R12 of DESIGN.md as a deterministic state
+/// One replica, and the sequencer while this node leads: the rules R1-R14 of DESIGN.md as a deterministic state
 /// machine. Inputs are the methods; each leaves what must be done in <see cref="Effects"/>. The host carries the
 /// effects out in order, clears the list, and reports journalled facts by <see cref="Persisted"/>. There is no clock,
 /// no randomness and no I/O in here: the same inputs give the same effects. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>One file per rule: Promises (R1), Campaigns and Views (R2), Appends (R3), Commits (R4), Leases and Reads (R5),
-/// Healing and Isolation (R6), Orphans (R7), Membership and Slowness (R8), Sessions (R9, <see cref="SessionTable"/>),
+/// Healing and Isolation (R6), Orphans (R7), InSyncSet and Slowness (R8), Sessions (R9, <see cref="SessionTable"/>),
 /// Checkpoints and Transfers (R10), Amnesia, Rescue and Integrity (R11), Identity (R12), Upkeep (R13), Watches (R14).
-/// Besides: WellFormed (what a
-/// message must keep to), Room, and Troubles (who is told what is wrong).</para>
+/// Besides: WellFormed (what a message must keep to), Room, and Troubles (who is told what is wrong). What one rule
+/// alone keeps is a value of its own: <see cref="Leading"/>, <see cref="Follower"/>, <see cref="ReadLease"/>,
+/// <see cref="BlockedReads"/>, <see cref="Healer"/>, <see cref="Transfer"/>.</para>
 /// <para>Every input's <c>now</c> is the local monotonic clock, of any origin.</para>
 /// </remarks>
 public sealed partial class ReplicaCore
@@ -74,7 +75,7 @@ public sealed partial class ReplicaCore
         _facts = _persisted = from.ReplayFrom - 1;
         _self = options.Self;
         _settings = Fingerprint(options.Agreed);
-        _fetchId = options.Run & FetchIdsOfARun;
+        (_healer, _blockedReads) = (new Healer(options), new BlockedReads(options));
         _random = new SplitMix64(options.Seed);
         _leaseTimes = new LeaseTimes(state.Leases);
         state.Leases.Granted = lease =>

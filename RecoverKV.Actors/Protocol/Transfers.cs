@@ -1,4 +1,3 @@
-using System.Globalization;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
@@ -31,58 +30,6 @@ public sealed partial class ReplicaCore
 
     // Who of each node takes the own checkpoint, and when it asked last.
     private readonly Dictionary<NodeId, (MemberId Taker, TimeSpan At)> _takers = [];
-
-    // Who has said lately that the log lacks what this replica lacks, with the uid of its checkpoint.
-    private readonly Dictionary<NodeId, (Uid Checkpoint, TimeSpan At)> _compacted = [];
-
-    /// <summary>A state on its way to this replica.</summary>
-    private sealed class Transfer
-    {
-        public required NodeId Donor { get; init; }
-        public required Uid At { get; init; }
-        public required TimeSpan BegunAt { get; init; }
-        public required long KeysAtBegin { get; init; }
-
-        /// <summary>How far it is written.</summary>
-        public StateCursor? After { get; set; }
-        public long Keys { get; set; }
-        public long Bytes { get; set; }
-        public StateTotals? Totals { get; set; }
-
-        // The request that was not answered yet, 0 if there is none; behind what it asks; when it was sent, and how
-        // long an answer may take; and since when nothing came.
-        public long Id { get; set; }
-        public StateCursor? AskedAfter { get; set; }
-        public TimeSpan SentAt { get; set; }
-        public TimeSpan Wait { get; set; }
-        public TimeSpan SilentSince { get; set; }
-
-        /// <summary>The part that is being written.</summary>
-        public StateChunk? Writing { get; set; }
-
-        /// <summary>The next one, if it has come meanwhile.</summary>
-        public StateChunk? Ahead { get; set; }
-
-        public bool IsComplete { get; set; }
-
-        /// <summary>Once the part is written that is being written: else nobody knew how far it has come.</summary>
-        public bool IsGivenUp { get; set; }
-
-        public string Progress(TimeSpan now)
-        {
-            var text = $"it takes the state at uid {At} from {Donor}";
-            if (Totals is not { } totals) return text;
-            var share = totals.Keys == 0 ? 1 : (double)Keys / totals.Keys;
-            text += string.Create(
-                CultureInfo.InvariantCulture,
-                $": {Keys} of {totals.Keys} keys, {(int)(100 * share)} %, {Bytes / 1e6:0.0} MB");
-            var (took, came) = (now - BegunAt, Keys - KeysAtBegin);
-            return came == 0 ? text
-                : text + string.Create(
-                    CultureInfo.InvariantCulture,
-                    $", {Math.Max(0, totals.Keys - Keys) * took.TotalSeconds / came:0} s left");
-        }
-    }
 
     /// <summary>R10: whether a state is on its way to this replica: a checkpoint of the own one would be of no
     /// use.</summary>
@@ -125,22 +72,14 @@ public sealed partial class ReplicaCore
 
     private void OnCompacted(MemberId from, Compacted message)
     {
-        if (_fetches.TryGetValue(message.Id, out var fetch) && fetch.Peer == from.Node) _fetches.Remove(message.Id);
-        else if (!_late.Any(l => l.Id == message.Id && l.Peer == from.Node)) return;
-        _compacted[from.Node] = (message.Checkpoint, _now);
-        _peerFailedAt[from.Node] = _now;
-        Heal();
+        if (_healer.Answered(_now, from.Node, message)) Heal();
     }
-
-    // What it said of what has come since, is behind its checkpoint, and in its log.
-    private bool HasCompacted(NodeId peer) => _compacted.TryGetValue(peer, out var said)
-        && _now - said.At <= 2 * _options.FetchTimeout && said.Checkpoint > _log.Held.Contiguous;
 
     // One that has the entries may only be late: to take a whole state instead costs more than to wait for it. Behind a
     // checkpoint, which may have been a peer's, all count as having given something at the start.
     private bool HasGivenLately(NodeId peer)
     {
-        TimeSpan? gaveAt = _gaveAt.TryGetValue(peer, out var at) ? at : _base.Applied > Uid.Zero ? _startedAt : null;
+        var gaveAt = _healer.GaveAt(peer) ?? (_base.Applied > Uid.Zero ? _startedAt : null);
         return _now - gaveAt <= FirstPartPatience * _options.FetchTimeout;
     }
 
@@ -148,21 +87,22 @@ public sealed partial class ReplicaCore
     // the view, or the candidate, has told.
     private bool TakesStateInstead(NodeId[] peers, Uid target)
     {
-        var said = peers.Where(HasCompacted).ToArray();
-        if (said.Length == 0 || !peers.All(p => said.Contains(p) || HasFailed(p) && !HasGivenLately(p))) return false;
+        Uid? CheckpointOf(NodeId peer) => _healer.CheckpointOf(_now, peer, _log.Held.Contiguous);
+        var others = peers.Where(p => CheckpointOf(p) is null).ToArray();
+        if (others.Length == peers.Length || !others.All(p => _healer.HasFailed(_now, p) && !HasGivenLately(p)))
+            return false;
         if (_now < _transferNotBefore) return true;
-        var givers = said.Where(p => _compacted[p].Checkpoint <= target).ToArray();
+        var givers = peers.Where(p => CheckpointOf(p) <= target).ToArray();
         if (givers.Length == 0) return true;
-        var giver = givers.FirstOrDefault(
-            p => _compacted[p].Checkpoint == _taken?.At, givers.MaxBy(p => _compacted[p].Checkpoint));
-        Begin(giver, _compacted[giver].Checkpoint);
+        var giver = givers.FirstOrDefault(p => CheckpointOf(p) == _taken?.At, givers.MaxBy(CheckpointOf));
+        Begin(giver, CheckpointOf(giver)!.Value);
         return true;
     }
 
     private void Begin(NodeId giver, Uid at)
     {
-        ForgetFetches();
-        _compacted.Clear();
+        _healer.ForgetFetches();
+        _healer.ForgetCheckpoints();
         var taken = _taken?.At == at && (_taken.After.Kind != StateKind.History || _takenFrom == giver) ? _taken : null;
         _transfer = new Transfer
         {
@@ -183,7 +123,7 @@ public sealed partial class ReplicaCore
     // Until an answer has come, which may take longer than expected, it is asked for under the same id.
     private void AskBehind(Transfer transfer, StateCursor? after)
     {
-        (transfer.Id, transfer.AskedAfter, transfer.Wait) = (++_fetchId, after, _options.FetchTimeout);
+        (transfer.Id, transfer.AskedAfter, transfer.Wait) = (_healer.NextId(), after, _options.FetchTimeout);
         Ask(transfer);
     }
 
@@ -277,7 +217,7 @@ public sealed partial class ReplicaCore
         else if (transfer.Id == 0) return;
         else if (_now - transfer.SilentSince > patience * _options.FetchTimeout)
         {
-            _peerFailedAt[transfer.Donor] = _now;
+            _healer.Failed(_now, transfer.Donor);
             GiveUpTransfer();
         }
         else if (_now - transfer.SentAt > transfer.Wait)

@@ -24,7 +24,7 @@ public sealed partial class ReplicaCore
         if (_synchronization is null)
         {
             _synchronization = message;
-            ForgetFetches();
+            _healer.ForgetFetches();
             var orphans = FindOrphans((uid, epoch) => uid <= message.Target && IsIn(message.Base, uid, epoch));
             if (orphans.Length > 0)
             {
@@ -144,7 +144,7 @@ public sealed partial class ReplicaCore
         if (from != _self) StepDown();
         EndLease();
         _synchronization = null;
-        ForgetFetches();
+        _healer.ForgetFetches();
         var fact = Acceptance(view);
         Evolve(fact);
         ApplyCommitted();

@@ -26,7 +26,9 @@ public sealed partial class ReplicaCore
         // What may be committed elsewhere was before it.
         else if (request.From > 0 || _log.Durable.Contiguous <= _state.Applied || Mutated(Mutations.WatchWithoutWait))
             _watches.Begin(caller, request);
-        else if (!TryBlock(caller, request)) RefuseWatch(caller, request, WatchStatus.Busy);
+        else if (_blockedReads.TryAdd(caller, request, _log.Durable.Contiguous) is { } waiting)
+            _waitingWatches[(caller, request.Id)] = waiting;
+        else RefuseWatch(caller, request, WatchStatus.Busy);
         Settle();
     }
 

@@ -117,10 +117,7 @@ internal sealed class DiskReads(
         switch (result)
         {
             case JournalRead read:
-                // The entries of the facts that were read, from the first uid asked for on, without a hole.
-                var batches = JournalEntries.Select(
-                    read.Effect, read.Facts, core.Options.FetchEntries, core.Options.FetchBytes);
-                tell(read.Effect.To, new Entries(read.Effect.Request.Epoch, read.Effect.Request.Id, batches));
+                core.JournalRead(read.Effect, read.Facts);
                 break;
             case StateRead read:
                 tell(read.Effect.To, read.Page);

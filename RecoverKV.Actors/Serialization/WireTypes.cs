@@ -28,7 +28,10 @@ internal static class WireTypes
         var mark = writer.Begin(field);
         writer.Int(1, batch.Epoch.Value);
         writer.Int(2, batch.First.Value);
-        foreach (var request in batch.Requests.Items()) writer.AlwaysBytes(3, request.Encoded.Span);
+        if (batch.Requests is EntryRun run)
+            foreach (var entry in run.Entries.Items()) writer.AlwaysBytes(3, entry.Encoded.Span);
+        else
+            foreach (var request in batch.Requests.Items()) writer.AlwaysBytes(3, request.Encoded.Span);
         writer.End(mark);
     }
 

@@ -132,14 +132,13 @@ internal sealed class SimulatedDisk(Scheduler scheduler, Prng random, TimeSpan m
     }
 
     /// <summary>What a node reads of its journal for a peer (R6).</summary>
-    public Batch[] Read(Effect.ServeFromJournal request, int maxEntries, int maxBytes)
+    public List<Fact> Read(Effect.ServeFromJournal request)
     {
         if (request.LastFact > _facts.Count)
             throw new ViolationException("Journal reads", $"fact {request.LastFact} of {_facts.Count} was asked for");
         // They were forgotten since the core wanted them read.
         if (request.FirstFact < FirstFact) return [];
-        var facts = _facts.GetRange((int)request.FirstFact - 1, (int)(request.LastFact - request.FirstFact) + 1);
-        return JournalEntries.Select(request, facts, maxEntries, maxBytes);
+        return _facts.GetRange((int)request.FirstFact - 1, (int)(request.LastFact - request.FirstFact) + 1);
     }
 
     private void Settle()

@@ -387,11 +387,8 @@ internal sealed class SimulatedNode
         _cluster.Scheduler.After(_random.Between(TimeSpan.Zero, _cluster.Scenario.MaxDiskDelay), () =>
         {
             if (life != _life) return;
-            var options = _cluster.Scenario.Options;
-            var batches = Disk.Read(serve, options.FetchEntries, options.FetchBytes);
-            var entries = new Entries(serve.Request.Epoch, serve.Request.Id, batches);
-            _cluster.Trace.Add(_cluster.Scheduler.Now, "send", Id.Name, serve.To.Name, entries);
-            _cluster.Deliver(this, Core!.HeaderTo(serve.To, entries), entries);
+            var facts = Disk.Read(serve);
+            Step(core => core.JournalRead(serve, facts));
         });
     }
 }

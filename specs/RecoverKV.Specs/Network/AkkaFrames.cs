@@ -28,21 +28,21 @@ internal static class AkkaFrames
         })));
 
     /// <summary>Who introduces itself.</summary>
-    public static byte[] Handshake(string host, int port, int uid = 1) => Message(w =>
+    public static byte[] Handshake(string host, int port, int uid = 1)
     {
-        w.Bytes(1, Message(a =>
+        var address = Message(w => w.Bytes(1, Message(a =>
         {
             a.String(1, NodeSettings.SystemName);
             a.String(2, host);
             a.Int(3, port);
             a.String(4, "akka.tcp");
-        }));
+        })));
         // A fixed64.
         var bytes = new byte[9];
         bytes[0] = 2 << 3 | 1;
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), uid);
-        w.Raw(bytes);
-    });
+        return [.. address, .. bytes];
+    }
 
     /// <summary>A message to an actor.</summary>
     public static byte[] To(string path, byte[] payload) =>

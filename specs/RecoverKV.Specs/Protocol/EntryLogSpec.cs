@@ -203,14 +203,14 @@ public sealed class EntryLogSpec
                 Assert.InRange(facts.To.Value, first, first + more);
                 var asked = new Effect.ServeFromJournal(
                     Node(3), new Fetch(E(1), 1, new UidRange(U(first), facts.To)), facts.First, facts.Last);
-                var selected = JournalEntries.Select(asked, read, most, long.MaxValue);
+                var selected = EntryRun.Select(asked, read, most, long.MaxValue);
                 // Not only some: each entry that the facts are said to hold, as it is in the log now.
                 Assert.Equal(
                     Numbers(asked.Request.Range).Take(most)
                         .Select(n => $"{n}: {run.Model[n].Epoch} {Text.Of(run.Model[n].Request)}"),
                     selected.SelectMany(b => b.Requests.Select((r, i) => $"{b.First + i}: {b.Epoch} {Text.Of(r)}")));
                 for (var i = 1; i < selected.Length; i++) Assert.NotEqual(selected[i - 1].Epoch, selected[i].Epoch);
-                Assert.Empty(JournalEntries.Select(asked, [.. read.Skip(1)], most, long.MaxValue));
+                Assert.Empty(EntryRun.Select(asked, [.. read.Skip(1)], most, long.MaxValue));
             }, iter: 3000);
 
     [Fact]

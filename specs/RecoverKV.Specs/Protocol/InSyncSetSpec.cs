@@ -6,7 +6,7 @@ using static RecoverKV.Specs.Protocol.Roles;
 namespace RecoverKV.Specs.Protocol;
 
 /// <summary>R8 Leaving and joining the in-sync set: every change is a new view.</summary>
-public sealed class MembershipSpec
+public sealed class InSyncSetSpec
 {
     private static readonly MemberId Two = Member(2);
     private static readonly MemberId Three = Member(3);

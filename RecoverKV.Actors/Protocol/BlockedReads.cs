@@ -1,0 +1,73 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R5: a question that waits until a uid is applied. One of the three is set.</summary>
+internal readonly record struct BlockedRead(
+    ICaller Caller, long Bytes, Read? Read = null, ScanRequest? Scan = null, WatchRequest? Watch = null);
+
+/// <summary>
+/// R5: the questions that wait for a write which may be committed elsewhere, in the order of the uids that they wait
+/// for; bounded for all callers and for each. What waits has memory of its own: a small key must not keep the message
+/// of 4 MiB that it came with. Not thread-safe.
+/// </summary>
+/// <param name="options">The bounds.</param>
+internal sealed class BlockedReads(ProtocolOptions options)
+{
+    private readonly PriorityQueue<BlockedRead, Uid> _waiting = new();
+    private long _bytes;
+
+    /// <summary>Whether none waits.</summary>
+    public bool IsEmpty => _waiting.Count == 0;
+
+    /// <summary>The read waits for a uid; false if there is no room for it.</summary>
+    public bool TryAdd(ICaller caller, Read read, Uid waitFor) =>
+        WaitingQuestion.Bytes(read) is var bytes && HasRoom(caller, bytes)
+        && Add(new BlockedRead(caller, bytes, WaitingQuestion.Detach(read)), waitFor);
+
+    /// <summary>The same, of a scan.</summary>
+    public bool TryAdd(ICaller caller, ScanRequest scan, Uid waitFor) =>
+        WaitingQuestion.Bytes(scan) is var bytes && HasRoom(caller, bytes)
+        && Add(new BlockedRead(caller, bytes, Scan: WaitingQuestion.Detach(scan)), waitFor);
+
+    /// <summary>The same, of a watch: the copy that waits; null if there is no room for it.</summary>
+    public WatchRequest? TryAdd(ICaller caller, WatchRequest watch, Uid waitFor)
+    {
+        var bytes = WaitingQuestion.Bytes(watch);
+        if (!HasRoom(caller, bytes)) return null;
+        watch = watch with { Range = watch.Range.Detach() };
+        Add(new BlockedRead(caller, bytes, Watch: watch), waitFor);
+        return watch;
+    }
+
+    /// <summary>Whether one waits for no more than this uid.</summary>
+    public bool AnyUpTo(Uid applied) => _waiting.TryPeek(out _, out var waitFor) && waitFor <= applied;
+
+    /// <summary>Takes out the one that waits for the lowest uid; there must be one.</summary>
+    public BlockedRead Take()
+    {
+        var blocked = _waiting.Dequeue();
+        Count(blocked, -1);
+        return blocked;
+    }
+
+    private bool HasRoom(ICaller caller, long bytes) =>
+        _waiting.Count < options.WaitingReads && _bytes + bytes <= options.WaitingReadBytes
+        && caller.Share.Reads < Share.Of(options.WaitingReads)
+        && caller.Share.ReadBytes + bytes <= Share.Of(options.WaitingReadBytes);
+
+    private bool Add(BlockedRead blocked, Uid waitFor)
+    {
+        _waiting.Enqueue(blocked, waitFor);
+        Count(blocked, 1);
+        return true;
+    }
+
+    private void Count(BlockedRead blocked, int sign)
+    {
+        _bytes += sign * blocked.Bytes;
+        blocked.Caller.Share.Reads += sign;
+        blocked.Caller.Share.ReadBytes += sign * blocked.Bytes;
+    }
+}

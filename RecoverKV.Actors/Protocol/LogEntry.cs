@@ -1,0 +1,29 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>An entry of the log.</summary>
+/// <param name="Epoch">Its epoch.</param>
+/// <param name="Encoded">The wire form of its request.</param>
+/// <param name="Decoded">The request itself while it has not been applied; afterwards a peer may still ask for it, but
+/// needs its bytes only, and its objects would burden the garbage collector.</param>
+/// <param name="NeedsNewBuild">R12: whether a message with it has the newer form.</param>
+public readonly record struct LogEntry(
+    Epoch Epoch, ReadOnlyMemory<byte> Encoded, WriteRequest? Decoded, bool NeedsNewBuild)
+{
+    /// <summary>Roughly what it takes in memory beyond the request's bytes.</summary>
+    private const int Overhead = 64;
+
+    /// <summary>That of a request.</summary>
+    public LogEntry(Epoch epoch, WriteRequest request) : this(epoch, request.Encoded, request, request.NeedsNewBuild)
+    {
+    }
+
+    /// <summary>Its request.</summary>
+    public WriteRequest Request => Decoded ?? WriteRequestCodec.Decode(Encoded);
+
+    /// <summary>Roughly what it takes in memory.</summary>
+    public int Size => Encoded.Length + Overhead;
+
+    internal bool IsNone => Encoded.IsEmpty;
+}
