@@ -18,6 +18,15 @@ internal sealed class Lease(LeaseRecord record)
 
     /// <summary>The sequencer has let it end: it cannot be kept alive any more.</summary>
     public bool IsEnding { get; set; }
+
+    /// <summary>Its place in <see cref="LeaseOrder"/>: no part of the state.</summary>
+    public long Number { get; set; }
+
+    /// <summary>The one before it there.</summary>
+    public Lease? Before { get; set; }
+
+    /// <summary>The one behind it there.</summary>
+    public Lease? Behind { get; set; }
 }
 
 /// <summary>R13: the leases. Their ids are above 0; one below it was made with a key, and ends when that has no use of
@@ -29,6 +38,7 @@ internal sealed class LeaseTable(int mostChanged)
     public const long BytesOfLease = 256;
 
     private readonly Dictionary<long, Lease> _leases = [];
+    private readonly LeaseOrder _order = new();
 
     // What became of each: null if it has ended.
     private Dictionary<long, Lease?> _changed = [];
@@ -66,6 +76,7 @@ internal sealed class LeaseTable(int mostChanged)
     {
         var lease = new Lease(record);
         _leases.Add(record.Id, lease);
+        _order.Add(lease);
         Digest += DigestOf(record);
         return lease;
     }
@@ -74,6 +85,7 @@ internal sealed class LeaseTable(int mostChanged)
     public void Remove(Lease lease)
     {
         _leases.Remove(lease.Record.Id);
+        _order.Remove(lease);
         Digest -= DigestOf(lease.Record);
         Change(lease.Record.Id, null);
     }
@@ -97,7 +109,7 @@ internal sealed class LeaseTable(int mostChanged)
     /// are, if an earlier capture was lost. It does not change any more.</summary>
     public IEnumerable<KeyValuePair<long, Lease?>> Capture()
     {
-        IEnumerable<KeyValuePair<long, Lease?>> captured = IsAll ? _leases.ToArray()! : _changed;
+        var captured = IsAll ? _order.Walk().Select(l => new KeyValuePair<long, Lease?>(l.Record.Id, l)) : _changed;
         (_changed, IsAll) = ([], false);
         return captured;
     }
@@ -106,13 +118,18 @@ internal sealed class LeaseTable(int mostChanged)
     public bool IsAll { get; private set; }
 
     /// <summary>R10: what was captured last is of no use.</summary>
-    public void Forget() => (_changed, IsAll) = ([], true);
+    public void Forget()
+    {
+        _order.EndWalk();
+        (_changed, IsAll) = ([], true);
+    }
 
     private void Change(long id, Lease? lease)
     {
         if (IsAll) return;
         _changed[id] = lease;
-        if (_changed.Count > mostChanged) Forget();
+        // What is under way is not touched by it.
+        if (_changed.Count > mostChanged) (_changed, IsAll) = ([], true);
     }
 
     /// <summary>What a lease adds to the digest, which is its checksum.</summary>

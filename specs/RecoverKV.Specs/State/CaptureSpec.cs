@@ -122,6 +122,28 @@ public sealed class CaptureSpec
     }
 
     [Fact]
+    public void To_begin_a_capture_of_all_takes_no_copy_of_the_leases_and_it_has_those_that_end_meanwhile()
+    {
+        const int leases = 20_000;
+        void Do(Command command) => Apply(WriteRequestCodec.Create(1, _state.Applied.Value, 0, [], command: command));
+        Apply(Open);
+        for (var id = 1; id <= leases; id++) Do(new GrantLease(id, 1000));
+        _state.ForgetCapture();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var capture = _state.Capture();
+        var captured = capture.Next(PartKeys, 1000)!.Leases;
+        // Less than a byte for each.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, leases);
+
+        // One that was handed over, the next one, one further on, the last one; and new ones, also with an old id.
+        foreach (var id in new[] { 1, PartKeys + 1, 500, leases }) Do(new RevokeLease(id));
+        foreach (var id in new[] { 500, leases + 1 }) Do(new GrantLease(id, 2000));
+        while (capture.Next(PartKeys, 1000) is { } part) captured.AddRange(part.Leases);
+        Assert.Equal(
+            Enumerable.Range(1, leases).Select(id => new LeaseRecord(id, id + 1, 1000)), captured.Order(ById));
+    }
+
+    [Fact]
     public void Much_history_is_handed_over_in_parts()
     {
         const int size = 50_000;
