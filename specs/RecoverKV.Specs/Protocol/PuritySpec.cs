@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 
 namespace RecoverKV.Specs.Protocol;
@@ -22,38 +21,50 @@ public sealed partial class PuritySpec
     [GeneratedRegex(@"\b(Key|KeyRange|WriteOperation|OperationKind|Operations|ScanItem)\b")]
     private static partial Regex OfKeys();
 
+    // What hosts them.
+    [GeneratedRegex(@"\b(Configuration|Gateway|Network|Output|Replica|Serialization|Storage)(?=[.;])")]
+    private static partial Regex OfHost();
+
+    [GeneratedRegex(@"\b(ReplicaCore|ProtocolOptions|Effect|Epoch|View|NodeId|MemberId|Fact|PeerMessage|EntryLog)\b")]
+    private static partial Regex OfAgreement();
+
     private static string[] Violations(string source, Regex rule) =>
         [.. rule.Matches(CommentOrText().Replace(source, "")).Select(m => m.Value)];
 
-    private static string Folder(string name, [CallerFilePath] string here = "")
+    // Each with its file.
+    private static string[] Found(string folder, Regex rule)
     {
-        // Up from this file to the root of the repository, wherever it was cloned to.
-        for (var folder = new DirectoryInfo(here).Parent; folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "RecoverKV.sln")))
-                return Path.Combine(folder.FullName, "RecoverKV.Actors", name);
-        }
-
-        throw new DirectoryNotFoundException($"no RecoverKV.sln above {here}");
+        var files = Directory.GetFiles(
+            Path.Combine(Repository.Root, "RecoverKV.Actors", folder), "*.cs", SearchOption.AllDirectories);
+        Assert.NotEmpty(files);
+        return [.. files.SelectMany(f => Violations(File.ReadAllText(f), rule).Select(v => $"{f}: {v}"))];
     }
 
     [Theory]
-    [InlineData("Protocol", "ReplicaCore.cs")]
-    [InlineData("State", "KeyValueState.cs")]
-    public void No_source_file_uses_a_clock_randomness_io_tasks_or_Akka(string folder, string file)
-    {
-        var files = Directory.GetFiles(Folder(folder), "*.cs", SearchOption.AllDirectories);
-        Assert.Contains(files, f => Path.GetFileName(f) == file);
-        Assert.All(files, f => Assert.Empty(Violations(File.ReadAllText(f), Impure())));
-    }
+    [InlineData("Protocol")]
+    [InlineData("State")]
+    public void No_source_file_uses_a_clock_randomness_io_tasks_or_Akka(string folder) =>
+        Assert.Empty(Found(folder, Impure()));
 
     [Fact]
     public void The_protocol_has_no_word_of_keys()
     {
-        var files = Directory.GetFiles(Folder("Protocol"), "*.cs", SearchOption.AllDirectories);
-        Assert.All(files, f => Assert.Empty(Violations(File.ReadAllText(f), OfKeys())));
-        Assert.Contains(
-            Directory.GetFiles(Folder("State"), "*.cs"), f => Violations(File.ReadAllText(f), OfKeys()).Length > 0);
+        Assert.Empty(Found("Protocol", OfKeys()));
+        Assert.NotEmpty(Found("State", OfKeys()));
+    }
+
+    [Fact]
+    public void The_state_has_no_word_of_agreement_but_uids()
+    {
+        Assert.Empty(Found("State", OfAgreement()));
+        Assert.NotEmpty(Found("Protocol", OfAgreement()));
+    }
+
+    [Fact]
+    public void Neither_knows_what_hosts_it()
+    {
+        Assert.Empty(Found("Protocol", OfHost()).Concat(Found("State", OfHost())));
+        Assert.NotEmpty(Found("Replica", OfHost()));
     }
 
     [Theory]

@@ -22,6 +22,30 @@ public class PeerCodecSpec
         }, iter: 300);
 
     [Theory]
+    [InlineData(false, Header.OldestVersion)]
+    [InlineData(true, Header.CurrentVersion)]
+    public void Applied_entries_are_sent_as_their_bytes_without_being_decoded(bool isNew, int version)
+    {
+        byte[] noRequest = [0xFF, 0xFF];
+        Assert.Throws<FormatException>(() => WriteRequestCodec.Decode(noRequest));
+        var batch = new Batch(new Epoch(1), new Uid(1), [new WriteRequest
+        {
+            Session = 1, Number = 1, LowWater = 0, Operations = [], Encoded = noRequest, NeedsNewBuild = isNew,
+        }]);
+        var log = new EntryLog(LogBase.None);
+        log.Append(batch, fact: 1);
+        log.Persisted(1);
+        log.Applied(batch.First);
+
+        var entries = new Entries(batch.Epoch, 7, log.Read(new UidRange(batch.First, batch.Last), 10, 1000));
+        Assert.Equal(version, Header.VersionOf(entries));
+        var header = Generators.Header.Single();
+        Assert.Equal(
+            PeerCodec.Encode(new PeerEnvelope(header, entries with { Batches = [batch] })),
+            PeerCodec.Encode(new PeerEnvelope(header, entries)));
+    }
+
+    [Theory]
     [MemberData(nameof(Types))]
     public void Damaged_bytes_are_refused_or_read_as_the_same_kind_of_message(Type type) =>
         Gen.Select(Generators.Header, Generators.Messages[type], Gen.Int[0, int.MaxValue], Gen.Byte, Gen.Bool).Sample(
