@@ -101,6 +101,9 @@ internal static partial class Program
         };
         overwrites.SetAction((o, end) => SizeAsync(o, run => run.OverwritesAsync(o.GetValue(Count)), end));
         root.Add(overwrites);
+        var trickle = new Command("trickle", "The same by four callers, for a time.") { Keys, Minutes, Results };
+        trickle.SetAction((o, end) => SizeAsync(o, run => run.TrickleAsync(o.GetValue(Minutes)), end));
+        root.Add(trickle);
         root.Add(check);
         root.Add(client);
         var parsed = root.Parse(arguments);

@@ -15,7 +15,7 @@ internal static partial class Program
 
     private static readonly Option<double> Minutes = new("--minutes")
     {
-        Description = "How long faults are injected.",
+        Description = "How long faults are injected, or the load lasts.",
         DefaultValueFactory = _ => 5
     };
 

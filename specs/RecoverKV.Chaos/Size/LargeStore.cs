@@ -50,7 +50,22 @@ internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int
     public static string KeyOf(int number) => string.Create(CultureInfo.InvariantCulture, $"size/{number:D11}");
 
     /// <summary>Full load: so many overwrites, of keys in any order.</summary>
-    public Task OverwriteAsync(int count) => LoadAsync(count, _ => Random.Shared.Next(keys));
+    public async Task<long> OverwriteAsync(int count)
+    {
+        await LoadAsync(count, _ => Random.Shared.Next(keys));
+        return count;
+    }
+
+    /// <summary>Overwrites by so many callers, each one behind the other, for a time; how many.</summary>
+    public async Task<long> OverwriteAsync(int callers, TimeSpan time)
+    {
+        var (clock, before) = (Stopwatch.StartNew(), _puts);
+        await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
+        {
+            while (clock.Elapsed < time) await PutAsync(Random.Shared.Next(keys));
+        }));
+        return _puts - before;
+    }
 
     /// <summary>Steady overwrites until something ends; p99 in milliseconds, from when each was due.</summary>
     public async Task<double> P99Async(Task until)

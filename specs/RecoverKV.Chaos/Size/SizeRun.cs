@@ -15,7 +15,8 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
 
     // Between two kills: enough for several checkpoints, as it takes that long to see whether they keep up.
     private const int Overwrites = 1_700_000;
-    private const int Scans = 10_000, Rows = 100, Parts = 6, Callers = 256;
+    private const int Scans = 10_000, Rows = 100, Parts = 6, Callers = 256, FewCallers = 4;
+    private const string Full = "under full load";
     private static readonly TimeSpan Steady = TimeSpan.FromSeconds(12);
     private readonly SizeTable _table = new(output);
 
@@ -33,7 +34,7 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
             for (var i = 0; i < runs; i++) await DisturbCallersAsync(store);
             for (var i = 0; i < runs; i++)
             {
-                await OverwriteAsync(store, Overwrites, "under full load");
+                await WatchAsync(store, store.OverwriteAsync(Overwrites), Full, Full);
                 await RestartAsync(store, "at the end of a full load of overwrites");
             }
         }, cancellation);
@@ -46,10 +47,27 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
         await LargeStore.UseAsync(keys, async store =>
         {
             for (var part = 1; part <= Parts; part++)
-                await OverwriteAsync(store, count / Parts, $"up to {count / Parts * part:N0} overwrites");
+                await WatchAsync(
+                    store, store.OverwriteAsync(count / Parts), Full, $"up to {count / Parts * part:N0} overwrites");
             await RestartAsync(store, "at the end");
         }, cancellation);
         return _table.Text($"Overwrites, {keys:N0} keys", $"overwrites --keys {keys} --count {count}");
+    }
+
+    /// <summary>The same by few callers, for a time: then each write is a batch, and a fact, of its own.</summary>
+    public async Task<string> TrickleAsync(double minutes)
+    {
+        await LargeStore.UseAsync(keys, async store =>
+        {
+            for (var part = 1; part <= Parts; part++)
+                await WatchAsync(
+                    store, store.OverwriteAsync(FewCallers, TimeSpan.FromMinutes(minutes / Parts)),
+                    $"by {FewCallers} callers", $"up to minute {minutes / Parts * part:0.#}");
+            await RestartAsync(store, "at the end");
+        }, cancellation);
+        return _table.Text(
+            $"Overwrites by {FewCallers} callers, {keys:N0} {(keys == 1 ? "key" : "keys")}",
+            $"trickle --keys {keys} --minutes {minutes}");
     }
 
     private async Task RestartAsync(LargeStore store, string when)
@@ -58,14 +76,13 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
         _table.Add($"then all three ({when}): s until ALIVE", await store.RestartAsync(store.Nodes));
     }
 
-    private async Task OverwriteAsync(LargeStore store, int count, string when)
+    // Folders and memory, under a load that has just begun.
+    private async Task WatchAsync(LargeStore store, Task<long> load, string how, string when)
     {
         var (clock, folder, resident) = (Stopwatch.StartNew(), 0.0, 0.0);
-        var load = store.OverwriteAsync(count);
         do (folder, resident) = (Math.Max(folder, store.Folder), Math.Max(resident, store.Resident));
         while (await Task.WhenAny(load, Task.Delay(250, CancellationToken.None)) != load);
-        await load;
-        _table.Add("overwrites a second under full load", count / clock.Elapsed.TotalSeconds, "N0");
+        _table.Add($"overwrites a second {how}", await load / clock.Elapsed.TotalSeconds, "N0");
         _table.Add($"largest data folder {when}, MB", folder, "N0");
         _table.Add($"most memory of a node {when}, MB", resident, "N0");
     }
