@@ -28,7 +28,9 @@ internal static class Backup
 
     // Builds before seals.
     private const string Unsealed = "backup";
-    private const string Unfinished = "restoring";
+
+    /// <summary>The name of what a restore makes a data folder in, until it is whole.</summary>
+    internal const string Unfinished = "restoring";
 
     // What new volumes have.
     private const string LostAndFound = "lost+found";

@@ -112,6 +112,8 @@ public sealed class DataFolder : IDisposable
 
     private string IdentityFile => In(IdentityName);
 
+    private string DamagedIdentityFile => In(IdentityName + StoreSnapshots.Damaged);
+
     private string RetiringFile => In("retiring");
 
     private string AsideFile => In("aside");
@@ -262,7 +264,7 @@ public sealed class DataFolder : IDisposable
     private void OpenOrCreate()
     {
         var hasJournal = JournalFile.Files(Journal).Any();
-        if (!File.Exists(IdentityFile))
+        if (IsDeleted(IdentityFile))
         {
             if (hasJournal) RemoveUnfinished();
             else if (File.Exists(Store))
@@ -273,13 +275,11 @@ public sealed class DataFolder : IDisposable
             return;
         }
 
-        var identity = Identity.Parse(File.ReadAllText(IdentityFile)) ?? throw new NodeFailedException(
-            $"{IdentityFile} is damaged or of another version. {JournalFile.HowToStartOver(Journal)}");
-        if (identity.Member.Node != _node)
+        var text = File.ReadAllText(IdentityFile);
+        if (Identity.IsNewer(text))
             throw new NodeFailedException(
-                $"The data folder {Path} is of the node {identity.Member.Node}, not of {_node}: "
-                + "each node needs its own.");
-        (Member, _cluster) = (identity.Member, identity.Cluster);
+                $"{IdentityFile} is of a newer version than this build knows. {JournalFile.HowToStartOver(Journal)}");
+        Become(Identity.Parse(text) ?? throw WithoutIdentity("is damaged"));
         if (!File.Exists(Journal))
             throw new DamagedFolderException(
                 $"{Journal} is missing, though the node {_node} had one", JournalFile.HowToStartOver(Journal), null);
@@ -287,13 +287,46 @@ public sealed class DataFolder : IDisposable
         JournalFile.Check(Journal, PersistenceId);
     }
 
+    private void Become(Identity identity)
+    {
+        if (identity.Member.Node != _node)
+            throw new NodeFailedException(
+                $"The data folder {Path} is of the node {identity.Member.Node}, not of {_node}: "
+                + "each node needs its own.");
+        (Member, _cluster) = (identity.Member, identity.Cluster);
+    }
+
+    /// <summary>R11: it is damage, for which the folder may go aside, only where the journal says that the folder is
+    /// this node's.</summary>
+    private NodeFailedException WithoutIdentity(string how)
+    {
+        var (damage, help) = ($"{IdentityFile} {how}", JournalFile.HowToStartOver(Journal));
+        if (LostIdentity.Find(Journal, Store) is not { } found)
+            return new NodeFailedException($"{damage}, and nobody knows whose the folder is. {help}");
+        Become(found);
+        return new DamagedFolderException(damage, help, null);
+    }
+
     /// <summary>A journal without an identity is what a crash in <see cref="Create"/> leaves, if it is empty.</summary>
     private void RemoveUnfinished()
     {
-        if (!File.Exists(Journal) || !JournalFile.IsEmpty(Journal))
+        if (File.Exists(In(Backup.Unfinished, IdentityName)))
             throw new NodeFailedException(
-                $"{Path} has a journal, but {IdentityFile} is missing. {JournalFile.HowToStartOver(Journal)}");
+                $"{IdentityFile} is missing, as a restore or rescue into {Path} did not end: empty it, and try again");
+        if (!HasEmptyJournal()) throw WithoutIdentity("is missing");
         JournalFile.Delete(Journal);
+    }
+
+    private bool HasEmptyJournal()
+    {
+        try
+        {
+            return File.Exists(Journal) && JournalFile.IsEmpty(Journal);
+        }
+        catch (DamagedFolderException)
+        {
+            return false;
+        }
     }
 
     private void Create()
@@ -314,6 +347,9 @@ public sealed class DataFolder : IDisposable
 
     private void BeginRetirement()
     {
+        // What goes aside says whose it was, and of which store: a start behind a crash has nothing else to go by.
+        if (File.Exists(IdentityFile) && Identity.Parse(File.ReadAllText(IdentityFile)) is null)
+            DurableFiles.Move(IdentityFile, DamagedIdentityFile);
         // It may be what somebody has deleted.
         if (File.Exists(IdentityFile)) DurableFiles.Move(IdentityFile, RetiringFile);
         else DurableFiles.Write(RetiringFile, new Identity(Member, _cluster).Text);
@@ -346,7 +382,7 @@ public sealed class DataFolder : IDisposable
         StoreFile.Delete(Store + StoreFile.Incoming);
         StoreFile.Delete(Store + StoreFile.Anew);
         foreach (var file in JournalFile.Files(Journal)
-            .Concat(JournalFile.Files(Store)).Append(CountFile).Where(File.Exists).ToList())
+            .Concat(JournalFile.Files(Store)).Concat([CountFile, DamagedIdentityFile]).Where(File.Exists).ToList())
             DurableFiles.Move(file, System.IO.Path.Combine(folder, System.IO.Path.GetFileName(file)));
         DurableFiles.Move(RetiringFile, System.IO.Path.Combine(folder, IdentityName));
     }

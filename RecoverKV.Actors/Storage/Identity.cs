@@ -9,8 +9,9 @@ internal sealed record Identity(MemberId Member, Guid Cluster)
 {
     /// <summary>The version of everything in the folder. A later one is refused, never guessed at; version 1 has no
     /// store's id, and is taken over.</summary>
-    private const string Format = "recoverkv-data 2";
-    private const string OldFormat = "recoverkv-data 1";
+    private const string Format = Heading + "2";
+    private const string OldFormat = Heading + "1";
+    private const string Heading = "recoverkv-data ";
     private const string NoCluster = "none";
 
     public string Text => $"{Format}\nnode {Member.Node}\nincarnation {Member.Incarnation:D}\n"
@@ -23,6 +24,12 @@ internal sealed record Identity(MemberId Member, Guid Cluster)
         [Format, var node, var incarnation, var cluster, ""] => Of(node, incarnation, cluster),
         _ => null,
     };
+
+    /// <summary>Whether the text begins as an identity of a later version would.</summary>
+    public static bool IsNewer(string text) =>
+        text.Split('\n')[0] is not (Format or OldFormat) and var first
+        && first.StartsWith(Heading, StringComparison.Ordinal)
+        && first[Heading.Length..] is [>= '1' and <= '9', ..] version && version.All(char.IsAsciiDigit);
 
     private static Identity? Of(string second, string third, string fourth)
     {

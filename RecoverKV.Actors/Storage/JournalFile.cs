@@ -300,7 +300,7 @@ public static class JournalFile
     /// <param name="read">What to do with it.</param>
     /// <param name="keepOpen">Whether it stays open for who reads it next, until <see cref="Close"/>: the last one to
     /// close it moves its log into it, and waits for the disk.</param>
-    private static T Read<T>(string path, Func<SqliteConnection, T> read, bool keepOpen = false)
+    internal static T Read<T>(string path, Func<SqliteConnection, T> read, bool keepOpen = false)
     {
         try
         {

@@ -1,5 +1,7 @@
 using System.Globalization;
+using Akka.Persistence;
 using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 
@@ -197,11 +199,97 @@ public sealed class DataFolderSpec : IDisposable
     [InlineData("recoverkv-data 1\nnode node1\nincarnation 12\n")]
     [InlineData("recoverkv-data 1\nnode node1\n")]
     [InlineData("recoverkv-data 2\nnode node1\nincarnation 0f8fad5b-d9cb-469f-a165-70867728950e\n")]
-    public void A_damaged_identity_is_refused(string text)
+    public void A_damaged_identity_beside_an_empty_journal_is_refused(string text)
     {
         Make();
         File.WriteAllText(_folder.File("identity"), text);
-        Refused("identity is damaged or of another version", "Move the folder");
+        Untouched(Node, "identity is damaged", "nobody knows whose", "Move the folder");
+    }
+
+    [Theory]
+    [InlineData(null, "identity is missing")]
+    [InlineData("", "identity is damaged")]
+    [InlineData("recoverkv-data 2\nnode node1\ninca\0\0\0", "identity is damaged")]
+    public void R11_a_folder_without_a_whole_identity_goes_aside_if_its_journal_names_this_node(
+        string? text, string says)
+    {
+        var (before, cluster) = MakeUsed();
+        SetIdentity(text);
+        using var folder = DataFolder.Open(_folder.Path, Node, setDamagedAside: true);
+        Assert.Contains(says, folder.Notice, StringComparison.Ordinal);
+        AssertSucceeds(folder, before, cluster, text);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    public void R11_a_crash_while_a_folder_with_a_damaged_identity_goes_aside_is_made_good(int stepsDone)
+    {
+        var (before, cluster) = MakeUsed();
+        SetIdentity("noise");
+        const string aside = "damaged-then";
+        Action[] steps =
+        [
+            () => File.WriteAllText(_folder.File("aside"), aside),
+            () => File.Move(_folder.File("identity"), _folder.File("identity.damaged")),
+            () => File.WriteAllText(_folder.File("retiring"), new Identity(before, cluster).Text),
+            () =>
+            {
+                Directory.CreateDirectory(_folder.File(aside));
+                File.Move(_folder.File("journal.db"), _folder.File(aside, "journal.db"));
+            },
+            () =>
+            {
+                File.Move(_folder.File("identity.damaged"), _folder.File(aside, "identity.damaged"));
+                File.Move(_folder.File("retiring"), _folder.File(aside, "identity"));
+            },
+        ];
+        foreach (var step in steps[..stepsDone]) step();
+
+        using var folder = DataFolder.Open(_folder.Path, Node, setDamagedAside: true);
+        AssertSucceeds(folder, before, cluster, "noise");
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("noise")]
+    public void A_folder_without_a_whole_identity_is_refused_unless_its_journal_names_this_node(string? text)
+    {
+        MakeUsed();
+        SetIdentity(text);
+        Untouched(new NodeId("node2"), "of the node node1, not of node2");
+        File.WriteAllText(_folder.File("journal.db"), new string('x', 8192));
+        Untouched(Node, "identity is", "nobody knows whose", "Move the folder");
+    }
+
+    [Fact]
+    public void An_identity_of_a_newer_build_is_no_damage()
+    {
+        MakeUsed();
+        SetIdentity("recoverkv-data 3\nwhatever it has\n");
+        Untouched(Node, "identity is of a newer version");
+    }
+
+    [Fact]
+    public void An_identity_that_cannot_be_read_for_now_is_no_damage()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        MakeUsed();
+        SetIdentity(null);
+        File.CreateSymbolicLink(_folder.File("identity"), _folder.File("identity"));
+        Untouched(Node, "cannot be used");
+    }
+
+    [Fact]
+    public void A_restore_that_ended_before_the_identity_was_in_place_is_no_damage()
+    {
+        MakeUsed();
+        Directory.CreateDirectory(_folder.File(Backup.Unfinished));
+        File.Move(_folder.File("identity"), _folder.File(Backup.Unfinished, "identity"));
+        Untouched(Node, "identity is missing", "restore");
     }
 
     [Fact]
@@ -329,6 +417,54 @@ public sealed class DataFolderSpec : IDisposable
     {
         using var folder = DataFolder.Open(_folder.Path, Node);
         return folder.Member;
+    }
+
+    // As a replica leaves it that has accepted a view.
+    private (MemberId Member, Guid Cluster) MakeUsed()
+    {
+        var (member, cluster) = (Make(), Guid.NewGuid());
+        var view = new View
+        {
+            Epoch = new Epoch(1),
+            Sequencer = Node,
+            Members = [member],
+            InSync = [Node],
+            FirstUid = new Uid(1),
+            History = [new Tenure(new Epoch(1), new Uid(1))],
+            Cluster = cluster,
+        };
+        using var table = new JournalTable(
+            JournalFile.ConnectForWriting(_folder.File("journal.db"), Durability.Full, ""));
+        var id = DataFolder.PersistenceIdOf(member);
+        table.Append([new Persistent(new ViewAccepted(view, [], Uid.Zero), 1, id, "", false, null, "spec")]);
+        return (member, cluster);
+    }
+
+    private void SetIdentity(string? text)
+    {
+        if (text is null) File.Delete(_folder.File("identity"));
+        else File.WriteAllText(_folder.File("identity"), text);
+    }
+
+    private void AssertSucceeds(DataFolder folder, MemberId before, Guid cluster, string? damaged)
+    {
+        Assert.True(folder is { IsNew: true, IsSuccessor: true });
+        Assert.NotEqual(before, folder.Member);
+        Assert.Equal(cluster, folder.Cluster);
+        var aside = Assert.Single(Directory.GetDirectories(_folder.Path, "damaged-*"));
+        Assert.False(JournalFile.IsEmpty(Path.Combine(aside, "journal.db")));
+        Assert.Equal(new Identity(before, cluster).Text, File.ReadAllText(Path.Combine(aside, "identity")));
+        if (damaged is not null) Assert.Equal(damaged, File.ReadAllText(Path.Combine(aside, "identity.damaged")));
+    }
+
+    private void Untouched(NodeId node, params string[] because)
+    {
+        var before = Directory.GetFileSystemEntries(_folder.Path).Order().ToArray();
+        var error = Assert.ThrowsAny<NodeFailedException>(
+            () => DataFolder.Open(_folder.Path, node, setDamagedAside: true));
+        Assert.All(because, b => Assert.Contains(b, error.Message, StringComparison.Ordinal));
+        Assert.DoesNotContain('\n', error.Message);
+        Assert.Equal(before, Directory.GetFileSystemEntries(_folder.Path).Order());
     }
 
     private void Refused(params string[] because)
