@@ -110,6 +110,11 @@ internal sealed class StoreSnapshots : SnapshotStore
             return isNeeded ? throw Lacking(before, "it is missing", null) : Without(persistenceId, end);
         if (Read(persistenceId, isNeeded ? before : 0) is not { Head: { } head } loaded)
             return isNeeded ? throw Lacking(before, "it has none", null) : Without(persistenceId, end);
+        // Nothing is damaged: its own one is somewhere.
+        if (head.Replica != persistenceId)
+            throw new NodeFailedException(
+                $"{_setup.Store} is the checkpoint of {head.Replica}, not of {persistenceId}, whose journal begins "
+                + $"with fact {before}. Put its own one back. {JournalFile.HowToStartOver(_setup.Store)}");
         if (head.Base.FirstFact < before || head.Base.Applied.Value < to)
             throw Lacking(before, $"it is of uid {head.Base.Applied}, an older copy", null);
         _log.Info(
@@ -151,13 +156,9 @@ internal sealed class StoreSnapshots : SnapshotStore
         try
         {
             var loaded = _setup.Load();
-            if (loaded.Head is not { } head || head.Replica == persistenceId) return loaded;
-            // Nothing is damaged: its own one is somewhere.
-            throw neededBefore > 0
-                ? new NodeFailedException(
-                    $"it is the checkpoint of {head.Replica}, not of {persistenceId}, whose journal begins with fact "
-                    + $"{neededBefore}. Put its own one back. {JournalFile.HowToStartOver(_setup.Store)}")
-                : new FormatException($"it is of {head.Replica}");
+            return neededBefore == 0 && loaded.Head is { } head && head.Replica != persistenceId
+                ? throw new FormatException($"it is of {head.Replica}")
+                : loaded;
         }
         catch (Exception e) when (JournalFile.IsPassing(e) || e is OutOfMemoryException)
         {

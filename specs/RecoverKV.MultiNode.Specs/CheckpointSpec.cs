@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Serialization;
@@ -6,6 +7,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
+using RecoverKV.Specs;
 
 namespace RecoverKV.MultiNode.Specs;
 
@@ -154,21 +156,87 @@ public sealed class CheckpointSpec
     }
 
     [Fact]
-    public async Task A_checkpoint_of_another_replica_is_set_aside()
+    public async Task A_checkpoint_of_another_node_or_store_is_set_aside_if_the_journal_has_everything()
     {
         await using var cluster = await StartAsync();
+        using var copies = new TemporaryFolder();
+        var node = cluster.Nodes[0];
+        var store = Path.Combine(node.Data, StoreFile.Name);
+        foreach (var other in await CheckpointsOfOthersAsync(cluster, copies))
+        {
+            await node.CrashAsync();
+            var whose = PutInPlace(other, store);
+            await cluster.StartAsync(node);
+            await cluster.WaitUntilAsync("it is said", _ => MemoryLogger.Lines(node.Log).Any(l => l.Contains(whose)));
+            Assert.EndsWith(
+                $"{store} cannot be used: it is of {whose}. It is set aside as store.db.damaged, and the whole journal "
+                + "is replayed",
+                Assert.Single(MemoryLogger.Lines(node.Log), l => l.Contains(whose)), StringComparison.Ordinal);
+            await cluster.AssertAllEqualAsync();
+            Assert.Equal(whose, StoreReader.Head(store + StoreSnapshots.Damaged)!.Replica);
+            Assert.Empty(Directory.GetDirectories(node.Data));
+        }
+    }
+
+    [Fact]
+    public async Task A_checkpoint_of_another_node_or_store_is_refused_if_the_journal_needs_its_own()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, TransferSpec.Forgetful);
+        using var copies = new TemporaryFolder();
+        var node = cluster.Nodes[0];
+        var store = Path.Combine(node.Data, StoreFile.Name);
+        var others = await CheckpointsOfOthersAsync(cluster, copies);
+        await CheckpointAsync(cluster, node);
+        await node.ForgetsAsync();
+        await node.CrashAsync();
+        var own = Copy(node, copies.File("own"));
+        foreach (var other in others)
+        {
+            var whose = PutInPlace(other, store);
+            await node.StartAsync();
+            var failure = await Assert.ThrowsAnyAsync<NodeFailedException>(
+                () => node.Run!.Completion.WaitAsync(TestCluster.Patience));
+            await node.CrashAsync();
+            Assert.Equal(
+                $"{store} is the checkpoint of {whose}, not of {StoreReader.Head(own)!.Replica}, whose journal begins "
+                + $"with fact N. Put its own one back. {JournalFile.HowToStartOver(store)}",
+                Regex.Replace(failure.Message, @"fact \d+", "fact N"));
+            Assert.Equal(whose, StoreReader.Head(store)!.Replica);
+            Assert.Empty(Directory.GetDirectories(node.Data));
+        }
+
+        PutInPlace(own, store);
+        await cluster.StartAsync(node);
+        await cluster.AssertAllEqualAsync();
+    }
+
+    // After some writes: that of the second node, and that of a node of another store that has the first one's name.
+    private static async Task<string[]> CheckpointsOfOthersAsync(TestCluster cluster, TemporaryFolder copies)
+    {
+        await using var other = await TestCluster.StartAsync(1);
+        await Load.WriteAsync(other, "foreign", 20);
+        await CheckpointAsync(other, other.Nodes[0]);
         await Load.WriteAsync(cluster, "before", 200);
         await cluster.AssertAllEqualAsync();
-        var (node, other) = (cluster.Nodes[0], cluster.Nodes[1]);
-        await CheckpointAsync(cluster, other);
-        await node.CrashAsync();
-        await other.CrashAsync();
-        var store = Path.Combine(node.Data, StoreFile.Name);
-        File.Copy(Path.Combine(other.Data, StoreFile.Name), store);
-        await cluster.StartAsync(node);
-        await cluster.StartAsync(other);
-        await cluster.AssertAllEqualAsync();
-        Assert.True(File.Exists(store + StoreSnapshots.Damaged));
+        await CheckpointAsync(cluster, cluster.Nodes[1]);
+        return [Copy(cluster.Nodes[1], copies.File("peer")), Copy(other.Nodes[0], copies.File("stranger"))];
+    }
+
+    // By SQLite, as the node may run.
+    private static string Copy(TestNode node, string to)
+    {
+        using var from = StoreReader.OpenForReading(Path.Combine(node.Data, StoreFile.Name));
+        using var copy = StoreReader.Connect(to, SqliteOpenMode.ReadWriteCreate);
+        from.BackupDatabase(copy);
+        return to;
+    }
+
+    // Gives the replica whose checkpoint it is.
+    private static string PutInPlace(string checkpoint, string store)
+    {
+        JournalFile.Delete(store);
+        File.Copy(checkpoint, store);
+        return StoreReader.Head(checkpoint)!.Replica;
     }
 
     [Fact]
