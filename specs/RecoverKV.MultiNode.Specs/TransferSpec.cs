@@ -20,7 +20,8 @@ public sealed class TransferSpec
 
     private static Task<TestCluster> StartAsync() => TestCluster.StartAsync(3, Forgetful);
 
-    private static long First(TestNode node)
+    /// <summary>The first fact that the journal of a node has; the node must be down.</summary>
+    internal static long First(TestNode node)
     {
         using var connection = new SqliteConnection(
             $"Data Source={Path.Combine(node.Data, JournalFile.Name)};Mode=ReadOnly;Pooling=False");

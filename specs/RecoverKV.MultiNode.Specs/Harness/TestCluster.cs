@@ -21,9 +21,9 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("recoverkv-spec-");
     private readonly HashSet<(TestNode From, TestNode To)> _cut = [];
 
-    private TestCluster(int count, string settings, bool tls)
+    private TestCluster(IEnumerable<string> names, string settings, bool tls)
     {
-        var ports = Enumerable.Range(1, count).Select(i => (Name: $"n{i}", Port: Ports.Next())).ToArray();
+        var ports = names.Select(name => (Name: name, Port: Ports.Next())).ToArray();
         var members = string.Join(", ", ports.Select(p => $"\"{p.Name}@127.0.0.1:{p.Port}\""));
         if (tls) Tls = new TestTls(Path.Combine(_folder.FullName, "tls"), ports.Select(p => p.Name));
         Client = new TestClient(Tls?.Client);
@@ -46,10 +46,14 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public TestNode this[string? name] => Nodes.First(n => n.Name == name);
 
+    /// <summary>Nodes of these names that do not run yet, and have no folders.</summary>
+    public static TestCluster Of(string[] names, string settings) => new(names, settings, tls: false);
+
     /// <summary>Starts nodes n1, n2... and waits until all are ALIVE.</summary>
     public static async Task<TestCluster> StartAsync(int count, string settings = "", bool? tls = null)
     {
-        var cluster = new TestCluster(count, settings, tls ?? TestTls.IsDefault);
+        var cluster = new TestCluster(
+            Enumerable.Range(1, count).Select(i => $"n{i}"), settings, tls ?? TestTls.IsDefault);
         try
         {
             await Task.WhenAll(cluster.Nodes.Select(cluster.StartAsync));
