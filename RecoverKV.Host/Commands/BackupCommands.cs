@@ -174,11 +174,17 @@ internal static class BackupCommands
         Terminal terminal, RecoverKvClient client, string? node, string path, CancellationToken cancellation)
     {
         using var file = StoreFile.Open(path);
+        await using var parts = StateParts.ReadAsync(client, node, cancellation).GetAsyncEnumerator(cancellation);
+        // How many keys there are is known with the first part, for which the node has to write its checkpoint.
+        var hasPart = await LoadProgress.ShowAsync(
+            terminal, null, () => 0, () => 0, () => parts.MoveNextAsync().AsTask());
         long keys = 0;
-        return await LoadProgress.ShowAsync(terminal, null, () => keys, () => keys, async () =>
+        var total = hasPart ? parts.Current.Chunk.Totals.Keys : 0;
+        return await LoadProgress.ShowAsync(terminal, Math.Max(total, 1), () => keys, () => keys, async () =>
         {
-            await foreach (var (part, chunk) in StateParts.ReadAsync(client, node, cancellation))
+            for (; hasPart; hasPart = await parts.MoveNextAsync())
             {
+                var (part, chunk) = parts.Current;
                 file.Take(new Uid(part.At), chunk.Part);
                 keys += chunk.Part.Keys.Count;
                 if (chunk.Next is null)

@@ -11,7 +11,7 @@ internal static class LoadProgress
 {
     /// <summary>Shows the bar while <paramref name="work"/> runs.</summary>
     /// <param name="terminal">Shows nothing unless its standard error is a terminal.</param>
-    /// <param name="total">Length of the input in bytes, if known.</param>
+    /// <param name="total">Length of the input, in bytes or in keys, if known.</param>
     /// <param name="position">How many of them are taken.</param>
     /// <param name="count">How many records are stored.</param>
     /// <param name="work">The load.</param>

@@ -9,8 +9,10 @@ namespace RecoverKV.Host.LocalCluster;
 /// <summary>Draws a cluster as a table with the last notices under it.</summary>
 internal static class LiveTable
 {
+    private const string Note = "note";
+
     private static readonly string[] Columns =
-        ["node", "address", "pid", "mode", "epoch", "uid", "committed", "gap", "sequencer", "last error"];
+        ["node", "address", "pid", "mode", "epoch", "uid", "committed", "gap", "sequencer", Note];
 
     /// <summary>The drawing.</summary>
     public static IRenderable Draw(IReadOnlyList<NodeSnapshot> nodes, IReadOnlyList<string> notices, string footer)
@@ -20,8 +22,8 @@ internal static class LiveTable
         {
             var cell = new TableColumn(column);
             if (column is "pid" or "epoch" or "uid" or "committed" or "gap") cell.RightAligned();
-            // Where the terminal is narrow, the error gives way.
-            table.AddColumn(column == "last error" ? cell : cell.NoWrap());
+            // Where the terminal is narrow, the note gives way.
+            table.AddColumn(column == Note ? cell : cell.NoWrap());
         }
 
         foreach (var node in nodes) table.AddRow(Row(node));
@@ -42,7 +44,8 @@ internal static class LiveTable
             Number(status?.CommittedUid),
             Number(status?.Gap),
             new Text(status is { IsSequencer: true } ? "sequencer" : ""),
-            new Text(node.Error ?? "", Color.Red),
+            // What a node says of itself need be no error: how far it has come with a peer's state, for one.
+            status?.Reason is { } reason ? new Text(reason) : new Text(node.Error ?? "", Color.Red),
         ];
     }
 

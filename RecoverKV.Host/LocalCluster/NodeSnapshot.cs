@@ -20,7 +20,7 @@ internal sealed record NodeSnapshot
     /// <summary>What it says of itself; null if it said nothing.</summary>
     public NodeStatus? Status { get; init; }
 
-    /// <summary>What it says is wrong with it, else its last error unless it is well.</summary>
+    /// <summary>What it says of its troubles or its progress, else its last error unless it is well.</summary>
     public string? Error { get; init; }
 
     /// <summary>Puts together what the process and the node say.</summary>

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 using RecoverKV.Host.LocalCluster;
+using Spectre.Console;
 
 namespace RecoverKV.Specs.Host;
 
@@ -162,6 +163,32 @@ public sealed class LocalClusterSpec : IDisposable
         Assert.Equal(
             ["node1 DEAD: killed"],
             log.Changes([Node("node1", NodeMode.Dead, error: "killed"), Node("node2", NodeMode.Alive)]));
+    }
+
+    [Fact]
+    public void The_table_has_errors_in_red_and_not_what_a_node_says_of_itself()
+    {
+        const string progress = "it takes the state";
+        var taker = Node("node1", NodeMode.Zombie, error: progress);
+        NodeSnapshot[] nodes =
+        [
+            taker with { Status = taker.Status! with { Reason = progress } },
+            Node("node2", NodeMode.Dead, error: "it cannot listen"),
+        ];
+        using var output = new StringWriter();
+        var console = AnsiConsole.Create(new AnsiConsoleSettings
+        {
+            Ansi = AnsiSupport.Yes,
+            ColorSystem = ColorSystemSupport.EightBit,
+            Out = new AnsiConsoleOutput(output),
+        });
+        console.Profile.Width = 200;
+        console.Write(LiveTable.Draw(nodes, [], ""));
+
+        const string red = "\e[38;5;9m";
+        Assert.Contains(red + "it cannot listen", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains(progress, output.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain(red + progress, output.ToString(), StringComparison.Ordinal);
     }
 
     private LocalClusterOptions Options(int nodes, bool fresh = false) =>
