@@ -92,22 +92,6 @@ public sealed record NodeSettings
     public static Config Reference { get; } =
         ConfigurationFactory.FromResource("RecoverKV.Actors.reference.conf", typeof(NodeSettings).Assembly);
 
-    /// <summary>Reads a file in HOCON.</summary>
-    /// <exception cref="InvalidSettingsException">The file cannot be read, is no HOCON, or has a wrong
-    /// setting.</exception>
-    public static NodeSettings LoadFile(string path)
-    {
-        var text = HoconFile.Read(path);
-        try
-        {
-            return Load(Parse(text));
-        }
-        catch (InvalidSettingsException e)
-        {
-            throw new InvalidSettingsException($"{path}: {e.Message}", e);
-        }
-    }
-
     /// <summary>Reads HOCON.</summary>
     /// <exception cref="InvalidSettingsException">It is no HOCON.</exception>
     public static Config Parse(string hocon)

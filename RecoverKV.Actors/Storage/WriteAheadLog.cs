@@ -3,16 +3,16 @@ using Microsoft.Data.Sqlite;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// Moves what a journal's write-ahead log has grown by into the file, beside the writes. SQLite's own checkpoints are
+/// Moves what a journal's write-ahead log has grown by into the file, beside the writes. SQLite by itself does so as
 /// part of a commit, which then takes some twenty times as long, and every write of the cluster waits for it. Used by
 /// the writer's thread only.
 /// </summary>
 /// <remarks>
-/// While writes go on, a checkpoint beside them never reaches the end of the log, which would grow for ever. So the
+/// While writes go on, a move beside them never reaches the end of the log, which would grow for ever. So the
 /// rest, little by then, is moved by the writer between two writes; the next one finds nothing left to move and begins
 /// the log anew. SQLite keeps what is moved, and when, safe against a crash.
 /// </remarks>
-/// <param name="writer">The connection that writes, without checkpoints of its own.</param>
+/// <param name="writer">The connection that writes, and never moves the log by itself.</param>
 /// <param name="connect">Makes another one to the same file.</param>
 internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnection> connect) : IDisposable
 {

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Configuration;
 
@@ -48,7 +49,7 @@ public class AkkaConfigSpec
     {
         var files = Directory.GetFiles(Hocon, "*node*.conf");
         Assert.Equal(4, files.Length);
-        var all = files.Select(NodeSettings.LoadFile).ToList();
+        var all = files.Select(file => NodeConfig.Load(file, [])).ToList();
         Assert.All(all, s => Assert.Equal("127.0.0.1", s.BindHost));
         var local = all.Where(s => s.Members.Count == 3).ToList();
         Assert.Equal(3, local.Count);

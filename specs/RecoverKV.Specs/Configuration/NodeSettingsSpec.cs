@@ -3,6 +3,7 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Configuration;
 
@@ -289,7 +290,7 @@ public class NodeSettingsSpec
         using var folder = new TemporaryFolder();
         var file = folder.File("n.conf");
         File.WriteAllText(file, text);
-        var error = Assert.Throws<InvalidSettingsException>(() => NodeSettings.LoadFile(file));
+        var error = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load(file, []));
         Assert.StartsWith(file, error.Message, StringComparison.Ordinal);
         Assert.All(says, s => Assert.Contains(s, error.Message, StringComparison.Ordinal));
         Assert.DoesNotContain('\n', error.Message);
@@ -315,7 +316,7 @@ public class NodeSettingsSpec
         var count = 262_000 / (repeated.Length + end.Length) * (repeated == "x = 1\n" ? 2 : 1);
         File.WriteAllText(
             file, string.Concat(Enumerable.Repeat(repeated, count)) + string.Concat(Enumerable.Repeat(end, count)));
-        var error = Assert.Throws<InvalidSettingsException>(() => NodeSettings.LoadFile(file));
+        var error = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load(file, []));
         Assert.Contains(says, error.Message, StringComparison.Ordinal);
         Assert.InRange(error.Message.Length, 1, 1000);
     }
@@ -335,7 +336,7 @@ public class NodeSettingsSpec
         using var folder = new TemporaryFolder();
         var file = folder.File("n.conf");
         File.WriteAllBytes(file, [0xFF, 0xFE, (byte)'a']);
-        var error = Assert.Throws<InvalidSettingsException>(() => NodeSettings.LoadFile(file));
+        var error = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load(file, []));
         Assert.Contains("no text in UTF-8", error.Message, StringComparison.Ordinal);
     }
 
@@ -348,7 +349,7 @@ public class NodeSettingsSpec
     [Fact]
     public void A_file_that_is_not_there_is_named()
     {
-        var error = Assert.Throws<InvalidSettingsException>(() => NodeSettings.LoadFile("/no/such.conf"));
+        var error = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load("/no/such.conf", []));
         Assert.Contains("/no/such.conf", error.Message, StringComparison.Ordinal);
     }
 
