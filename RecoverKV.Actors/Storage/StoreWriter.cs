@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
@@ -10,9 +11,11 @@ namespace RecoverKV.Actors.Storage;
 /// R10: writes a replica's checkpoints, part by part as it is given them, on a thread of its own. It asks for more
 /// when it has written one, and rested as long as it was told to; after a failure not for those that were on their way.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "An actor ends in PostStop.")]
 internal sealed class StoreWriter : ReceiveActor
 {
     private readonly string _path, _replica;
+    private readonly GentleThread _thread = new("checkpoints");
     private StoreFile? _file, _incoming;
 
     // What is damaged in the file was met when something was written, and is not read at a start.
@@ -95,13 +98,15 @@ internal sealed class StoreWriter : ReceiveActor
         Receive<Write>(write => Work(() => _file?.Write(write.Part), write.Rest));
         Receive<Finish>(finish =>
         {
-            Tried(() =>
+            var bytes = 0L;
+            var isDone = Tried(() =>
             {
                 _file!.Finish(finish.Head, finish.Hurries);
                 if (_isAnew) Replace(AnewPath);
                 CheckIs(finish.Head.Base.Applied);
-                Context.Parent.Tell(new Done(finish.Head, new FileInfo(_path).Length));
+                bytes = new FileInfo(_path).Length;
             });
+            if (isDone) Context.Parent.Tell(new Done(finish.Head, bytes));
         });
         Receive<Take>(take =>
         {
@@ -201,11 +206,11 @@ internal sealed class StoreWriter : ReceiveActor
         }
     }
 
-    private static Exception? Attempt(Action action, Action whenFailed)
+    private Exception? Attempt(Action action, Action whenFailed)
     {
         try
         {
-            action();
+            _thread.Run(action);
             return null;
         }
 #pragma warning disable CA1031 // Whatever it was: the replica must hear of it.
@@ -226,7 +231,11 @@ internal sealed class StoreWriter : ReceiveActor
     });
 
     /// <inheritdoc/>
-    protected override void PostStop() => Close();
+    protected override void PostStop()
+    {
+        _thread.Dispose();
+        Close();
+    }
 
     private void Work(Action action, int rest = 0)
     {
