@@ -12,8 +12,9 @@ internal static class Collector
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2), GrowthInterval = TimeSpan.FromSeconds(0.5);
 
-    // Of what is alive.
+    // Of what is alive; but at least so much.
     private const int GarbageShare = 8;
+    private const long LeastGarbage = 32L * 1024 * 1024;
 
     // What is allocated since the last time may be garbage by now: so much is worth a look. And so much may be
     // allocated meanwhile for it to be quiet.
@@ -42,7 +43,7 @@ internal static class Collector
         {
             var bytes = GC.GetTotalMemory(forceFullCollection: false);
             least = Math.Min(least, bytes);
-            if (bytes - least < Math.Max(Worth, least / GarbageShare)) continue;
+            if (bytes - least < Math.Max(LeastGarbage, least / GarbageShare)) continue;
             least = bytes;
             Collect();
         }
