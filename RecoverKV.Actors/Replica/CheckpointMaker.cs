@@ -147,6 +147,14 @@ internal sealed class CheckpointMaker(
         else client.Tell(new AdminReply(request.Id, false, "too many ask for a checkpoint"), gateway);
     }
 
+    /// <summary>The replica stops, and its connections may not: who waits would never hear of it.</summary>
+    public void Stop()
+    {
+        _waiting.AddRange(_asking);
+        _asking.Clear();
+        Answer(_waiting, false, "the replica has stopped before it was written");
+    }
+
     /// <summary>The writer has done a step, and wants more.</summary>
     public void Next(TimeSpan now)
     {

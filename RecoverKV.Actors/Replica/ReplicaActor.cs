@@ -228,6 +228,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         _folder.SilentSince = Now;
         _callers.EndWatches(_gateway);
+        _checkpoints?.Stop();
         base.PostStop();
     }
 

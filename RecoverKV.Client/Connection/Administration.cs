@@ -18,7 +18,9 @@ internal sealed class Administration(
     /// <summary>A checkpoint of a large store takes its time: so many times as much as other calls may take.</summary>
     private const int CheckpointPatience = 30;
 
-    private static readonly TimeSpan CheckpointAgain = TimeSpan.FromSeconds(20);
+    /// <summary>Meanwhile the node is asked this often how it is: well within <see cref="Timing.ConnectionSilence"/>.
+    /// </summary>
+    private static readonly TimeSpan CheckpointPoll = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a part of a backup may take before it is asked for again.</summary>
     private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(10);
@@ -26,9 +28,8 @@ internal sealed class Administration(
     internal async Task<ClusterStatus> StatusAsync(CancellationToken cancellation)
     {
         var table = map.Table!;
-        var patience = deadline < StatusPatience ? deadline : StatusPatience;
         return new ClusterStatus(await Task.WhenAll(table.Nodes.Select(async node =>
-            await AskStatusAsync(node, patience, cancellation).ConfigureAwait(false)
+            await AskStatusAsync(node, cancellation).ConfigureAwait(false)
             ?? new NodeStatus(0, node.Node, node.Host, node.Port, 0, NodeMode.Dead, 0, false, null, 0, 0, 0, 0)))
             .ConfigureAwait(false));
     }
@@ -57,18 +58,36 @@ internal sealed class Administration(
         }
     }
 
+    // Asked for once a connection: who asks again waits for the next one, which under load takes as long.
     internal async Task<string> CheckpointAsync(string node, CancellationToken cancellation)
     {
-        var end = clock() + (long)(CheckpointPatience * deadline).TotalMilliseconds;
-        while (clock() < end)
+        var route = map.Named(node);
+        var (end, heardBy) = (clock() + (long)(CheckpointPatience * deadline).TotalMilliseconds, End());
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        (Task<AdminReply?> Reply, int Losses)? asked = null;
+        try
         {
-            _ = await AskStatusAsync(map.Named(node), deadline, cancellation).ConfigureAwait(false)
-                ?? throw new NotDoneException($"Node {node} does not answer.");
-            // An answer is lost with its connection; to ask again costs the node a small checkpoint at most.
-            if (await asks.AskAsync<AdminReply>(
-                map.Named(node), id => new CheckpointNode(id),
-                CheckpointAgain, cancellation).ConfigureAwait(false) is { } reply)
-                return reply.Done ? reply.Text ?? "" : throw Refused(node, reply);
+            while (clock() < end)
+            {
+                if (await AskStatusAsync(route, cancellation).ConfigureAwait(false) is null)
+                {
+                    if (clock() >= heardBy) throw new NotDoneException($"Node {node} does not answer.");
+                    continue;
+                }
+
+                heardBy = End();
+                if (route.Losses is var losses && losses != asked?.Losses)
+                    asked = (asks.AskAsync<AdminReply>(
+                        route, id => new CheckpointNode(id), Timeout.InfiniteTimeSpan, waiting.Token), losses);
+                var answer = asked.Value.Reply;
+                await Task.WhenAny(answer, Task.Delay(CheckpointPoll, waiting.Token)).ConfigureAwait(false);
+                if (answer.IsCompleted && await answer.ConfigureAwait(false) is { } reply)
+                    return reply.Done ? reply.Text ?? "" : throw Refused(node, reply);
+            }
+        }
+        finally
+        {
+            await waiting.CancelAsync().ConfigureAwait(false);
         }
 
         throw new NotDoneException($"Node {node} has written no checkpoint yet.");
@@ -112,6 +131,9 @@ internal sealed class Administration(
 
         throw new NotDoneException($"Node {node.Node} does not answer.");
     }
+
+    private Task<NodeStatus?> AskStatusAsync(NodeRoute node, CancellationToken cancellation) =>
+        AskStatusAsync(node, deadline < StatusPatience ? deadline : StatusPatience, cancellation);
 
     private Task<NodeStatus?> AskStatusAsync(NodeRoute node, TimeSpan patience, CancellationToken cancellation) =>
         asks.AskAsync<NodeStatus>(node, id => new NodeStatusRequest(id), patience, cancellation);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -64,6 +65,32 @@ public sealed class AdministrationSpec
         };
 
         await client.StopNodeAsync("n1", clean: false);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_checkpoint_that_takes_long_is_waited_for_and_asked_for_again_only_if_the_connection_broke(
+        bool breaks)
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync();
+        var asked = new ConcurrentStack<Action>();
+        cluster.Intercept = (_, message, reply) =>
+        {
+            if (message is CheckpointNode order) asked.Push(() => reply(new AdminReply(order.Id, true, "written")));
+            return message is CheckpointNode;
+        };
+
+        var checkpoint = client.CheckpointAsync("n1");
+        await FakeCluster.Until(() => !asked.IsEmpty);
+        if (breaks) cluster.Nodes[0].Disconnect();
+        // Without such questions a connection that waits for an answer is taken for cut.
+        await FakeCluster.Until(() => cluster.Log.Count(l => l.Message is NodeStatusRequest) > 2);
+
+        Assert.Equal(breaks ? 2 : 1, asked.Count);
+        asked.First()();
+        Assert.Equal("written", await checkpoint);
     }
 
     [Fact]

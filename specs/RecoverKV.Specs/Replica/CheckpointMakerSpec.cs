@@ -92,6 +92,17 @@ public sealed class CheckpointMakerSpec : TestKit
     }
 
     [Fact]
+    public void Who_waits_for_this_one_or_the_next_is_told_when_the_replica_stops()
+    {
+        _maker.Ask(new CheckpointNode(1), _client);
+        _maker.Tick(_kit.Now);
+        _writer.ExpectMsg<StoreWriter.Begin>();
+        _maker.Ask(new CheckpointNode(2), _client);
+        _maker.Stop();
+        Assert.Equal([(1L, false), (2L, false)], _client.ReceiveN(2).Cast<AdminReply>().Select(r => (r.Id, r.Done)));
+    }
+
+    [Fact]
     public void Where_what_changed_cannot_be_written_all_keys_are_at_once()
     {
         MakeOne();
