@@ -307,13 +307,14 @@ public sealed class DataFolder : IDisposable
         return new DamagedFolderException(damage, help, null);
     }
 
-    /// <summary>A journal without an identity is what a crash in <see cref="Create"/> leaves, if it is empty.</summary>
+    /// <summary>A journal without an identity is what a crash in <see cref="Create"/> leaves, if it is empty and
+    /// has no checkpoint beside it.</summary>
     private void RemoveUnfinished()
     {
         if (File.Exists(In(Backup.Unfinished, IdentityName)))
             throw new NodeFailedException(
                 $"{IdentityFile} is missing, as a restore or rescue into {Path} did not end: empty it, and try again");
-        if (!HasEmptyJournal()) throw WithoutIdentity("is missing");
+        if (File.Exists(Store) || !HasEmptyJournal()) throw WithoutIdentity("is missing");
         JournalFile.Delete(Journal);
     }
 

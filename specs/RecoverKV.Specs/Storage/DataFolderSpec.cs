@@ -266,6 +266,16 @@ public sealed class DataFolderSpec : IDisposable
     }
 
     [Fact]
+    public void A_checkpoint_beside_an_empty_journal_is_no_folder_that_was_being_made()
+    {
+        MakeUsed();
+        SetIdentity(null);
+        File.WriteAllText(_folder.File("journal.db"), "");
+        File.WriteAllText(_folder.File("store.db"), "whatever it has");
+        Untouched(Node, "identity is missing", "nobody knows whose");
+    }
+
+    [Fact]
     public void An_identity_of_a_newer_build_is_no_damage()
     {
         MakeUsed();
