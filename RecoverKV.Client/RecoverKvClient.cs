@@ -205,6 +205,9 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     public Task<string> CheckpointAsync(string node, CancellationToken cancellationToken = default) =>
         Admin.CheckpointAsync(node, cancellationToken);
 
+    /// <inheritdoc cref="Connection.Administration.LedStatusAsync"/>
+    internal Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation) => Admin.LedStatusAsync(cancellation);
+
     /// <summary>A part of a node's checkpoint, for a backup; null if it does not answer.</summary>
     internal Task<BackupPart?> BackupPartAsync(
         string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation) =>

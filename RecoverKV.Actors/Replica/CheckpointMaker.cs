@@ -45,6 +45,10 @@ internal sealed class CheckpointMaker(
 
     // Between two that are made for want of room.
     private static readonly TimeSpan Relief = TimeSpan.FromSeconds(2);
+
+    // Who is answered may be a backup, which must have its time to say so before the next one who asked gets his.
+    private static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
+    private TimeSpan _claimedUntil = TimeSpan.MinValue;
     private readonly CheckpointTimes _times = new(settings) { SavedKeys = lastKeys };
     private Checkpoint? _making;
     private Action? _whenLast;
@@ -92,7 +96,8 @@ internal sealed class CheckpointMaker(
             if (_isWaiting) GoOn(now);
             TellOfJournal();
         }
-        else if (!core.TakesState && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now))))
+        else if (!core.TakesState && now >= _claimedUntil
+            && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now))))
         {
             Begin();
         }
@@ -219,6 +224,7 @@ internal sealed class CheckpointMaker(
         (_lastUid, _lastChange) = (done.Head.Base.Applied, done.Head.Totals.FirstChange);
         (_lastBytes, _size, _times.SavedKeys) = (_makingBytes, done.Bytes, done.Head.Totals.Keys);
         if (core.IsDiskFull) _notBefore = now + Relief;
+        if (_waiting.Count > 0 && _asking.Count > 0) _claimedUntil = now + Claim;
         Answer(_waiting, true, $"{done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes} bytes");
         // It may have been begun long before the end: then there is another one.
         if (_whenLast is { } then) BeginLast(then);

@@ -22,8 +22,8 @@ internal sealed class Administration(
     /// </summary>
     private static readonly TimeSpan CheckpointPoll = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a part of a backup may take before it is asked for again.</summary>
-    private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(10);
+    /// <summary>A part of a backup is asked for so many times within the deadline.</summary>
+    private const int BackupTries = 3;
 
     internal async Task<ClusterStatus> StatusAsync(CancellationToken cancellation)
     {
@@ -32,6 +32,16 @@ internal sealed class Administration(
             await AskStatusAsync(node, cancellation).ConfigureAwait(false)
             ?? new NodeStatus(0, node.Node, node.Host, node.Port, 0, NodeMode.Dead, 0, false, null, 0, 0, 0, 0)))
             .ConfigureAwait(false));
+    }
+
+    /// <summary>The same, once a node leads; or as it is at the deadline.</summary>
+    internal async Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation)
+    {
+        for (var end = End(); ; await Task.Delay(Timing.Poll, cancellation).ConfigureAwait(false))
+        {
+            var status = await StatusAsync(cancellation).ConfigureAwait(false);
+            if (status.Nodes.Any(n => n.IsSequencer) || clock() >= end) return status;
+        }
     }
 
     internal async Task StopAsync(string node, bool clean, CancellationToken cancellation)
@@ -64,25 +74,25 @@ internal sealed class Administration(
         var route = map.Named(node);
         var (end, heardBy) = (clock() + (long)(CheckpointPatience * deadline).TotalMilliseconds, End());
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        (Task<AdminReply?> Reply, int Losses)? asked = null;
+        (int losses, Task<AdminReply?>? answer) = (0, null);
         try
         {
             while (clock() < end)
             {
-                if (await AskStatusAsync(route, cancellation).ConfigureAwait(false) is null)
+                var status = await AskStatusAsync(route, cancellation).ConfigureAwait(false);
+                if (status is not null)
                 {
-                    if (clock() >= heardBy) throw new NotDoneException($"Node {node} does not answer.");
-                    continue;
+                    // Without an epoch its replica is out of service, and may not have seen the question.
+                    if (answer is null || !answer.IsCompleted && (route.Losses != losses || status.Epoch == 0))
+                        (losses, answer) = (route.Losses, asks.AskAsync<AdminReply>(
+                            route, id => new CheckpointNode(id), Timeout.InfiniteTimeSpan, waiting.Token));
+                    await Task.WhenAny(answer, Task.Delay(CheckpointPoll, waiting.Token)).ConfigureAwait(false);
+                    heardBy = End();
                 }
 
-                heardBy = End();
-                if (route.Losses is var losses && losses != asked?.Losses)
-                    asked = (asks.AskAsync<AdminReply>(
-                        route, id => new CheckpointNode(id), Timeout.InfiniteTimeSpan, waiting.Token), losses);
-                var answer = asked.Value.Reply;
-                await Task.WhenAny(answer, Task.Delay(CheckpointPoll, waiting.Token)).ConfigureAwait(false);
-                if (answer.IsCompleted && await answer.ConfigureAwait(false) is { } reply)
+                if (answer is { IsCompleted: true } && await answer.ConfigureAwait(false) is { } reply)
                     return reply.Done ? reply.Text ?? "" : throw Refused(node, reply);
+                if (clock() >= heardBy) throw new NotDoneException($"Node {node} does not answer.");
             }
         }
         finally
@@ -102,7 +112,7 @@ internal sealed class Administration(
         {
             if (await asks.AskAsync<BackupPart>(
                 map.Named(node), id => new BackupRequest(id, at, after),
-                BackupPatience, cancellation).ConfigureAwait(false) is { } part)
+                deadline / BackupTries, cancellation).ConfigureAwait(false) is { } part)
                 return part;
         }
 

@@ -41,7 +41,7 @@ internal static class StateParts
     private static async Task<(string Node, BackupPart First)> BeginAsync(
         RecoverKvClient client, string? node, CancellationToken cancellation)
     {
-        var nodes = (await client.GetStatusAsync(cancellation)).Nodes;
+        var nodes = (await client.LedStatusAsync(cancellation)).Nodes;
         var sequencer = nodes.FirstOrDefault(n => n.IsSequencer) ?? throw new NotDoneException(
             "No node leads, so none knows all that was written.");
         string[] givers = node is not null ? [node]

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Specs.Client;
 
@@ -92,6 +95,51 @@ public sealed class AdministrationSpec
         asked.First()();
         Assert.Equal("written", await checkpoint);
     }
+
+    [Fact]
+    public async Task A_checkpoint_that_a_stopping_replica_never_saw_is_asked_for_again()
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync();
+        var asked = 0;
+        cluster.Intercept = (node, message, reply) =>
+        {
+            if (message is CheckpointNode order && ++asked > 1) reply(new AdminReply(order.Id, true, "written"));
+            if (message is not NodeStatusRequest request || asked == 0) return false;
+            reply(StatusOf(node, request, epoch: 0));
+            return true;
+        };
+
+        var checkpoint = client.CheckpointAsync("n1");
+
+        await FakeCluster.Until(() => checkpoint.IsCompleted);
+        Assert.Equal("written", await checkpoint);
+    }
+
+    [Fact]
+    public async Task A_state_is_read_although_nobody_leads_at_first_and_a_question_for_a_part_is_lost()
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync(deadlineSeconds: 6);
+        var (statuses, parts) = (0, 0);
+        var chunk = StateCodec.Encode(new StateChunk(new StatePart(), null, new KeyValueState().Totals));
+        cluster.Intercept = (node, message, reply) =>
+        {
+            if (message is CheckpointNode order) reply(new AdminReply(order.Id, true));
+            if (message is BackupRequest part && ++parts > 1) reply(new BackupPart(part.Id, 5, chunk));
+            if (message is not NodeStatusRequest request || ++statuses > 1) return false;
+            reply(StatusOf(node, request, epoch: 1));
+            return true;
+        };
+
+        var read = new List<long>();
+        await foreach (var (part, _) in StateParts.ReadAsync(client, null, CancellationToken.None)) read.Add(part.At);
+
+        Assert.Equal((5, 2), (Assert.Single(read), parts));
+    }
+
+    private static NodeStatus StatusOf(FakeNode node, NodeStatusRequest request, long epoch) =>
+        new(request.Id, node.Id, "127.0.0.1", node.Port, 1, NodeMode.Zombie, epoch, false, null, 0, 0, 0, 0);
 
     [Fact]
     public async Task Partitions_are_set_and_lifted()

@@ -103,6 +103,23 @@ public sealed class CheckpointMakerSpec : TestKit
     }
 
     [Fact]
+    public void Who_has_asked_meanwhile_does_not_take_it_away_from_a_backup_that_is_about_to_read_it()
+    {
+        _maker.Ask(new CheckpointNode(1), _client);
+        _maker.Tick(_kit.Now);
+        _writer.ExpectMsg<StoreWriter.Begin>();
+        _maker.Ask(new CheckpointNode(2), _client);
+        Finish();
+        Assert.True(_client.ExpectMsg<AdminReply>().Done);
+        _maker.Tick(_kit.Now);
+        Assert.False(_writer.HasMessages);
+        // No backup has come.
+        _kit.Later(1000);
+        _maker.Tick(_kit.Now);
+        _writer.ExpectMsg<StoreWriter.Begin>();
+    }
+
+    [Fact]
     public void Where_what_changed_cannot_be_written_all_keys_are_at_once()
     {
         MakeOne();
