@@ -1,3 +1,4 @@
+using RecoverKV.Specs;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.MultiNode.Specs;
@@ -5,15 +6,15 @@ namespace RecoverKV.MultiNode.Specs;
 /// <summary>Nodes with other frames than the default, and clients that know it from them only.</summary>
 public sealed class FrameSizeSpec : IDisposable
 {
-    private readonly string _data = Directory.CreateTempSubdirectory("recoverkv-frame").FullName;
+    private readonly TemporaryFolder _folder = new();
 
-    public void Dispose() => Directory.Delete(_data, recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task With_a_small_frame_many_large_values_at_once_are_stored_read_and_dumped()
     {
         await using var up = await RunningUp.StartWithSettingsAsync(
-            _data, "frame-size=64KiB", "limits.value=23KiB", "batch.bytes=32KiB", "fetch.bytes=32KiB");
+            _folder.Path, "frame-size=64KiB", "limits.value=23KiB", "batch.bytes=32KiB", "fetch.bytes=32KiB");
         var value = new string('v', 23 * 1024);
         var lines = string.Concat(Enumerable.Range(0, 60).Select(i => $"k{i}\t{value}\n"));
 
@@ -29,7 +30,7 @@ public sealed class FrameSizeSpec : IDisposable
     [Fact]
     public async Task With_a_large_frame_values_beyond_the_default_are_stored_replaced_and_read()
     {
-        await using var up = await RunningUp.StartWithSettingsAsync(_data, "frame-size=16MiB", "limits.value=6MiB");
+        await using var up = await RunningUp.StartWithSettingsAsync(_folder.Path, "frame-size=16MiB", "limits.value=6MiB");
         var value = new string('v', 6 * 1024 * 1024);
         for (var i = 0; i < 2; i++)
             Assert.Equal((0, "loaded 1, bad 0\n", ""), await up.RunAsync(["load", "-"], $"large\t{value}\n"));
