@@ -30,7 +30,8 @@ public sealed class FrameSizeSpec : IDisposable
     [Fact]
     public async Task With_a_large_frame_values_beyond_the_default_are_stored_replaced_and_read()
     {
-        await using var up = await RunningUp.StartWithSettingsAsync(_folder.Path, "frame-size=16MiB", "limits.value=6MiB");
+        await using var up = await RunningUp.StartWithSettingsAsync(
+            _folder.Path, "frame-size=16MiB", "limits.value=6MiB");
         var value = new string('v', 6 * 1024 * 1024);
         for (var i = 0; i < 2; i++)
             Assert.Equal((0, "loaded 1, bad 0\n", ""), await up.RunAsync(["load", "-"], $"large\t{value}\n"));
