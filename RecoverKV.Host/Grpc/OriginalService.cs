@@ -47,12 +47,25 @@ internal sealed class OriginalService(GrpcOptions options, NodeClient nodes, Cli
                 throw new RefusalException(StatusCode.InvalidArgument, "the client id is empty");
             var named = options.Servers.NodesOf(request.ServersList);
             if (named.Count == 0 || named.Contains(null)) return Answer(Codes.Failed);
-            var status = await store.GetStatusAsync(end);
-            // One that is alone answers reads, and so is ALIVE as the original has it.
-            if (!named.All(n => status.Nodes.Any(s => s.Node == n && (s.Mode == NodeMode.Alive || s.IsAlone))))
-                return Answer(Codes.Failed);
+            if (!await AreAliveAsync(store, named, end))
+            {
+                // A question may get lost, and a node be without its lease for a moment.
+                await Task.Delay(SecondLook, end);
+                if (!await AreAliveAsync(store, named, end)) return Answer(Codes.Failed);
+            }
+
             return Answer(await records.OpenAsync(store, request.ClientID, named!, end) ? Codes.Done : Codes.Failed);
         });
+
+    private static readonly TimeSpan SecondLook = TimeSpan.FromMilliseconds(300);
+
+    // One that is alone answers reads, and so is ALIVE as the original has it.
+    private static async Task<bool> AreAliveAsync(
+        RecoverKvClient store, IEnumerable<string?> named, CancellationToken end)
+    {
+        var status = await store.GetStatusAsync(end);
+        return named.All(n => status.Nodes.Any(s => s.Node == n && (s.Mode == NodeMode.Alive || s.IsAlone)));
+    }
 
     public override Task<Response> freeLBState(StateRequest request, ServerCallContext context) =>
         AnswerAsync(context, Codes.Failed, async (store, end) =>

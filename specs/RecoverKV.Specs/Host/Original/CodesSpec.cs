@@ -40,6 +40,22 @@ public sealed class CodesSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_client_is_opened_although_a_server_was_not_alive_for_a_moment()
+    {
+        using var client = new OriginalClient(await StartAsync());
+        var asked = 0;
+        _cluster.Intercept = (node, message, reply) =>
+        {
+            if (node.Id != "n1" || message is not NodeStatusRequest request || ++asked > 1) return false;
+            reply(new NodeStatus(
+                request.Id, "n1", "127.0.0.1", node.Port, 1, NodeMode.Ready, 1, false, null, 0, 0, 0, 0));
+            return true;
+        };
+        Assert.Equal(Answer.Ok(0), await client.InitAsync("s:1"));
+        Assert.Equal(2, asked);
+    }
+
+    [Fact]
     public async Task What_breaks_a_limit_is_refused()
     {
         using var client = new OriginalClient(await StartAsync());
