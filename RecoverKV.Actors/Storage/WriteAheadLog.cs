@@ -20,7 +20,7 @@ internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnecti
     internal const long Interval = 8 * 1024 * 1024;
 
     /// <summary>A log that grew to this while it was being moved is moved by the writer, however much is left: the disk
-    /// cannot do both at this rate.</summary>
+    /// cannot do both at this rate. So it is longer by one transaction at most, unless a reader holds it.</summary>
     internal const long Most = 8 * Interval;
 
     private const long Rest = Interval / 8;
@@ -39,19 +39,17 @@ internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnecti
     /// <summary>Moves the log if it is time; waits for the disk only if little is left, or too much.</summary>
     public void Run()
     {
-        if (_moving is null ? _logged < Interval : !_moving.IsCompleted) return;
-        _loggedSince += _logged;
-        if (_moving is null || _logged > Rest && _loggedSince < Most)
+        // Whatever the move beside the writes is at: it may take any time.
+        var isTooLong = _loggedSince + _logged >= Most;
+        if (!isTooLong && (_moving is null ? _logged < Interval : !_moving.IsCompleted)) return;
+        if (isTooLong || _moving is not null && _logged <= Rest)
         {
-            _moving = OwnThread.Run(() => Move(() => _beside ??= connect()));
-        }
-        else
-        {
-            Move(() => writer);
-            (_moving, _loggedSince) = (null, 0);
+            RunWhole();
+            return;
         }
 
-        _logged = 0;
+        _moving = OwnThread.Run(() => Move(() => _beside ??= connect()));
+        (_loggedSince, _logged) = (_loggedSince + _logged, 0);
     }
 
     /// <summary>Moves all of it.</summary>
