@@ -59,7 +59,7 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
 
     /// <summary>Whether there never was a doubt about more than one copy: if the last one was refused for good, no
     /// copy was executed.</summary>
-    internal bool CanMove => !_unsure;
+    internal bool IsSureOfCopies => !_unsure;
 
     internal void Sent(NodeRoute to, Flight flight, long now)
     {

@@ -121,6 +121,10 @@ internal sealed partial class WritePipeline
                     Transaction = Detach.Of(answer.Transaction),
                 });
                 break;
+            case WriteStatus.Invalid when answer.Uid == 0 && !write.IsSureOfCopies:
+                // Limits differ from node to node while they are changed: another one may have taken an earlier copy.
+                write.GiveUp($"it was sent again, and refused then: {answer.Text}");
+                break;
             default:
                 write.Fail(Failure(answer));
                 break;
@@ -152,7 +156,7 @@ internal sealed partial class WritePipeline
     private void SessionLost(PendingWrite write)
     {
         if (write.Session == _session) _session = null;
-        if (write.CanMove)
+        if (write.IsSureOfCopies)
         {
             BackToWaiting(write);
             return;

@@ -225,6 +225,21 @@ public sealed class WritePipelineSpec
             PipelineHarness.Failed<OutcomeUnknownException>(write).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0, typeof(OutcomeUnknownException))]
+    [InlineData(9, typeof(InvalidRequestException))]
+    public async Task A_limit_of_one_node_says_nothing_of_a_copy_that_another_may_have_taken_but_the_log_does(
+        long uid, Type exception)
+    {
+        await _h.OpenSessionAsync();
+        var write = _h.Put("k");
+        _h.Map.Offer(PipelineHarness.View(2, "b"), null);
+
+        _h.Writes.Receive(new WriteReplies([new(7, 2, WriteStatus.Invalid, uid, [], "too large")]), _h.Map.Find("b"));
+
+        Assert.Contains("too large", (await Assert.ThrowsAsync(exception, () => write)).Message);
+    }
+
     private static WriteAnswer Full(long session, long number) =>
         new(session, number, WriteStatus.Full, 0, [], "the disk of a is full");
 
