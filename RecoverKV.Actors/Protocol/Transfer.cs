@@ -9,7 +9,9 @@ internal sealed class Transfer
     public required NodeId Donor { get; init; }
     public required Uid At { get; init; }
     public required TimeSpan BegunAt { get; init; }
-    public required long KeysAtBegin { get; init; }
+
+    /// <summary>What was there when it was resumed; null if it was not.</summary>
+    public required TakenState? Before { get; init; }
 
     /// <summary>How far it is written.</summary>
     public StateCursor? After { get; set; }
@@ -40,14 +42,25 @@ internal sealed class Transfer
     {
         var text = $"it takes the state at uid {At} from {Donor}";
         if (Totals is not { } totals) return text;
-        var share = totals.Keys == 0 ? 1 : (double)Keys / totals.Keys;
+        // History can be many times as large as the keys; leases and sessions are few.
+        var (changes, allChanges) = (Changes(After, totals), totals.Changes);
+        var (done, all) = (Keys + changes, totals.Keys + allChanges);
+        var history = allChanges == 0 ? "" : $", {changes} of {allChanges} changes";
         text += string.Create(
             CultureInfo.InvariantCulture,
-            $": {Keys} of {totals.Keys} keys, {(int)(100 * share)} %, {Bytes / 1e6:0.0} MB");
-        var (took, came) = (now - BegunAt, Keys - KeysAtBegin);
+            $": {Keys} of {totals.Keys} keys{history}, {(all == 0 ? 100 : 100 * done / all)} %, {Bytes / 1e6:0.0} MB");
+        var came = done - (Before?.Keys ?? 0) - Changes(Before?.After, totals);
         return came == 0 ? text
             : text + string.Create(
                 CultureInfo.InvariantCulture,
-                $", {Math.Max(0, totals.Keys - Keys) * took.TotalSeconds / came:0} s left");
+                $", {Math.Max(0, all - done) * (now - BegunAt).TotalSeconds / came:0} s left");
     }
+
+    // Of history, up to a place.
+    private static long Changes(StateCursor? place, StateTotals totals) => place?.Kind switch
+    {
+        StateKind.History => Math.Clamp(place.Number - totals.FirstChange + 1, 0, totals.Changes),
+        StateKind.Sessions => totals.Changes,
+        _ => 0,
+    };
 }

@@ -113,7 +113,7 @@ public sealed partial class ReplicaCore
             After = taken?.After,
             Keys = taken?.Keys ?? 0,
             Bytes = taken?.Bytes ?? 0,
-            KeysAtBegin = taken?.Keys ?? 0,
+            Before = taken,
         };
         Notice($"{_self} lacks uid {_log.Held.Contiguous.Next}, which is in no log any more, and takes the state "
             + $"at uid {at} from {giver}{(taken is null ? "" : ", where it had stopped before")}");

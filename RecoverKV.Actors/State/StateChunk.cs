@@ -47,6 +47,9 @@ internal sealed record StateTotals(
     long Revision, long Keys, ulong Digest, long Sessions, long SessionBytes, long Compacted = 0, long Leases = 0,
     long FirstChange = 1, long LastChange = 0)
 {
+    /// <summary>How many changes its history has.</summary>
+    public long Changes => Math.Max(0, LastChange - FirstChange + 1);
+
     /// <summary>Those of a build that had neither history nor leases: what was before cannot be read.</summary>
     public static StateTotals WithoutHistory(long revision, long keys, ulong digest, long sessions, long bytes) =>
         new(revision, keys, digest, sessions, bytes, Compacted: -revision);
