@@ -17,6 +17,21 @@ public sealed record Batch(Epoch Epoch, Uid First, IReadOnlyList<WriteRequest> R
 
     /// <summary>The uid of the last entry.</summary>
     public Uid Last => First + (Requests.Count - 1);
+
+    /// <summary>R12: whether a message with it has the newer form.</summary>
+    internal bool NeedsNewBuild
+    {
+        get
+        {
+            for (var i = 0; i < Requests.Count; i++)
+                if (EntryAt(i).NeedsNewBuild) return true;
+            return false;
+        }
+    }
+
+    /// <summary>An entry, counted from 0; one that was cut out of the log is not decoded for it.</summary>
+    internal LogEntry EntryAt(int index) =>
+        Requests is EntryRun run ? run.Entries[index] : new LogEntry(Epoch, Requests[index]);
 }
 
 /// <summary>

@@ -1,5 +1,3 @@
-using RecoverKV.Client.Contracts;
-
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R12: who speaks to whom, and for which store. It goes with every message between replicas.</summary>
@@ -24,20 +22,12 @@ public readonly record struct Header(
     {
         var needsNew = message switch
         {
-            Append m => NeedsNew(m.Batch),
-            Entries m => Array.Exists(m.Batches, NeedsNew),
+            Append m => m.Batch.NeedsNewBuild,
+            Entries m => Array.Exists(m.Batches, batch => batch.NeedsNewBuild),
             StatePage { Chunk: not null } => true,
             _ => false,
         };
         return needsNew ? CurrentVersion : OldestVersion;
-    }
-
-    private static bool NeedsNew(Batch batch)
-    {
-        if (batch.Requests is EntryRun run) return run.Entries.Any(e => e.NeedsNewBuild);
-        foreach (var request in batch.Requests.Items())
-            if (request.NeedsNewBuild) return true;
-        return false;
     }
 
     /// <summary>Whether the rest of the message can be read.</summary>

@@ -28,10 +28,7 @@ internal static class WireTypes
         var mark = writer.Begin(field);
         writer.Int(1, batch.Epoch.Value);
         writer.Int(2, batch.First.Value);
-        if (batch.Requests is EntryRun run)
-            foreach (var entry in run.Entries.Items()) writer.AlwaysBytes(3, entry.Encoded.Span);
-        else
-            foreach (var request in batch.Requests.Items()) writer.AlwaysBytes(3, request.Encoded.Span);
+        for (var i = 0; i < batch.Requests.Count; i++) writer.AlwaysBytes(3, batch.EntryAt(i).Encoded.Span);
         writer.End(mark);
     }
 
