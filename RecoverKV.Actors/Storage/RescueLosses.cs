@@ -12,8 +12,8 @@ internal static class RescueLosses
         string[] unknown = [.. Unknown(all, best, newest)];
         if (known.Length + unknown.Length == 0)
             return ["nothing is missing that was acknowledged (an older copy of a whole folder would not show)"];
-        // Of a folder that is not whole the end may be gone.
-        return known.Length > 0 || !best.IsWhole
+        // Of a folder that is not whole the end may be gone; one that is not in-sync need never have had it.
+        return known.Length > 0 || !best.IsWhole || !Whole(all, newest).Any(newest.IsInSync)
             ? [.. known, .. unknown]
             : ["nothing is known to be missing", .. unknown];
     }
@@ -49,7 +49,7 @@ internal static class RescueLosses
 
     private static IEnumerable<string> Unknown(IReadOnlyList<RescuedReplica> all, RescuedReplica best, View newest)
     {
-        var whole = newest.Members.Where(m => all.Any(f => f.IsWhole && f.Member == m)).ToArray();
+        var whole = Whole(all, newest);
         // Whatever an in-sync member acknowledged is on its disk; and a later view needs the promises of a majority.
         if (!whole.Any(newest.IsInSync))
             yield return $"no in-sync member of view {newest.Epoch} ({Names(newest.InSync)}) is here with a whole "
@@ -60,6 +60,9 @@ internal static class RescueLosses
             yield return $"what cannot be known: whether there was a later view than {newest.Epoch}, with writes that "
                 + $"are missing here; whole folders of {lacking} more of {Names(others)} would tell";
     }
+
+    private static MemberId[] Whole(IReadOnlyList<RescuedReplica> all, View view) =>
+        [.. view.Members.Where(m => all.Any(f => f.IsWhole && f.Member == m))];
 
     private static string Names(IEnumerable<NodeId> nodes) => string.Join(", ", nodes);
 }

@@ -1,6 +1,7 @@
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -46,26 +47,44 @@ internal sealed record RescuedReplica(
     }
 }
 
-/// <summary>R11: one reading of a copied folder: its checkpoint if that is whole, and the facts behind it up to the
-/// first that cannot be read. What is said in facts that are of no use for a replay any more is known all the same. Not
-/// thread-safe.</summary>
+/// <summary>R11: one reading of a copied folder: its checkpoint if that is whole, or all of it but history, and the
+/// facts behind it up to the first that cannot be read. What is said in facts that are of no use for a replay any more
+/// is known all the same. Not thread-safe.</summary>
 /// <param name="path">The folder itself.</param>
 /// <param name="working">Its copy.</param>
 /// <param name="identity">Whose it is, if that is known.</param>
 /// <param name="count">Its <see cref="JournalCount"/>.</param>
 /// <param name="newest">The newest view that any replica has accepted; null for its own.</param>
 /// <param name="damage">What is known to be damaged.</param>
+/// <param name="dropsHistory">Whether the history of the checkpoint is not read.</param>
 internal sealed class RescueReading(
-    string path, string working, Identity? identity, string count, View? newest, IReadOnlyList<string> damage)
+    string path, string working, Identity? identity, string count, View? newest, IReadOnlyList<string> damage,
+    bool dropsHistory = false)
 {
     private readonly List<string> _damage = [.. damage];
+    private string? _storeDamage;
     private MemberId? _member = identity?.Member;
     private View _view = View.None;
     private Epoch _promised;
     private Uid _committed, _highest;
 
-    /// <summary>Reads it. What contradicts itself is read up to there, once more.</summary>
+    /// <summary>Reads it. History is given up only where more writes can be used then.</summary>
     public RescuedReplica Read()
+    {
+        var found = ReadWhatAgrees();
+        if (_storeDamage is null) return found;
+        var without = new RescueReading(
+            path, working, identity, count, newest,
+            [.. damage, $"the history of {StoreFile.Name} cannot be used, and is given up: {_storeDamage}"],
+            dropsHistory: true).ReadWhatAgrees();
+        if (without.Usable <= found.Usable) return found;
+        // Else a watch could begin at the revision of the checkpoint, whose changes are gone.
+        without.Core!.State.Compact(without.Core.State.Revision);
+        return without;
+    }
+
+    // What contradicts itself is read up to there, once more.
+    private RescuedReplica ReadWhatAgrees()
     {
         try
         {
@@ -73,7 +92,8 @@ internal sealed class RescueReading(
         }
         catch (ContradictionException e)
         {
-            return new RescueReading(path, working, identity, count, newest, damage).Read(e.Fact - 1, e.Message);
+            return new RescueReading(path, working, identity, count, newest, damage, dropsHistory)
+                .Read(e.Fact - 1, e.Message);
         }
     }
 
@@ -102,14 +122,15 @@ internal sealed class RescueReading(
         if (!File.Exists(store)) return null;
         try
         {
-            var head = StoreReader.Load(store, state);
+            var head = dropsHistory ? StoreReader.LoadWithoutHistory(store, state) : StoreReader.Load(store, state);
             if (head is not null && _member is { } member && head.Replica != DataFolder.PersistenceIdOf(member))
                 throw new FormatException($"it is of {head.Replica}");
             return head;
         }
         catch (Exception e) when (RescueJournal.IsUnreadable(e) || e is InvariantViolationException)
         {
-            _damage.Add($"{StoreFile.Name} cannot be used: {e.OneLine()}");
+            _storeDamage = e.OneLine();
+            _damage.Add($"{StoreFile.Name} cannot be used: {_storeDamage}");
             state = new KeyValueState();
             return null;
         }
@@ -139,6 +160,10 @@ internal sealed class RescueReading(
                 broken = true;
                 trouble = row.Trouble ?? Missing(next, row.Number, head);
             }
+            else if (dropsHistory && head is not null && ReadsHistory(fact, head))
+            {
+                (broken, trouble) = (true, "a transaction in it reads history");
+            }
             else
             {
                 Replay(core, fact, next++);
@@ -151,6 +176,20 @@ internal sealed class RescueReading(
         else if (connection is not null && end < all)
             _damage.Add($"{JournalFile.Name} ends at fact {end}, and had {all}");
         return core;
+    }
+
+    // R13: such a one may have been done, and would be refused now: all behind it would be applied to other data.
+    private static bool ReadsHistory(Fact fact, StoreHead head)
+    {
+        bool Reads(Transaction transaction) => transaction.Then.Concat(transaction.Else).Any(o => o switch
+        {
+            TransactionOperation.Read { Query.Revision: var at } => at > 0 && at < head.Totals.Revision,
+            TransactionOperation.Nested nested => Reads(nested.Transaction),
+            _ => false,
+        });
+
+        return fact is EntriesAppended { Batch: var batch } && batch.Requests
+            .Where((_, i) => batch.First + i > head.Base.Applied).Any(r => r.Command is Transaction t && Reads(t));
     }
 
     private static string Missing(long next, long found, StoreHead? head) =>

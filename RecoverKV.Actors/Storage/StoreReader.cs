@@ -22,14 +22,35 @@ internal static class StoreReader
     {
         using var connection = OpenForReading(path);
         if (StoreHead.Read(connection) is not { } head) return null;
+        Load(connection, head, StoreRows.History(connection), state);
+        if (leavesLog) StoreLog.Leave(connection, path);
+        return head;
+    }
+
+    /// <summary>R11: reads all but history into an empty state, as if that had been given up; null if the file has no
+    /// checkpoint yet. For a rescue only: a replica would differ from its peers.</summary>
+    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    public static StoreHead? LoadWithoutHistory(string path, KeyValueState state)
+    {
+        using var connection = OpenForReading(path);
+        if (StoreHead.Read(connection) is not { Totals: var totals } head) return null;
+        // Below 0: the log has still to say where history begins.
+        var compacted = totals.Compacted < 0 ? -totals.Revision : totals.Revision;
+        var left = totals with { Compacted = compacted, FirstChange = totals.LastChange + 1 };
+        Load(connection, head with { Totals = left }, [], state);
+        return head;
+    }
+
+    private static void Load(
+        SqliteConnection connection, StoreHead head, IEnumerable<HistoryRow> history, KeyValueState state)
+    {
         foreach (var lease in StoreRows.Leases(connection)) state.Restore(lease);
         StoreRows.ForEachKey(connection, state.Restore);
-        state.Restore(StoreRows.History(connection), head.Totals);
+        state.Restore(history, head.Totals);
         foreach (var session in StoreRows.Sessions(connection).OrderBy(s => s.Used).ToList())
             state.Sessions.Restore(session);
         state.Restored(head.Base.Applied, head.Totals);
-        if (leavesLog) StoreLog.Leave(connection, path);
-        return head;
     }
 
     /// <summary>What a checkpoint says of itself; null if the file has none yet.</summary>

@@ -6,6 +6,8 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Storage;
@@ -285,6 +287,63 @@ public sealed class RescueSpec : IDisposable
         Rescued(one);
         if (isThere) Says($"{StoreFile.Name} cannot be used: ");
         Has(40);
+    }
+
+    // Its checkpoint is of uid 20, and its journal does not reach back to the begin.
+    private string WithDamagedHistory(EntriesAppended last, string damage = "UPDATE history SET checksum = 5")
+    {
+        var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20), last], checkpointOf: 3);
+        Execute(JournalOf(one), "DELETE FROM journal WHERE sequence_number < 2");
+        Execute(Path.Combine(one, StoreFile.Name), damage);
+        return one;
+    }
+
+    [Theory]
+    [InlineData("UPDATE history SET checksum = 5")]
+    [InlineData("DELETE FROM history")]
+    [InlineData("DROP TABLE history")]
+    public void A_checkpoint_whose_history_alone_is_damaged_counts_without_it(string damage)
+    {
+        var rescued = Rescued(WithDamagedHistory(Entries(1, 41, 50, 40), damage));
+        Says($"the history of {StoreFile.Name} cannot be used, and is given up: ");
+        Assert.Equal(rescued.Backup.Totals.Revision, rescued.Backup.Totals.Compacted);
+        Has(50);
+    }
+
+    [Theory]
+    [InlineData(19, 40)]
+    [InlineData(20, 41)]
+    [InlineData(0, 41)]
+    public void Without_history_nothing_counts_from_a_transaction_on_that_has_read_it(long revision, long last)
+    {
+        // It was done; now its read would be refused, and with it its put.
+        var reading = new Transaction(
+            [], [new TransactionOperation.Read(new() { Range = KeyRange.All, Revision = revision })], []);
+        var transaction = new Transaction(
+            [], [new TransactionOperation.Put("k", "v"u8.ToArray()), new TransactionOperation.Nested(reading)], []);
+        var request = WriteRequestCodec.Create(1, 41, 0, [], command: transaction);
+
+        var rescued = Rescued(WithDamagedHistory(new EntriesAppended(new Batch(E(1), U(41), [request]), U(40))));
+
+        Assert.Equal((U(last), last - 1), (rescued.Backup.At, rescued.Backup.Totals.Keys));
+        if (last == 40) Says("cannot be used behind fact 3 of 4: a transaction in it reads history");
+    }
+
+    [Fact]
+    public void A_journal_that_has_everything_keeps_the_history_that_is_damaged_in_the_checkpoint()
+    {
+        var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20)], checkpointOf: 3);
+        Execute(Path.Combine(one, StoreFile.Name), "DELETE FROM history");
+        Assert.Equal(0, Rescued(one).Backup.Totals.Compacted);
+        Has(40);
+    }
+
+    [Fact]
+    public void Of_a_whole_folder_that_was_not_in_sync_nobody_is_told_that_nothing_is_known_to_be_missing()
+    {
+        Rescued(Folder(1, [Accepted(First), Entries(1, 1, 20, 20), Accepted(Second(21))]));
+        Says("more may have been acknowledged behind uid 20");
+        NeverSays("nothing is known");
     }
 
     [Fact]
