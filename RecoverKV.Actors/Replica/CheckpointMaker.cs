@@ -86,7 +86,7 @@ internal sealed class CheckpointMaker(
             // It would end what is under way.
             Answer(
                 _asking, false,
-                "a peer, or a backup, takes the checkpoint that there is: try it again later, or at another node");
+                "a peer or a backup is reading its last checkpoint: try again later, or at another node");
         }
 
         if (core.TakesState)
@@ -155,9 +155,9 @@ internal sealed class CheckpointMaker(
     /// <summary>The replica stops, and its connections may not: who waits would never hear of it.</summary>
     public void Stop()
     {
-        _waiting.AddRange(_asking);
-        _asking.Clear();
-        Answer(_waiting, false, "the replica has stopped before it was written");
+        const string Why = "the replica has stopped before it was written";
+        Answer(_waiting, false, Why);
+        Answer(_asking, false, Why);
     }
 
     /// <summary>The writer has done a step, and wants more.</summary>

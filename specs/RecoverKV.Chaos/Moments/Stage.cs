@@ -106,7 +106,7 @@ internal sealed class Stage(
     public async Task CheckpointAsync(ChaosNode node)
     {
         if (await OrderAsync(node) is not { } refusal) return;
-        if (!refusal.Contains("takes the checkpoint that there is", StringComparison.Ordinal))
+        if (!refusal.Contains("is reading its last checkpoint", StringComparison.Ordinal))
             throw new MomentsViolationException($"{node.Name} wrote no checkpoint: {refusal}");
         await KillAsync(node);
         await WellAsync();
