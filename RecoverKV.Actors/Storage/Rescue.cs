@@ -102,6 +102,11 @@ internal static class Rescue
         using var file = StoreFile.Open(path);
         file.Take(core.Applied, new StatePart());
         while (capture.Next(PartRecords, PartBytes) is { } part) file.Take(core.Applied, part);
-        Backup.Finish(file, new BackupInfo(view.Cluster, core.Applied, capture.Totals, view.FrameSize));
+        var totals = capture.Totals;
+        // R13: a watch may begin where history does. If not even the last revision has its changes, that is an empty
+        // one behind it.
+        if (totals is { Changes: 0, Compacted: > 1 })
+            totals = totals with { Revision = totals.Revision + 1, Compacted = totals.Revision + 1 };
+        Backup.Finish(file, new BackupInfo(view.Cluster, core.Applied, totals, view.FrameSize));
     }
 }

@@ -330,6 +330,16 @@ public sealed class RescueSpec : IDisposable
     }
 
     [Fact]
+    public void No_watch_can_begin_at_a_revision_whose_changes_were_given_up_although_it_was_the_last_one()
+    {
+        var one = WithDamagedHistory(Entries(1, 41, 50, 40));
+        File.Delete(JournalOf(one));
+        var totals = Rescued(one).Backup.Totals;
+        Assert.Equal((21, 21), (totals.Revision, totals.Compacted));
+        Has(20);
+    }
+
+    [Fact]
     public void A_journal_that_has_everything_keeps_the_history_that_is_damaged_in_the_checkpoint()
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20)], checkpointOf: 3);
