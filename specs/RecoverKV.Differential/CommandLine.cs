@@ -66,7 +66,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     {
         var (requests, seed, page) =
             (options.GetValue(_operations), options.GetValue(_seed), options.GetValue(_results));
-        if (!EtcdProcess.IsInstalled) return Refuse(EtcdProcess.Missing);
+        if (EtcdProcess.Missing() is { } missing) return Refuse(missing);
         if (page is not null) ResultsPage.Check(page, Report.Section);
         var (tally, time) = (new Tally(), Stopwatch.StartNew());
         var difference = await CompareAsync(seed, requests, tally, cancellation);

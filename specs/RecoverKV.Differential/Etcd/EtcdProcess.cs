@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace RecoverKV.Differential.Etcd;
 
@@ -7,9 +8,6 @@ namespace RecoverKV.Differential.Etcd;
 /// system there. It listens on Unix sockets in that folder: no port can be taken, and nobody else finds it.</summary>
 internal sealed class EtcdProcess : IDisposable
 {
-    /// <summary>What to do where there is none.</summary>
-    public const string Missing = "etcd is not installed: `apt-get install etcd-server`, or have `etcd` on the path";
-
     /// <summary>The most conditions, or operations, of a transaction: few, so that some have too many.</summary>
     public const int TransactionLimit = 8;
 
@@ -50,9 +48,18 @@ internal sealed class EtcdProcess : IDisposable
     /// <summary>The socket where it answers.</summary>
     public string Socket => Path.Combine(_folder, ClientSocket);
 
-    /// <summary>Whether there is one on this machine.</summary>
-    public static bool IsInstalled { get; } = (Environment.GetEnvironmentVariable("PATH") ?? "")
-        .Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, Program)));
+    /// <summary>Why this machine has none to compare with, and what to do; null if it has.</summary>
+    public static string? Missing()
+    {
+        if (!(Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Any(folder => File.Exists(Path.Combine(folder, Program))))
+            return "etcd is not installed: `apt-get install etcd-server`, or have `etcd` on the path";
+        using var etcd = Process.Start(new ProcessStartInfo(Program, "--version") { RedirectStandardOutput = true })!;
+        var go = Regex.Match(etcd.StandardOutput.ReadToEnd(), @"Go Version: go(\d+\.\d+)").Groups[1].Value;
+        return System.Version.TryParse(go, out var version) && version < new System.Version(1, 19)
+            ? $"this etcd was built with Go {go}, which sorts equal keys otherwise: one of Go 1.19 or later is needed"
+            : null;
+    }
 
     /// <summary>Starts one, and waits until it answers.</summary>
     /// <exception cref="IOException">It ended instead.</exception>

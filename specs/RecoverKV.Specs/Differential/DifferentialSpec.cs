@@ -12,7 +12,7 @@ public sealed class DifferentialSpec
     /// <summary>A fact that needs an etcd. Where there is none it is skipped, and says why.</summary>
     private sealed class EtcdTheoryAttribute : TheoryAttribute
     {
-        public EtcdTheoryAttribute() => Skip = EtcdProcess.IsInstalled ? null : EtcdProcess.Missing;
+        public EtcdTheoryAttribute() => Skip = EtcdProcess.Missing();
     }
 
     [EtcdTheory]
