@@ -18,9 +18,15 @@ public sealed class BoundedFolderSpec : IDisposable
     /// <summary>
     /// The state is some 100 KB here. Of the journal there are the writes since the last checkpoint was begun (1 MiB,
     /// and what came while it was made), 256 KiB for peers twice (log-memory, log.keep), as much again before the file
-    /// gets shorter, and SQLite's own log. Of history there is 1 MiB.
+    /// gets shorter. Of history there is 1 MiB.
     /// </summary>
-    private const long Bound = 24 * MiB;
+    private const long Bound = 16 * MiB;
+
+    /// <summary>SQLite's own log of the journal is apart: it keeps the length that it had when the disk was slowest,
+    /// about 64 MiB at most.</summary>
+    private const long LogBound = 80 * MiB;
+
+    private const string Log = "journal.db-wal";
 
     [Fact]
     public async Task Six_hundred_thousand_overwrites_leave_a_small_folder()
@@ -39,6 +45,7 @@ public sealed class BoundedFolderSpec : IDisposable
         }
 
         Assert.True(written > 4 * Bound);
+        Assert.All(Folders(), f => Assert.InRange(new FileInfo(Path.Combine(f, Log)).Length, 1, LogBound));
         // What is forgotten is given back in small steps.
         while (Folders().Max(Size) > Bound) await Task.Delay(100, up.Patience);
     }
@@ -47,5 +54,5 @@ public sealed class BoundedFolderSpec : IDisposable
 
     private static long Size(string folder) =>
         new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)
-            .Where(f => f.Name != "reserve").Sum(f => f.Exists ? f.Length : 0);
+            .Where(f => f.Name is not ("reserve" or Log)).Sum(f => f.Exists ? f.Length : 0);
 }

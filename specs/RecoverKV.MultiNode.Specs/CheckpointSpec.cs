@@ -16,8 +16,7 @@ public sealed class CheckpointSpec
 {
     private static async Task<AdminReply> CheckpointAsync(TestCluster cluster, TestNode node)
     {
-        var reply = await cluster.Client.AskAsync<AdminReply>(
-            node, new CheckpointNode(cluster.Client.NextId()), TestCluster.Patience);
+        var reply = await cluster.Client.AskAsync<AdminReply>(node, new CheckpointNode(cluster.Client.NextId()));
         Assert.True(reply is { Done: true }, reply?.Text ?? "no answer");
         return reply!;
     }

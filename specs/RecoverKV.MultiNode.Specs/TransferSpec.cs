@@ -36,8 +36,7 @@ public sealed class TransferSpec
     {
         foreach (var node in nodes)
         {
-            var reply = await cluster.Client.AskAsync<AdminReply>(
-                node, new CheckpointNode(cluster.Client.NextId()), TestCluster.Patience);
+            var reply = await cluster.Client.AskAsync<AdminReply>(node, new CheckpointNode(cluster.Client.NextId()));
             Assert.True(reply is { Done: true }, reply?.Text ?? "no answer");
             await node.ForgetsAsync();
             await node.CrashAsync();

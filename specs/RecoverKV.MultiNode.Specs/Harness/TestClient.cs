@@ -11,7 +11,9 @@ namespace RecoverKV.MultiNode.Specs.Harness;
 /// answer in time is null.</summary>
 internal sealed class TestClient(TlsOptions? tls)
 {
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
+    // A write may wait for a majority that is not there, and is tried elsewhere then. All else is answered, however
+    // busy the machine is.
+    private static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(1);
     private readonly Strand _strand = new();
     private long _lastId;
 
@@ -20,7 +22,7 @@ internal sealed class TestClient(TlsOptions? tls)
     public async Task<(WriteAnswer Answer, ClusterView? View)?> WriteAsync(
         TestNode node, WriteRequest request, TimeSpan? limit = null)
     {
-        var replies = await AskAsync<WriteReplies>(node, new WriteBatch([request]), limit);
+        var replies = await AskAsync<WriteReplies>(node, new WriteBatch([request]), limit ?? WriteLimit);
         return replies is null ? null : (Assert.Single(replies.Answers), replies.View);
     }
 
@@ -30,11 +32,11 @@ internal sealed class TestClient(TlsOptions? tls)
         return replies is null ? null : Assert.Single(replies.Answers);
     }
 
-    public Task<ScanReply?> ScanAsync(TestNode node, ReadOnlyMemory<byte> cursor, int maxItems) => AskAsync<ScanReply>(
-        node, new ScanRequest(NextId(), ReadConsistency.Linearizable, cursor, maxItems), TestCluster.Patience);
+    public Task<ScanReply?> ScanAsync(TestNode node, ReadOnlyMemory<byte> cursor, int maxItems) =>
+        AskAsync<ScanReply>(node, new ScanRequest(NextId(), ReadConsistency.Linearizable, cursor, maxItems));
 
-    public Task<T?> AskAsync<T>(TestNode node, object message, TimeSpan? limit = null) where T : class =>
-        AskAsync<T>(node, ClientCodec.ManifestOf(message), ClientCodec.Encode(message).ToArray(), limit ?? AnswerLimit);
+    public Task<T?> AskAsync<T>(TestNode node, object message, TimeSpan? limit = null) where T : class => AskAsync<T>(
+        node, ClientCodec.ManifestOf(message), ClientCodec.Encode(message).ToArray(), limit ?? TestCluster.Patience);
 
     /// <summary>Asks by any bytes.</summary>
     public async Task<T?> AskAsync<T>(TestNode node, string manifest, byte[] message, TimeSpan limit) where T : class

@@ -62,7 +62,7 @@ public sealed class AloneSpec
     private static async Task LimitHealingAsync(TestCluster cluster, TestNode node, bool cut)
     {
         var reply = await cluster.Client.AskAsync<AdminReply>(
-            node, new PartitionNode(cluster.Client.NextId(), cut, [], HealingOnly: true), TestCluster.Patience);
+            node, new PartitionNode(cluster.Client.NextId(), cut, [], HealingOnly: true));
         Assert.True(reply is { Done: true }, reply?.Text);
     }
 }

@@ -88,6 +88,7 @@ public sealed class AdministrationSpec
         var checkpoint = client.CheckpointAsync("n1");
         await FakeCluster.Until(() => !asked.IsEmpty);
         if (breaks) cluster.Nodes[0].Disconnect();
+        await FakeCluster.Until(() => asked.Count >= (breaks ? 2 : 1));
         // Without such questions a connection that waits for an answer is taken for cut.
         await FakeCluster.Until(() => cluster.Log.Count(l => l.Message is NodeStatusRequest) > 2);
 
