@@ -195,7 +195,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
     {
         var storage = JournalFile.Setups(
             folder.Journal, settings.Durability,
-            newState: () => ReplicaCore.NewState(settings.ProtocolOptions(Guid.Empty, 1, 0)));
+            newState: () => ReplicaCore.NewState(settings.ProtocolOptions(Guid.Empty, 1, 0)),
+            logRoom: DiskRoom.ShareOf(folder.Path, settings.Quota.Disk));
         storage.OfType<StoreSnapshotsSetup>().Single().LoadAhead();
         var setup = ActorSystemSetup.Create(
             [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), door, .. storage]);

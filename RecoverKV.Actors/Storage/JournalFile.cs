@@ -74,10 +74,11 @@ public static class JournalFile
 
     /// <summary>All that an actor system needs to know of its journal, and of the checkpoint beside it.</summary>
     internal static Setup[] Setups(
-        string path, Durability durability, string pragmas = "", Func<KeyValueState>? newState = null) =>
+        string path, Durability durability, string pragmas = "", Func<KeyValueState>? newState = null,
+        long logRoom = WriteAheadLog.Most) =>
     [
         new DataOptionsSetup(DataOptions(path, durability, pragmas)),
-        new ReplicaJournalSetup(path, durability, pragmas),
+        new ReplicaJournalSetup(path, durability, pragmas, logRoom),
         new StoreSnapshotsSetup(path, newState ?? (() => new KeyValueState())),
     ];
 

@@ -17,13 +17,14 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="path">The SQLite file.</param>
 /// <param name="durability">What a commit waits for.</param>
 /// <param name="pragmas">Further PRAGMAs of the connection, for specs.</param>
-internal sealed class ReplicaJournalSetup(string path, Durability durability, string pragmas) : Setup
+/// <param name="logRoom">Bytes that its write-ahead log may take.</param>
+internal sealed class ReplicaJournalSetup(string path, Durability durability, string pragmas, long logRoom) : Setup
 {
     public JournalTable OpenTable()
     {
         var connection = Connect();
         return new JournalTable(
-            connection, new WriteAheadLog(connection, Connect), new JournalCount(JournalCount.PathOf(path)));
+            connection, new WriteAheadLog(connection, Connect, logRoom), new JournalCount(JournalCount.PathOf(path)));
     }
 
     /// <summary>The SQLite file.</summary>

@@ -14,7 +14,9 @@ namespace RecoverKV.Actors.Storage;
 /// </remarks>
 /// <param name="writer">The connection that writes, and never moves the log by itself.</param>
 /// <param name="connect">Makes another one to the same file.</param>
-internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnection> connect) : IDisposable
+/// <param name="room">Bytes that it may take, if that is less than <see cref="Most"/>: the file keeps its length, which
+/// counts against the quota.</param>
+internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnection> connect, long room) : IDisposable
 {
     /// <summary>About so many bytes of the log are moved at a time.</summary>
     internal const long Interval = 8 * 1024 * 1024;
@@ -40,7 +42,7 @@ internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnecti
     public void Run()
     {
         // Whatever the move beside the writes is at: it may take any time.
-        var isTooLong = _loggedSince + _logged >= Most;
+        var isTooLong = _loggedSince + _logged >= Math.Min(Most, room);
         if (!isTooLong && (_moving is null ? _logged < Interval : !_moving.IsCompleted)) return;
         if (isTooLong || _moving is not null && _logged <= Rest)
         {

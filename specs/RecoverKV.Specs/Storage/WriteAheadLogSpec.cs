@@ -16,24 +16,28 @@ public sealed class WriteAheadLogSpec : IDisposable
     private SqliteConnection Connect() =>
         JournalFile.ConnectForWriting(_folder.File("file.db"), Durability.Os, "PRAGMA journal_mode = WAL");
 
-    [Fact]
-    public void Writes_wait_for_a_move_that_takes_so_long_that_the_log_has_grown_to_its_most()
+    [Theory]
+    [InlineData(long.MaxValue, WriteAheadLog.Most)]
+    [InlineData(2 * WriteAheadLog.Interval, 2 * WriteAheadLog.Interval)]
+    [InlineData(WriteAheadLog.Interval / 2, WriteAheadLog.Interval / 2)]
+    public void Writes_wait_for_a_move_that_takes_so_long_that_the_log_has_grown_to_its_most(long room, long most)
     {
         var (thread, longest, isDone) = (Thread.CurrentThread, 0L, false);
         File.WriteAllBytes(_folder.File("file.db"), []);
         using var writer = Connect();
         JournalFile.Execute(writer, "CREATE TABLE events (message BLOB)");
-        using var log = new WriteAheadLog(writer, () =>
+        SqliteConnection Slowly()
         {
             // As on a slow disk: it gets nowhere as long as writes go on.
             SpinWait.SpinUntil(
                 () => Volatile.Read(ref isDone) || thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
             return Connect();
-        });
+        }
 
+        using var log = new WriteAheadLog(writer, Slowly, room);
         try
         {
-            for (var written = 0L; written < WriteAheadLog.Most + WriteAheadLog.Interval; written += Transaction)
+            for (var written = 0L; written < most + WriteAheadLog.Interval; written += Transaction)
             {
                 JournalFile.Execute(writer, $"INSERT INTO events VALUES (ZEROBLOB({Transaction}))");
                 longest = Math.Max(longest, Length);
@@ -46,6 +50,6 @@ public sealed class WriteAheadLogSpec : IDisposable
             Volatile.Write(ref isDone, true);
         }
 
-        Assert.InRange(longest, WriteAheadLog.Interval, WriteAheadLog.Most + 2 * Transaction);
+        Assert.InRange(longest, Transaction, most + 2 * Transaction);
     }
 }
