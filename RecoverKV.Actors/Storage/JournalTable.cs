@@ -43,7 +43,8 @@ internal sealed class JournalTable : IDisposable
 
     /// <summary>Appends events whose payloads are facts; ends when all of them are as durable as the connection's
     /// settings say, or none.</summary>
-    public void Append(IReadOnlyCollection<IPersistentRepresentation> events)
+    /// <returns>Their bytes.</returns>
+    public long Append(IReadOnlyCollection<IPersistentRepresentation> events)
     {
         // A statement on its own is a transaction.
         long bytes = 0;
@@ -66,6 +67,7 @@ internal sealed class JournalTable : IDisposable
         transaction?.Commit();
         if (events.LastOrDefault() is { } last) _count?.Write(last.PersistenceId, last.SequenceNr);
         _log?.Logged(bytes);
+        return bytes;
     }
 
     /// <summary>Moves the write-ahead log into the file if it is time; seldom waits for the disk.</summary>
@@ -139,15 +141,16 @@ internal sealed class JournalTable : IDisposable
         transaction.Commit();
     }
 
-    /// <summary>R10: removes some of the facts below a number, the oldest first, about a MiB of them; whether there are
-    /// more. Their space is used again, and where there is much of it given back. A power loss may bring them back; it
-    /// is not waited for.</summary>
+    /// <summary>R10: removes some of the facts below a number, the oldest first; whether there are more. Their space
+    /// is used again, and where there is much of it given back. A power loss may bring them back; it is not waited
+    /// for.</summary>
     /// <param name="persistenceId">Whose.</param>
     /// <param name="before">The number.</param>
     /// <param name="next">About so many bytes will be written again soon.</param>
-    public bool Forget(string persistenceId, long before, long next)
+    /// <param name="bytes">About so many bytes of them.</param>
+    public bool Forget(string persistenceId, long before, long next, long bytes = ForgottenBytes)
     {
-        var last = LastOfSome(persistenceId, before);
+        var last = LastOfSome(persistenceId, before, bytes);
         if (last == 0 && !HasTooMuchRoom(next))
         {
             // The file gets shorter when its log is moved.
@@ -176,7 +179,7 @@ internal sealed class JournalTable : IDisposable
             JournalFile.Execute(_connection, $"PRAGMA synchronous = {synchronous}");
         }
 
-        _log?.Logged(ForgottenBytes / 16);
+        _log?.Logged(bytes / 16);
         return true;
     }
 
@@ -198,7 +201,8 @@ internal sealed class JournalTable : IDisposable
     // Of what the volume has left.
     private const int SpareShare = 4;
 
-    private const int ForgottenBytes = 1024 * 1024;
+    /// <summary>What is forgotten in one step, unless more is written meanwhile.</summary>
+    internal const int ForgottenBytes = 1024 * 1024;
     private const int MostForgotten = 512;
 
     // Pages in a step; each is read from the end of the file, and written elsewhere.
@@ -207,7 +211,7 @@ internal sealed class JournalTable : IDisposable
     // What is written until the next checkpoint is spared, but no more than this.
     private const long MostSpare = 64 * 1024 * 1024;
 
-    private long LastOfSome(string persistenceId, long before)
+    private long LastOfSome(string persistenceId, long before, long most)
     {
         using var command = _connection.CreateCommand();
         command.CommandText = """
@@ -219,8 +223,7 @@ internal sealed class JournalTable : IDisposable
         command.Parameters.AddWithValue("$most", MostForgotten);
         using var reader = command.ExecuteReader();
         var (last, bytes) = (0L, 0L);
-        while (bytes < ForgottenBytes && reader.Read())
-            (last, bytes) = (reader.GetInt64(0), bytes + reader.GetInt64(1));
+        while (bytes < most && reader.Read()) (last, bytes) = (reader.GetInt64(0), bytes + reader.GetInt64(1));
         return last;
     }
 

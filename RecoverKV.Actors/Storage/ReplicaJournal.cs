@@ -72,6 +72,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private bool _isForgetRecorded;
     private bool _forgetFailed;
     private ICancelable? _nextStep;
+
+    // Bytes since the last step. Steps by the clock alone have a top speed, and writes may be faster.
+    private long _outrun;
     private const double LeastForgetPause = 10, MostForgetPause = 1000;
 
     private sealed class ForgetStep
@@ -133,7 +136,8 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
     private void Write(WriteMessages request)
     {
-        var failure = Try(table => table.Append(Events(request)));
+        var bytes = 0L;
+        var failure = Try(table => bytes = table.Append(Events(request)));
         if (failure is not null && JournalFile.IsPassing(failure))
         {
             if (_held is null)
@@ -161,6 +165,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         _strand.ExecuteHere(new JournalAnswer(request, failure), () => _self.Underlying.HasMessages);
         // Nobody waits for it: the events are answered.
         _table?.MoveLog();
+        if (_forget is not null && (_outrun += bytes) >= JournalTable.ForgottenBytes) ForgetSome();
     }
 
     private void ReplayTo(ReplayMessages request)
@@ -188,6 +193,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private void ForgetSome()
     {
         if (_forget is not { } forget) return;
+        _nextStep?.Cancel();
+        // Twice what was written, so that it catches up.
+        var bytes = Math.Max(JournalTable.ForgottenBytes, 2 * _outrun);
+        _outrun = 0;
         var begun = Stopwatch.GetTimestamp();
         var isMore = false;
         var failure = Try(table =>
@@ -195,7 +204,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             // Once, before the first fact goes.
             if (!_isForgetRecorded) table.MayForget(forget.PersistenceId, forget.Before, forget.To);
             _isForgetRecorded = true;
-            isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next);
+            isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
         });
         if (failure is not null && !_forgetFailed)
             Context.GetLogger().Warning("{0} keeps old facts for now: {1}", _setup.Path, JournalFile.InWords(failure));
@@ -215,7 +224,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             return;
         }
 
-        // A fifth of the time at most; a disk that hung says nothing of the next step.
+        // By the clock a fifth of the time at most; a disk that hung says nothing of the next step.
         var pause = 4 * Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
         _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(
             TimeSpan.FromMilliseconds(Math.Clamp(pause, LeastForgetPause, MostForgetPause)), Self, ForgetStep.Instance,

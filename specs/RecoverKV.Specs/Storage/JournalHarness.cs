@@ -109,6 +109,10 @@ internal sealed class JournalHarness : IAsyncDisposable
     public Task PersistAsync(params Fact[] facts) =>
         Task.WhenAll(facts.Select(fact => _writer.Ask<Done>(fact, Patience)));
 
+    /// <summary>R10: lets the journal forget the facts below a number, as behind a checkpoint.</summary>
+    public void Forget(long before) => Persistence.Instance.Apply(_system).JournalFor("")
+        .Tell(new ReplicaJournal.Forget(Folder.PersistenceId, before, 0, long.MaxValue));
+
     /// <summary>Has the plugin delete the facts up to this number, which no replica does.</summary>
     public Task DeleteAsync(long last) => _writer.Ask<DeleteMessagesSuccess>(new Deletion(last), Patience);
 

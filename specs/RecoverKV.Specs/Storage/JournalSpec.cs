@@ -77,6 +77,25 @@ public sealed class JournalSpec : IDisposable
     }
 
     [Fact]
+    public async Task It_forgets_faster_than_it_is_written_however_fast_that_is()
+    {
+        const int Old = 60, New = 40;
+        await using var node = JournalHarness.Start(_folder.Path, Durability.Os);
+        Task WriteAsync(int first, int count) => node.PersistAsync(
+            [.. Enumerable.Range(first, count).Select(n => JournalHarness.Entries(2 * n - 1, 2, 550_000))]);
+        await WriteAsync(1, Old);
+
+        node.Forget(before: Old + 1);
+        await WriteAsync(Old + 1, New);
+        // Behind what the journal does when it has answered.
+        await node.PersistAsync(Facts[0]);
+
+        var reader = new JournalReader(node.Folder);
+        Assert.Empty(await reader.ReadAsync(1, Old));
+        Assert.Equal(New, (await reader.ReadAsync(Old + 1, Old + New)).Count);
+    }
+
+    [Fact]
     public async Task What_the_journal_does_not_do_itself_the_plugin_does()
     {
         await using (var node = JournalHarness.Start(_folder.Path))
