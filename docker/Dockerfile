@@ -6,23 +6,27 @@ WORKDIR /src
 COPY global.json Directory.Build.props Directory.Packages.props .editorconfig ./
 COPY RecoverKV.Client/RecoverKV.Client.csproj RecoverKV.Client/
 COPY RecoverKV.Actors/RecoverKV.Actors.csproj RecoverKV.Actors/
-COPY RecoverKV.Host/RecoverKV.Host.csproj RecoverKV.Host/CompileAhead.targets RecoverKV.Host/
-RUN dotnet restore RecoverKV.Host
+COPY RecoverKV.Host/RecoverKV.Host.csproj RecoverKV.Host/
+COPY packaging packaging
+RUN dotnet restore RecoverKV.Host --use-current-runtime -p:PublishReadyToRun=true
 COPY hocon hocon
 COPY RecoverKV.Client RecoverKV.Client
 COPY RecoverKV.Actors RecoverKV.Actors
 COPY RecoverKV.Host RecoverKV.Host
-RUN dotnet publish RecoverKV.Host -c Release --no-restore -o /app
+# The commit that `recoverkv --version` prints: --build-arg COMMIT=$(git rev-parse HEAD)
+ARG COMMIT=""
+RUN dotnet publish RecoverKV.Host -c Release --use-current-runtime --no-self-contained -p:PublishReadyToRun=true \
+  -p:SourceRevisionId="$COMMIT" --no-restore -o /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app
 COPY docker/node.conf /etc/recoverkv/node.conf
-# The volume is made with the owner that the folder has in the image.
+# A new volume takes its owner from this directory.
 RUN mkdir /data && chown "$APP_UID" /data
 ENV PATH="/app:$PATH"
 VOLUME /data
 EXPOSE 4051
-# For clients of the original, where recoverkv.grpc is on.
+# For clients of the original RecoverKV, if recoverkv.grpc.enabled is on.
 EXPOSE 50050
 USER $APP_UID
 HEALTHCHECK --interval=10s --timeout=8s --start-period=30s --retries=3 \

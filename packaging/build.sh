@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# Builds the release packages into one directory.
+# Usage: packaging/build.sh [DIR] [RID]    (defaults: artifacts, and the platform of this machine)
+set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
+mkdir -p "${1:-$root/artifacts}"
+out=$(cd "${1:-$root/artifacts}" && pwd)
+cd "$root"
+
+property() { dotnet msbuild RecoverKV.Host "-getProperty:$1"; }
+version=$(property Version)
+rid=${2:-$(property NETCoreSdkPortableRuntimeIdentifier)}
+# The tarball is for Linux, also when it is built elsewhere.
+case $rid in
+  linux-*) linux=$rid ;;
+  *) linux=linux-${rid##*-} ;;
+esac
+# A build from a source archive has no commit to name, and no paths to hide.
+release=(-c Release --nologo -v quiet)
+if git rev-parse --verify --quiet HEAD > /dev/null 2>&1; then release+=(-p:ContinuousIntegrationBuild=true); fi
+
+echo "Packing RecoverKV.Client"
+dotnet pack RecoverKV.Client "${release[@]}" -o "$out"
+
+# `dotnet tool install recoverkv` finds three packages: a pointer, a precompiled one for RID, and a portable fallback.
+echo "Packing the recoverkv tool"
+dotnet pack RecoverKV.Host "${release[@]}" -o "$out" "-p:ToolPlatform=$rid"
+
+name=recoverkv-$version-$linux
+echo "Packing $name.tar.gz"
+stage=$(mktemp -d)
+trap 'rm -rf "$stage"' EXIT
+dotnet publish RecoverKV.Host "${release[@]}" -r "$linux" --self-contained -o "$stage/$name/bin"
+cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE packaging/recoverkv.service "$stage/$name"
+cp packaging/node.conf "$stage/$name/hocon"
+# The service's user must be able to read the files, whoever built them and with whatever umask.
+chmod -R u=rwX,go=rX "$stage/$name"
+if tar --version | grep -q GNU; then owner=(--owner=0 --group=0 --numeric-owner); else owner=(--uid 0 --gid 0); fi
+tar -C "$stage" "${owner[@]}" -czf "$out/$name.tar.gz" "$name"
+
+echo "The packages are in $out:"
+ls -1 "$out"
