@@ -10,7 +10,8 @@ public sealed partial class RecoverKvClient
 
     /// <summary>
     /// Reads a range of keys with their revisions, all of it as it was in one revision: the present one, or an earlier
-    /// one while history has it. Everything is in memory at once; <see cref="ScanAsync"/> gives items as they come.
+    /// one while history has it. Everything is in memory at once;
+    /// <see cref="ScanAsync(ScanOptions, CancellationToken)"/> gives items as they come.
     /// </summary>
     /// <param name="query">Which keys, and what of them.</param>
     /// <param name="consistency">What the first page promises; <see cref="ReadConsistency.Available"/> is not for

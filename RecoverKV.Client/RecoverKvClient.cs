@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
@@ -44,7 +45,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <summary>Stores a value.</summary>
     public Task<WriteResult> PutAsync(
         Key key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        PutAsync(key, value, returnPrevious: false, cancellationToken);
+        WriteWithPreviousAsync([new(OperationKind.Put, key, value)], cancellationToken);
 
     /// <summary>Stores a value.</summary>
     /// <param name="key">The key.</param>
@@ -75,9 +76,19 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     public Task<WriteResult> PutIfAbsentAsync(Key key, string value, CancellationToken cancellationToken = default) =>
         CompareAndSetAsync(key, value, 0, cancellationToken);
 
+    /// <summary>Stores a value if the key is absent.</summary>
+    public Task<WriteResult> PutIfAbsentAsync(
+        Key key, ReadOnlyMemory<byte> value, bool returnPrevious, CancellationToken cancellationToken = default) =>
+        CompareAndSetAsync(key, value, 0, returnPrevious, cancellationToken);
+
+    /// <summary>Stores a string as UTF-8 if the key is absent.</summary>
+    public Task<WriteResult> PutIfAbsentAsync(
+        Key key, string value, bool returnPrevious, CancellationToken cancellationToken = default) =>
+        CompareAndSetAsync(key, value, 0, returnPrevious, cancellationToken);
+
     /// <summary>Removes a key; no effect if it is absent.</summary>
     public Task<WriteResult> DeleteAsync(Key key, CancellationToken cancellationToken = default) =>
-        DeleteAsync(key, returnPrevious: false, cancellationToken);
+        WriteWithPreviousAsync([new(OperationKind.Delete, key, default)], cancellationToken);
 
     /// <summary>Removes a key; the result has the version that was removed (null: it was absent), if that is asked
     /// for.</summary>
@@ -95,7 +106,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <returns><see cref="WriteResult.Applied"/> says whether it had.</returns>
     public Task<WriteResult> CompareAndSetAsync(
         Key key, ReadOnlyMemory<byte> value, long expectedUid, CancellationToken cancellationToken = default) =>
-        CompareAndSetAsync(key, value, expectedUid, returnPrevious: false, cancellationToken);
+        WriteWithPreviousAsync([new(OperationKind.Put, key, value, expectedUid)], cancellationToken);
 
     /// <summary>
     /// Stores a value if the key still has the version that was seen (0: is absent); the result has the version that it
@@ -123,8 +134,11 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// nodes' <c>recoverkv.frame-size</c>.
     /// </summary>
     public Task<WriteResult> WriteAsync(
-        IReadOnlyList<WriteOperation> operations, CancellationToken cancellationToken = default) =>
-        WriteAsync(operations, returnPrevious: false, cancellationToken);
+        IReadOnlyList<WriteOperation> operations, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(operations);
+        return WriteWithPreviousAsync([.. operations], cancellationToken);
+    }
 
     /// <summary>
     /// Several operations as one atomic write; the result has the version that each key had before it, if that is asked
@@ -189,6 +203,17 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         if (options.Node is not null && options.Consistency != ReadConsistency.Stale)
             throw new ArgumentException("Only a stale scan is of one node.", nameof(options));
         return new Scan(NewPages(options.Node), options).ItemsAsync(cancellationToken);
+    }
+
+    /// <summary>Enumerates all keys with the given consistency.</summary>
+    // Without the lower priority, ScanAsync(default) and ScanAsync(new() { ... }) would be ambiguous.
+    [OverloadResolutionPriority(-1)]
+    public IAsyncEnumerable<ScanItem> ScanAsync(
+        ReadConsistency consistency, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(
+            (int)consistency, (int)ReadConsistency.Stale, nameof(consistency));
+        return ScanAsync(new ScanOptions { Consistency = consistency }, cancellationToken);
     }
 
     /// <summary>The state of every configured node, as they say themselves; those that are silent are DEAD.</summary>

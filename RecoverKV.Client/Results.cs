@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json.Serialization;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
@@ -26,10 +27,22 @@ public readonly record struct GetResult(Contracts.Version? Version, TimeSpan? Ag
 /// At least one of the keys was there.</param>
 /// <param name="Revision">The revision that it made, or that it found if it changed nothing; 0 from nodes of builds
 /// that did not tell.</param>
+[method: JsonConstructor]
 public sealed record WriteResult(
     bool Applied, long Uid, IReadOnlyList<Contracts.Version?> Previous, bool PreviousOmitted = false,
     long Revision = 0)
 {
+    /// <summary>Creates a result without a revision.</summary>
+    public WriteResult(bool Applied, long Uid, IReadOnlyList<Contracts.Version?> Previous)
+        : this(Applied, Uid, Previous, PreviousOmitted: false)
+    {
+    }
+
+    /// <summary>Deconstructs the result into whether the write was applied, its uid and the previous
+    /// versions.</summary>
+    public void Deconstruct(out bool Applied, out long Uid, out IReadOnlyList<Contracts.Version?> Previous) =>
+        (Applied, Uid, Previous) = (this.Applied, this.Uid, this.Previous);
+
     /// <summary>How the transaction went, if it was one.</summary>
     internal TransactionOutcome? Transaction { get; init; }
 }

@@ -24,6 +24,9 @@ public static class ClientLimits
     /// nodes.</summary>
     public const int FrameOverhead = 16 * 1024;
 
+    /// <summary>A message size, in bytes, that always fits into a frame of the default size.</summary>
+    public const int MessageBytes = FrameBytes - 64 * 1024;
+
     /// <summary>The longest write of nodes that do not say which they take, all operations together.</summary>
     public const int WriteBytes = 2 * 1024 * 1024;
 

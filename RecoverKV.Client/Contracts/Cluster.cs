@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>Any message between a client and a gateway. The set is closed: see <c>ClientCodec</c>.</summary>
@@ -73,11 +75,33 @@ public sealed record NodeStatusRequest(long Id) : IClientMessage;
 /// <param name="Cluster">R12: the id of its store; empty before the first view, and in stores of builds that did not
 /// know it.</param>
 /// <param name="Revision">The revision of its state: how many writes have changed something, and 1.</param>
+[method: JsonConstructor]
 public sealed record NodeStatus(
     long Id, string Node, string Host, int Port, int ProcessId, NodeMode Mode, long Epoch, bool IsSequencer,
     string? Sequencer, long Uid, long CommittedUid, long Gap, long Keys, string? Reason = null,
     long AppliedUid = 0, long Digest = 0, bool IsAlone = false, Guid Cluster = default, long Revision = 0)
-    : IClientMessage;
+    : IClientMessage
+{
+    /// <summary>Creates a status without a cluster id and a revision.</summary>
+    public NodeStatus(
+        long Id, string Node, string Host, int Port, int ProcessId, NodeMode Mode, long Epoch, bool IsSequencer,
+        string? Sequencer, long Uid, long CommittedUid, long Gap, long Keys, string? Reason, long AppliedUid,
+        long Digest, bool IsAlone)
+        : this(
+            Id, Node, Host, Port, ProcessId, Mode, Epoch, IsSequencer, Sequencer, Uid, CommittedUid, Gap, Keys, Reason,
+            AppliedUid, Digest, IsAlone, Guid.Empty)
+    {
+    }
+
+    /// <summary>Deconstructs the status into all its members except <see cref="Cluster"/> and
+    /// <see cref="Revision"/>.</summary>
+    public void Deconstruct(
+        out long Id, out string Node, out string Host, out int Port, out int ProcessId, out NodeMode Mode,
+        out long Epoch, out bool IsSequencer, out string? Sequencer, out long Uid, out long CommittedUid, out long Gap,
+        out long Keys, out string? Reason, out long AppliedUid, out long Digest, out bool IsAlone) =>
+        (Id, Node, Host, Port, ProcessId, Mode, Epoch, IsSequencer, Sequencer, Uid, CommittedUid, Gap, Keys, Reason,
+            AppliedUid, Digest, IsAlone, _, _) = this;
+}
 
 /// <summary>
 /// Stops the node that receives it. For tests: refused unless <c>recoverkv.chaos = on</c> there, or the secret is

@@ -96,7 +96,14 @@ public sealed record ScanRequest(
 /// <param name="Key">The key.</param>
 /// <param name="Version">Its value, and the uid of the write that stored it.</param>
 /// <param name="Numbers">Its revisions, and the rest; zeros from builds that did not tell.</param>
-public readonly record struct ScanItem(Key Key, Version Version, KeyNumbers Numbers = default);
+public readonly record struct ScanItem(Key Key, Version Version, KeyNumbers Numbers = default)
+{
+    /// <summary>Creates an item whose <see cref="Numbers"/> are all zero.</summary>
+    public ScanItem(Key Key, Version Version) : this(Key, Version, default) { }
+
+    /// <summary>Deconstructs the item into its key and its version.</summary>
+    public void Deconstruct(out Key Key, out Version Version) => (Key, Version) = (this.Key, this.Version);
+}
 
 /// <summary>A page of a scan.</summary>
 /// <param name="Id">The id of the request.</param>

@@ -112,6 +112,14 @@ public sealed class WireWriter
         _length += size;
     }
 
+    /// <summary>Appends bytes that are already in wire format.</summary>
+    public void Raw(ReadOnlySpan<byte> encoded)
+    {
+        Ensure(encoded.Length);
+        encoded.CopyTo(_buffer.AsSpan(_length));
+        _length += encoded.Length;
+    }
+
     /// <summary>A fixed32 field, written even when 0.</summary>
     public void Fixed32(int field, uint value)
     {

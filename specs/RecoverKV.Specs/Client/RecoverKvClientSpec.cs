@@ -15,7 +15,7 @@ public sealed class RecoverKvClientSpec
         var first = await client.PutAsync("a key", "one", returnPrevious: true);
         Assert.True(first.Applied);
         Assert.Null(Assert.Single(first.Previous));
-        Assert.Empty((await client.PutAsync("another", "one")).Previous);
+        Assert.Empty((await client.PutAsync("another", "one", returnPrevious: false)).Previous);
         var second = await client.PutAsync("a key", "two", returnPrevious: true);
         Assert.Equal(first.Uid, second.Previous[0]!.Uid);
         var read = await client.GetAsync("a key");
