@@ -5,6 +5,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using RecoverKV.Host.Bench;
 using RecoverKV.Host.Commands;
+using RecoverKV.Host.Help;
 
 namespace RecoverKV.Host;
 
@@ -21,16 +22,18 @@ internal static class Cli
     /// <summary>Runs the program with these arguments and returns its exit code.</summary>
     public static Task<int> RunAsync(string[] args, Terminal terminal)
     {
-        var context = new CommandContext(terminal);
-        var root = NewRoot("RecoverKV: a strongly consistent, replicated key-value store. "
-            + "Without arguments: run a local cluster of three nodes (as `up`).");
-        if (args is ["node", ..])
-        {
-            // All others are of no use to it, and would take a twentieth of a second of its start.
-            root.Add(NodeCommand.Create(terminal));
-            return InvokeAsync(root, args, terminal, CancellationToken.None);
-        }
+        if (args is not ["node", ..]) return InvokeAsync(NewProgram(terminal), args, terminal, CancellationToken.None);
+        // All others are of no use to it, and would take a twentieth of a second of its start.
+        var root = NewRoot(HelpTopics.Introduction);
+        root.Add(NodeCommand.Create(terminal));
+        return InvokeAsync(root, args, terminal, CancellationToken.None);
+    }
 
+    /// <summary>The root with all commands of the program.</summary>
+    public static RootCommand NewProgram(Terminal terminal)
+    {
+        var context = new CommandContext(terminal);
+        var root = NewRoot(HelpTopics.Introduction);
         foreach (var command in ClientCommands.All(context)) root.Add(command);
         root.Add(TxnCommand.Create(context));
         root.Add(BackupCommands.CreateVerify(terminal));
@@ -43,16 +46,16 @@ internal static class Cli
         root.Add(CheckCommand.Create(terminal));
         root.Add(CertsCommand.Create(terminal));
         root.SetAction((_, cancellation) => root.Parse(["up"], Parsing).InvokeAsync(Quiet(terminal), cancellation));
-        return InvokeAsync(root, args, terminal, CancellationToken.None);
+        return root;
     }
 
     /// <summary>A root without what fights with keys and values: `/h` and `/?` are keys like any other.</summary>
-    public static RootCommand NewRoot(string description)
+    public static RootCommand NewRoot(string description, bool isShell = false)
     {
         var root = new RootCommand(description);
         root.Options.Clear();
         root.Directives.Clear();
-        root.Add(new HelpOption("--help", "-h"));
+        root.Add(new HelpOption("--help", "-h") { Action = new ShowHelpAction(isShell) });
         root.Add(new VersionOption("--version"));
         return root;
     }
@@ -67,7 +70,7 @@ internal static class Cli
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            terminal.Error.WriteLine("recoverkv: interrupted: a write that was under way may be done or not");
+            terminal.Error.WriteLine("recoverkv: interrupted: outcome unknown for any write that was in flight");
             return ExitCode.Unknown;
         }
         catch (Exception failure)
@@ -84,11 +87,11 @@ internal static class Cli
     {
         var parsed = root.Parse(args, Parsing);
         if (parsed.Action is ParseErrorAction)
-            throw new UsageException($"{parsed.Errors[0].Message} (--help says more)");
+            throw new UsageException($"{parsed.Errors[0].Message} (see --help)");
         return UnknownOption(parsed) is { } word
             ? throw new UsageException(
-                $"there is no option {Failures.OneLine(word)}; a key or value that begins so needs a -- before it "
-                + "(--help says more)")
+                $"unknown option {Failures.OneLine(word)}; put -- before a key or value that starts with a dash (see "
+                + "--help)")
             : parsed;
     }
 

@@ -19,7 +19,7 @@ internal static class Failures
 
     /// <summary>A part of the program, or of .NET, is not there or cannot be opened.</summary>
     public const string CannotLoad =
-        "a part of the program cannot be loaded: are there too many open files (ulimit -n)?";
+        "cannot load a part of the program; check the limit on open files (ulimit -n)";
 
     private const string TooManyFiles = "too many open files: raise the limit of this process (ulimit -n)";
 
@@ -36,7 +36,7 @@ internal static class Failures
     {
         InvalidRequestException => $"invalid request: {failure.Message}",
         StoreFullException => $"store full: {failure.Message}",
-        NotDoneException => $"not done: {WithoutNotDone(failure.Message)}",
+        NotDoneException => $"not applied: {WithoutNotDone(failure.Message)}",
         OutcomeUnknownException => $"outcome unknown: {failure.Message}",
         RecoverKvException or NodeFailedException or UsageException or CommandFailedException => failure.Message,
         OperationCanceledException => "interrupted",
@@ -46,7 +46,10 @@ internal static class Failures
 
     /// <summary>The reason alone, where a text also says that something was not done.</summary>
     private static string WithoutNotDone(string text) =>
-        text.Split(" was not done: ", 2) is [_, var reason] ? reason : text;
+        text.Split(": ", 2) is [var outcome, var reason]
+        && outcome.Split(' ', 3) is ["The", _, "was not applied" or "was not done" or "failed"]
+            ? reason
+            : text;
 
     /// <summary>What the system lacks, wherever it was found and however it was wrapped up.</summary>
     private static string? Lack(Exception failure)

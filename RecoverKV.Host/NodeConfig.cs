@@ -42,9 +42,10 @@ internal static class NodeConfig
         var equals = setting.IndexOf('=', StringComparison.Ordinal);
         var key = equals < 1 ? "" : setting[..equals].Trim();
         if (key.Length == 0 || !key.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
-            throw new UsageException($"--set: \"{setting}\" is not KEY=VALUE");
+            throw new UsageException($"--set: expected KEY=VALUE, got \"{setting}\"");
         if (key.Split('.') is not ["recoverkv" or "akka", _, ..])
-            throw new UsageException($"--set: {key} is no setting: they begin with recoverkv. or akka.");
+            throw new UsageException(
+                $"--set: {key} is not a setting; setting names start with \"recoverkv.\" or \"akka.\"");
         var value = setting[(equals + 1)..].Trim();
         if (value is not ['[' or '{' or '"', ..]) value = JsonSerializer.Serialize(value);
         try

@@ -10,7 +10,7 @@ internal static class NodeEnd
     /// <summary>The process of a node; 0 if it is DEAD.</summary>
     public static async Task<int> ProcessAsync(RecoverKvClient client, string node, CancellationToken cancellation) =>
         (await client.GetStatusAsync(cancellation)).Nodes.FirstOrDefault(n => n.Node == node)?.ProcessId
-        ?? throw new NotDoneException($"the nodes do not know {node}");
+        ?? throw new NotDoneException($"{node} is not a member of the cluster");
 
     /// <summary>Stops a node in good order; ends when this process of it has ended.</summary>
     public static async Task LeaveAsync(

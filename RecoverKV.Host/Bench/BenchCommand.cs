@@ -8,9 +8,7 @@ namespace RecoverKV.Host.Bench;
 internal static class BenchCommand
 {
     public static Command Create(Terminal terminal) => new("bench",
-        "Measure a store: by default one of three nodes that is started for it, else a given one, in which keys of the "
-        + "form bench/... and warm-/... are written and stay. What is acknowledged is read back and compared; the exit "
-        + "code is 1 if it is wrong.")
+        "Measure throughput, latency and recovery time")
     {
         Simple(terminal), Multi(terminal), Mixed(terminal), Counter(terminal), Watch(terminal), Recovery(terminal),
         WorkerCommand.Create(terminal),
@@ -18,8 +16,8 @@ internal static class BenchCommand
 
     private static Command Simple(Terminal terminal)
     {
-        var command = new Command("simple", "Puts, then gets, by one caller.");
-        var count = BenchOptions.Count("--count", 2_000, "How many puts, and then gets.", min: 4);
+        var command = new Command("simple", "Measure puts, then gets, from one caller");
+        var count = BenchOptions.Count("--count", 2_000, "The number of puts, and of gets.", min: 4);
         var (kill, keySize, valueSize) = (new KillOptions(), BenchOptions.KeySize(), BenchOptions.ValueSize());
         AddAll(command, [count, .. kill.All, keySize, valueSize]);
         var options = new BenchOptions(command);
@@ -41,11 +39,11 @@ internal static class BenchCommand
 
     private static Command Multi(Terminal terminal)
     {
-        var command = new Command("multi", "Puts, then gets, by many callers at once.");
-        var callers = BenchOptions.Callers("How many callers at once.");
-        var count = BenchOptions.Count("--count", 100_000, "How many puts, and then gets.", min: 4);
+        var command = new Command("multi", "Measure puts, then gets, from many concurrent callers");
+        var callers = BenchOptions.Callers("The number of concurrent callers.");
+        var count = BenchOptions.Count("--count", 100_000, "The number of puts, and of gets.", min: 4);
         var processes = Arguments.Number(
-            "--processes", 1, 1, 256, "How many client processes the callers are spread over; 1 is this one.");
+            "--processes", 1, 1, 256, "The number of client processes to spread the callers over.");
         var (kill, keySize, valueSize) = (new KillOptions(), BenchOptions.KeySize(), BenchOptions.ValueSize());
         AddAll(command, [callers, count, processes, .. kill.All, keySize, valueSize]);
         var options = new BenchOptions(command);
@@ -53,11 +51,11 @@ internal static class BenchCommand
         {
             var plan = kill.Read(parsed);
             if (parsed.GetValue(processes) > parsed.GetValue(callers))
-                throw new UsageException("--processes: each needs a caller at least (--callers)");
+                throw new UsageException("--processes must not exceed --callers");
             if (parsed.GetValue(processes) > parsed.GetValue(count))
-                throw new UsageException("--processes: each needs a put at least (--count)");
+                throw new UsageException("--processes must not exceed --count");
             if (plan is not null && parsed.GetValue(processes) > 1)
-                throw new UsageException("--kill: only with one client process");
+                throw new UsageException("--kill requires --processes 1");
             var settings = options.Read(parsed, plan is null ? null : "--kill");
             return BenchSession.RunAsync("multi", terminal, settings, new PutGetBench
             {
@@ -74,24 +72,27 @@ internal static class BenchCommand
 
     private static Command Mixed(Terminal terminal)
     {
-        var command = new Command("mixed", "Gets and puts of the same keys, for a time.");
-        var callers = BenchOptions.Callers("How many callers; with --rate the most operations at once.");
-        var reads = Arguments.Real("--reads", 0.95, 0, 1, "SHARE", "The share of gets, from 0 to 1.");
-        var keys = BenchOptions.Count("--keys", 100_000, "How many keys; all are written first.");
+        var command = new Command("mixed", "Measure a mix of gets and puts for a fixed time");
+        var callers = BenchOptions.Callers(
+            "The number of concurrent callers. With --rate, the maximum number of requests in flight.");
+        var reads = Arguments.Real("--reads", 0.95, 0, 1, "FRACTION",
+            "The fraction of operations that are gets, from 0 to 1.");
+        var keys = BenchOptions.Count("--keys", 100_000, "The number of keys. All are written before the measurement.");
         var distribution = new Option<string>("--distribution")
         {
-            Description = "Which keys are used: zipf (a few often and most seldom) or uniform (all alike).",
+            Description = "The key distribution: zipf (a few hot keys) or uniform.",
             HelpName = "zipf|uniform",
             DefaultValueFactory = _ => "zipf",
         };
         distribution.AcceptOnlyFromAmong("zipf", "uniform");
-        var theta = Arguments.Real("--theta", 0.99, 0.01, 0.999, "SKEW", "The skew of zipf.");
+        var theta = Arguments.Real("--theta", 0.99, 0.01, 0.999, "SKEW", "The skew of the zipf distribution.");
         var duration = Arguments.Seconds("--duration", 10, "How long to measure.");
         var rate = new Option<double?>("--rate")
         {
             Description =
-                "Begin so many operations a second, whether the store keeps up or not (open loop); the latency "
-                + "counts from when each should have begun. Default: each caller begins the next as soon as it can.",
+                "Start this many operations per second, whether or not the cluster keeps up (open loop). Latency is "
+                + "measured from the scheduled start. Default: closed loop, in which each caller waits for its "
+                + "response.",
             HelpName = "OPERATIONS",
             CustomParser = result =>
             {
@@ -99,7 +100,8 @@ internal static class BenchCommand
                     && double.TryParse(token.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
                     && number is > 0 and <= 10_000_000)
                     return number;
-                result.AddError("--rate: a number of operations per second above 0, at most 10000000, is wanted, not "
+                result.AddError(
+                    "--rate: expected a number above 0 and at most 10000000, got "
                     + $"\"{(result.Tokens is [var wrong] ? wrong.Value : "")}\"");
                 return null;
             },
@@ -111,7 +113,7 @@ internal static class BenchCommand
         {
             var zipf = parsed.GetValue(distribution) == "zipf";
             if (!zipf && parsed.GetResult(theta) is { Implicit: false })
-                throw new UsageException("--theta is the skew of --distribution zipf");
+                throw new UsageException("--theta requires --distribution zipf");
             return BenchSession.RunAsync("mixed", terminal, options.Read(parsed), new MixedBench
             {
                 Callers = parsed.GetValue(callers),
@@ -129,9 +131,9 @@ internal static class BenchCommand
 
     private static Command Counter(Terminal terminal)
     {
-        var command = new Command("counter", "All callers add one to the same number.");
-        var callers = BenchOptions.Callers("How many callers at once.");
-        var count = BenchOptions.Count("--count", 300_000, "How many increments.");
+        var command = new Command("counter", "Measure concurrent increments of a single key");
+        var callers = BenchOptions.Callers("The number of concurrent callers.");
+        var count = BenchOptions.Count("--count", 300_000, "The number of increments.");
         AddAll(command, callers, count);
         var options = new BenchOptions(command);
         command.SetAction((parsed, _) =>
@@ -146,10 +148,12 @@ internal static class BenchCommand
     private static Command Watch(Terminal terminal)
     {
         var command = new Command(
-            "watch", "Puts at a rate, and a watch for each of many prefixes: each event must come once and in order.");
-        var watches = Arguments.Number("--watches", 1_000, 1, 100_000, "How many watches, and prefixes.");
-        var idle = Arguments.Number("--idle", 0, 0, 1_000_000, "How many more, of keys that nobody writes.");
-        var callers = BenchOptions.Callers("The most puts at once.");
+            "watch", "Measure the delivery of events to many watches");
+        var watches = Arguments.Number("--watches", 1_000, 1, 100_000,
+            "The number of watches, each on its own prefix.");
+        var idle = Arguments.Number("--idle", 0, 0, 1_000_000,
+            "The number of additional watches on keys that are never written.");
+        var callers = BenchOptions.Callers("The maximum number of puts in flight.");
         var rate = Arguments.Number("--rate", 20_000, 1, 1_000_000, "Puts per second (open loop).");
         var duration = Arguments.Seconds("--duration", 10, "How long to measure.");
         var valueSize = BenchOptions.ValueSize();
@@ -170,18 +174,19 @@ internal static class BenchCommand
     private static Command Recovery(Terminal terminal)
     {
         var command = new Command("recovery",
-            "Write, kill a node as by kill -9, write on, start it again: how long until it is ALIVE.");
-        var callers = BenchOptions.Callers("How many callers write.");
-        var count = BenchOptions.Count("--count", 100_000, "How many writes before the kill.");
-        var more = BenchOptions.Count("--more", 20_000, "How many writes while the node is down.", min: 0);
-        var all = new Option<bool>("--all") { Description = "Kill all nodes; none writes on then." };
+            "Measure how long a killed node takes to become ALIVE again");
+        var callers = BenchOptions.Callers("The number of concurrent writers.");
+        var count = BenchOptions.Count("--count", 100_000, "The number of writes before the kill.");
+        var more = BenchOptions.Count("--more", 20_000, "The number of writes while the node is down.", min: 0);
+        var all = new Option<bool>("--all") { Description = "Kill and restart all nodes instead of one." };
         var (keySize, valueSize) = (BenchOptions.KeySize(), BenchOptions.ValueSize());
         AddAll(command, callers, count, more, all, keySize, valueSize);
         var options = new BenchOptions(command, warmsUp: false);
         command.SetAction((parsed, _) =>
         {
             if (parsed.GetValue(all) && parsed.GetResult(more) is { Implicit: false })
-                throw new UsageException("--more: nobody can write while all nodes are down (--all)");
+                throw new UsageException(
+                    "--more cannot be used with --all: no writes are possible while all nodes are down");
             return BenchSession.RunAsync("recovery", terminal, options.Read(parsed, "recovery"), new RecoveryBench
             {
                 Callers = parsed.GetValue(callers),

@@ -46,44 +46,46 @@ internal sealed record BenchSettings
 internal sealed class BenchOptions
 {
     private readonly Option<string> _contact = CommandContext.NewContactOption(
-        "Nodes of a cluster that runs. Default: $RECOVERKV_CONTACT, else the benchmark starts three nodes of its own.");
+        "Measure the running cluster with these nodes. Default: $RECOVERKV_CONTACT, or else a temporary three-node "
+        + "cluster.");
 
     private readonly Option<double> _timeout = Arguments.Seconds(
-        "--timeout", 10, "Each call to the store ends within this time, with an answer or an error.");
+        "--timeout", 10, "The time limit for each request.");
 
     private readonly Option<string> _durability = new("--durability")
     {
-        Description = "How the nodes of its own store: full or os. Default: full, as the nodes have.",
+        Description = "The recoverkv.durability setting of the temporary cluster: full (fsync before acknowledging) or "
+            + "os. Default: full.",
         HelpName = "full|os",
     };
 
     private readonly Option<string> _data = Arguments.NeverEmpty(new Option<string>("--data")
     {
-        Description = "Where the nodes of its own have their data, in a folder that is deleted at the end. "
-            + "Default: the system's folder for temporary files.",
+        Description = "Where to create the temporary cluster's data directory, which is deleted afterwards. Default: "
+            + "the system's temporary directory.",
         HelpName = "DIR",
     });
 
     private readonly Option<string[]> _settings = SettingsOption.Create();
 
     private readonly Option<double> _warmUp = Arguments.Real(
-        "--warmup", 10, 0, 3600, "SECONDS", "How long to do the same operations on other keys first, not counted.");
+        "--warmup", 10, 0, 3600, "SECONDS", "How long to warm up, on separate keys, before measuring.");
 
     private readonly Option<string> _json = Arguments.NeverEmpty(new Option<string>("--json")
     {
-        Description = "Write the report as JSON; - is the standard output, in place of the table.",
+        Description = "Write the report as JSON to FILE. With -, print it instead of the table.",
         HelpName = "FILE|-",
     });
 
     private readonly Option<string> _html = Arguments.NeverEmpty(new Option<string>("--html")
     {
-        Description = "Write the report as one page with charts.",
+        Description = "Write the report as a self-contained HTML page with charts.",
         HelpName = "FILE",
     });
 
     private readonly Option<bool> _withTls = new("--tls")
     {
-        Description = "The connections of the nodes of its own are encrypted.",
+        Description = "Use TLS in the temporary cluster.",
     };
 
     private readonly TlsArguments _tls;
@@ -117,13 +119,13 @@ internal sealed class BenchOptions
         var durability = parsed.GetValue(_durability);
         if (contact is not null && own is not null)
             throw new UsageException(
-                $"{own} kills nodes: only with a cluster that the benchmark starts itself, "
-                + "so without --contact and RECOVERKV_CONTACT");
+                $"{own} kills nodes, so it requires a temporary cluster; omit --contact and unset RECOVERKV_CONTACT");
         if (contact is not null
             && (durability is not null || parsed.GetValue(_data) is not null
                 || settings.Length > 0 || parsed.GetValue(_withTls)))
             throw new UsageException(
-                "--durability, --data, --tls and --set are for a cluster that the benchmark starts itself");
+                "--durability, --data, --tls and --set apply only to a temporary cluster; omit --contact and unset "
+                + "RECOVERKV_CONTACT");
         if (durability is not null) settings = [.. settings, $"recoverkv.durability={durability}"];
         var (json, html) = (parsed.GetValue(_json), parsed.GetValue(_html));
         if (json is not null and not "-") CheckWritable("--json", json);
@@ -154,11 +156,11 @@ internal sealed class BenchOptions
 
     /// <summary>Bytes of a value.</summary>
     public static Option<int> ValueSize() =>
-        Arguments.Number("--value-size", 100, Loads.ValueForm.Shortest, 1024 * 1024, "Bytes of a value.");
+        Arguments.Number("--value-size", 100, Loads.ValueForm.Shortest, 1024 * 1024, "The value size in bytes.");
 
     /// <summary>Bytes of a key.</summary>
     public static Option<int> KeySize() =>
-        Arguments.Number("--key-size", 16, Loads.KeySpace.ShortestKey, 128, "Bytes of a key.");
+        Arguments.Number("--key-size", 16, Loads.KeySpace.ShortestKey, 128, "The key size in bytes.");
 
     private static string CommandLineOf(ParseResult parsed)
     {

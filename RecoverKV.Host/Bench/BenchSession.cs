@@ -138,7 +138,7 @@ internal sealed class BenchSession : IAsyncDisposable
         }
         catch (NotDoneException) when (cluster?.LastError is { } error)
         {
-            throw new CommandFailedException($"the nodes did not get ready: {error}");
+            throw new CommandFailedException($"the nodes failed to start: {error}");
         }
 
         var session = new BenchSession(terminal, settings, cluster, client, interrupt);

@@ -33,7 +33,7 @@ internal sealed class CounterBench
                 Schedule.Closed(Nanoseconds.Now, Nanoseconds.FromSeconds(session.WarmUpSeconds)));
         }
 
-        await session.Client.DeleteAsync(Counter, cancellationToken: session.Interrupt);
+        await session.Client.DeleteAsync(Counter, returnPrevious: false, session.Interrupt);
         session.Say("counting");
         var increments = new Increments(session.Client, Counter);
         await session.MeasureAsync(() => LoopAsync(increments, Schedule.Of(Nanoseconds.Now, Count)));
@@ -62,8 +62,9 @@ internal sealed class CounterBench
         {
             var right = _sums.Where(s => s >= 1 && s <= number).Distinct().Count();
             var wrong = _sums.Count - right;
-            var aWrong = wrong > 0 ? "a sum was told twice, or is beyond the number in the end"
-                : number > asked ? string.Create(CultureInfo.InvariantCulture, $"the number is {number}, after {asked}")
+            var aWrong = wrong > 0 ? "an increment returned a duplicate result, or one above the final value"
+                : number > asked
+                    ? string.Create(CultureInfo.InvariantCulture, $"the counter is {number} after {asked} increments")
                 : null;
             return new CheckResult(_sums.Count, right, wrong + (number > asked ? 1 : 0), aWrong);
         }

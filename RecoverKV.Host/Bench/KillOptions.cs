@@ -7,15 +7,15 @@ internal sealed class KillOptions
 {
     private readonly Option<string?> _kill = new("--kill")
     {
-        Description = "Kill a node as by kill -9 after a quarter of the puts: the sequencer (the default) or a "
-            + "replica that is not. It is started again at once.",
+        Description = "Kill a node with SIGKILL after a quarter of the puts and restart it immediately: the sequencer "
+            + "(leader), which is the default, or another replica.",
         HelpName = "sequencer|replica",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<bool> _stayDown = new("--stay-down")
     {
-        Description = "With --kill: the node is not started again.",
+        Description = "With --kill, do not restart the node.",
     };
 
     public KillOptions() => _kill.AcceptOnlyFromAmong("sequencer", "replica");
@@ -29,6 +29,6 @@ internal sealed class KillOptions
     {
         var stayDown = parsed.GetValue(_stayDown);
         if (parsed.GetResult(_kill) is not null) return new KillPlan(parsed.GetValue(_kill) != "replica", stayDown);
-        return stayDown ? throw new UsageException("--stay-down: only with --kill") : null;
+        return stayDown ? throw new UsageException("--stay-down requires --kill") : null;
     }
 }

@@ -56,11 +56,11 @@ internal sealed class RecoveryBench
         foreach (var victim in victims) await cluster.GoneAsync(victim, session.Interrupt);
         if (more > 0)
         {
-            session.Say($"writing {more} keys more");
+            session.Say($"writing {more} more keys");
             await MeasureAsync(session, load, "puts without it", PutGetPhase.Puts, Count, more);
         }
 
-        session.Say("starting again");
+        session.Say("restarting");
         session.Recoveries = await new RecoveryWatch(session.Client, cluster, victims).RunAsync(session.Interrupt);
         session.Say("reading back");
         var check = await MeasureAsync(session, load, "gets after", PutGetPhase.Gets, 0, Count + more);

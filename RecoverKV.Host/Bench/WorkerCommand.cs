@@ -12,7 +12,7 @@ internal static class WorkerCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("worker", "A client process of a benchmark; not for use by hand.") { Hidden = true };
+        var command = new Command("worker", "Run a client process of a benchmark (internal)") { Hidden = true };
         command.SetAction((_, cancellation) => RunAsync(terminal, cancellation));
         return command;
     }
@@ -44,7 +44,7 @@ internal static class WorkerCommand
         }
         catch (JsonException)
         {
-            throw new UsageException("bench worker: it is started by `bench multi --processes`, not by hand");
+            throw new UsageException("bench worker is internal; use `bench multi --processes` instead");
         }
     }
 }

@@ -89,7 +89,7 @@ internal sealed class CertificateFolder
         {
             using var there = X509CertificateLoader.LoadCertificateFromFile(Certificate(name));
             if (NodeCertificate.NodesOf(there).Count > 0)
-                throw new IOException($"{Certificate(name)} is the certificate of a node");
+                throw new IOException($"{Certificate(name)} is a node certificate; choose another client name");
         }
 
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([ForClients], critical: false));
@@ -162,7 +162,7 @@ internal sealed class CertificateFolder
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
             or ArgumentException)
         {
-            throw new CommandFailedException($"certificates in {path}: {e.Message}");
+            throw new CommandFailedException($"cannot create certificates in {path}: {e.Message}");
         }
     }
 }

@@ -25,13 +25,13 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
             ("1,000 writes, then reads", WritesAsync),
             ("three rounds of overwrites", OverwritesAsync),
             ("repeated reads", RepeatedReadsAsync),
-            ("durability: a server is killed, all is read at once", DurabilityAsync),
-            ("recovery of a server that left in good order", () => RecoveryAsync("clean", clean: true)),
-            ("recovery of a server that was killed", () => RecoveryAsync("unclean", clean: false)),
-            ("an absent key", AbsentAsync),
-            ("partition: some read shows the old value", PartitionAsync),
-            ("healing: every read shows the new value", HealingAsync),
-            ("a server that was not named may not be killed", UnnamedAsync),
+            ("durability: all keys are readable right after a kill", DurabilityAsync),
+            ("recovery after a graceful shutdown", () => RecoveryAsync("clean", clean: true)),
+            ("recovery after a kill", () => RecoveryAsync("unclean", clean: false)),
+            ("read of a missing key", AbsentAsync),
+            ("partition: a read returns the old value", PartitionAsync),
+            ("partition healed: all reads return the new value", HealingAsync),
+            ("a client cannot kill a server it did not list", UnnamedAsync),
         ];
         var results = new List<CheckResult>();
         try
@@ -75,7 +75,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
         var clock = Stopwatch.StartNew();
         await WriteAsync("w", 0, Count, round: 0);
         await ReadAsync("w", Count, round: 0);
-        return Passed($"{Count} written, and read in {Text(clock.Elapsed)} together");
+        return Passed($"{Count} keys written and read back in {Text(clock.Elapsed)}");
     }
 
     private async Task<CheckResult> OverwritesAsync()
@@ -86,13 +86,13 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
             await ReadAsync("w", Count / 4, round);
         }
 
-        return Passed($"{Count / 4} keys, each answered its old value and then read its new one");
+        return Passed($"{Count / 4} keys: each write returned the old value, and each read the new one");
     }
 
     private async Task<CheckResult> RepeatedReadsAsync()
     {
         for (var i = 0; i < 4; i++) await ReadAsync("w", Count / 4, round: 3);
-        return Passed($"4 times {Count / 4} reads, all the same");
+        return Passed($"4 rounds of {Count / 4} reads returned the same values");
     }
 
     private async Task<CheckResult> DurabilityAsync()
@@ -125,7 +125,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
     private async Task<CheckResult> AbsentAsync() =>
         await store.GetAsync(_prefix + "absent", interrupt) is null
             ? Passed("absent")
-            : throw new CheckFailedException("it has a value");
+            : throw new CheckFailedException("a key that was never written has a value");
 
     private async Task<CheckResult> PartitionAsync()
     {
@@ -137,12 +137,13 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
         for (var reads = 1; ; reads++)
         {
             var value = await store.GetAsync(Split, interrupt);
-            if (value == "old") return Passed($"read {reads}, after {Text(clock.Elapsed)}, shows the old value");
-            if (value != "new") throw new CheckFailedException($"a read shows {Show(value)}");
+            if (value == "old") return Passed($"read {reads} returned the old value after {Text(clock.Elapsed)}");
+            if (value != "new") throw new CheckFailedException($"a read returned {Show(value)}");
             if (clock.Elapsed >= HealTime)
                 return new CheckResult(
-                    "", Verdict.Consistent, $"{reads} reads in {Text(clock.Elapsed)}, none of them old: "
-                    + "right for recoverkv.on-partition = consistent");
+                    "", Verdict.Consistent,
+                    $"{reads} reads in {Text(clock.Elapsed)}, none stale, "
+                    + "as expected with recoverkv.on-partition = consistent");
             await Task.Delay(10, interrupt);
         }
     }
@@ -158,7 +159,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
         for (var i = 0; i < Count; i++)
         {
             if (await store.GetAsync(Split, interrupt) is var value && value != "new")
-                throw new CheckFailedException($"read {i + 1} shows {Show(value)}");
+                throw new CheckFailedException($"read {i + 1} returned {Show(value)}");
         }
 
         await AliveAsync();
@@ -169,8 +170,8 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
     {
         var server = Server(store.Servers.Count - 1);
         return await store.RefusesUnnamedAsync(server, interrupt)
-            ? Passed($"a client that did not name {server} may not stop it")
-            : throw new CheckFailedException($"a client that did not name {server} has stopped it");
+            ? Passed($"a client that did not list {server} could not stop it")
+            : throw new CheckFailedException($"a client that did not list {server} was able to stop it");
     }
 
     private string Split => _prefix + "split";
@@ -187,14 +188,14 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
         var old = await store.PutAsync(Key(name, i), Value(i, round), interrupt);
         var wanted = round == 0 ? null : Value(i, round - 1);
         if (old != wanted)
-            throw new CheckFailedException($"a write of {Key(name, i)} answers {Show(old)}, not {Show(wanted)}");
+            throw new CheckFailedException($"a write of {Key(name, i)} returned {Show(old)}, expected {Show(wanted)}");
     });
 
     private Task ReadAsync(string name, int count, int round) => EachAsync(0, count, async i =>
     {
         var value = await store.GetAsync(Key(name, i), interrupt);
         if (value != Value(i, round))
-            throw new CheckFailedException($"{Key(name, i)} is {Show(value)}, not {Show(Value(i, round))}");
+            throw new CheckFailedException($"{Key(name, i)} is {Show(value)}, expected {Show(Value(i, round))}");
     });
 
     private Task EachAsync(int from, int to, Func<int, Task> run) => Parallel.ForEachAsync(
@@ -273,7 +274,8 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
         catch (Exception e) when (e is NotAllowedException or RpcException or RecoverKvException
             or OperationCanceledException)
         {
-            throw new CommandFailedException($"the servers could not be restored: {Failures.OneLine(e.Message)}");
+            throw new CommandFailedException(
+                $"cannot return the servers to normal operation: {Failures.OneLine(e.Message)}");
         }
     }
 

@@ -14,7 +14,7 @@ internal static class CheckTable
         var console = terminal.TableConsole(WidthOfFiles);
         var table = new Table().Border(TableBorder.Rounded);
         table.AddColumn(new TableColumn("").RightAligned());
-        foreach (var heading in (string[])["check", "result", "seen"]) table.AddColumn(heading);
+        foreach (var heading in (string[])["check", "result", "details"]) table.AddColumn(heading);
         foreach (var (i, result) in results.Index())
         {
             table.AddRow(
@@ -33,7 +33,7 @@ internal static class CheckTable
         if (Count(results, Verdict.Failed) is > 0 and var failed) line += $", {failed} failed";
         if (Count(results, Verdict.NotRun) is > 0 and var notRun) line += $", {notRun} not run";
         if (Count(results, Verdict.Consistent) > 0)
-            line += "; a store that is consistent in a partition does not show old values, as it should";
+            line += "; no stale reads during the partition, as expected in consistent mode";
         return line;
     }
 

@@ -52,8 +52,8 @@ internal sealed class GrpcStore : ICheckedStore
             {
                 if (DateTime.UtcNow >= end)
                     throw new CommandFailedException(
-                        $"{address} takes no client of {string.Join(',', servers)}: "
-                        + "they are unknown there, or not all ALIVE");
+                        $"{address} rejected the server list {string.Join(',', servers)}: a server is unknown or not "
+                        + "ALIVE; check --servers");
                 await Task.Delay(100, cancellation);
             }
 
@@ -79,7 +79,7 @@ internal sealed class GrpcStore : ICheckedStore
         {
             Codes.Existed => answer.Value.ToStringUtf8(),
             Codes.New => null,
-            _ => throw new CheckFailedException($"setValue answered {answer.SuccessCode}"),
+            _ => throw new CheckFailedException($"setValue returned code {answer.SuccessCode}"),
         };
     }
 
@@ -92,7 +92,7 @@ internal sealed class GrpcStore : ICheckedStore
         {
             Codes.Found => answer.Value.ToStringUtf8(),
             Codes.Absent => null,
-            _ => throw new CheckFailedException($"getValue answered {answer.SuccessCode}"),
+            _ => throw new CheckFailedException($"getValue returned code {answer.SuccessCode}"),
         };
     }
 
@@ -127,7 +127,7 @@ internal sealed class GrpcStore : ICheckedStore
     {
         var other = NewId();
         var named = Servers.Where(s => s != server).ToArray();
-        if (named.Length == 0) throw new NotAllowedException("it needs two servers");
+        if (named.Length == 0) throw new NotAllowedException("this check requires at least two servers");
         if (!await InitAsync(other, named, cancellation))
             throw new CheckFailedException("a second client could not be opened");
         try

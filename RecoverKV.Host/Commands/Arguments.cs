@@ -12,25 +12,25 @@ internal static class Arguments
     {
         var argument = new Argument<string>("KEY")
         {
-            Description = "The key; one that starts with - needs a -- before it.",
+            Description = "The key. Put -- before a key that starts with a dash.",
         };
         argument.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<string>() is "") result.AddError("a key is never empty");
+            if (result.GetValueOrDefault<string>() is "") result.AddError("the key must not be empty");
         });
         return argument;
     }
 
     /// <summary>A node id.</summary>
     public static Argument<string> Node() =>
-        NeverEmpty(new Argument<string>("NODE") { Description = "The node's id, as `status` shows it." });
+        NeverEmpty(new Argument<string>("NODE") { Description = "The node ID, as shown by `status`." });
 
     /// <summary>An argument that names something.</summary>
     public static Argument<T> NeverEmpty<T>(Argument<T> argument)
     {
         argument.Validators.Add(result =>
         {
-            if (result.Tokens is [{ Value: "" }]) result.AddError($"{argument.Name}: the empty text names nothing");
+            if (result.Tokens is [{ Value: "" }]) result.AddError($"{argument.Name} must not be empty");
         });
         return argument;
     }
@@ -40,7 +40,7 @@ internal static class Arguments
     {
         option.Validators.Add(result =>
         {
-            if (result.Tokens is [{ Value: "" }]) result.AddError($"{option.Name}: the empty text names nothing");
+            if (result.Tokens is [{ Value: "" }]) result.AddError($"{option.Name} must not be empty");
         });
         return option;
     }
@@ -51,12 +51,12 @@ internal static class Arguments
 
     /// <summary>Whether reads may be old.</summary>
     public static Option<bool> Stale() => Flag(
-        "--stale", "Take what a node has, however old: answered without a lease, even by a cut-off node.");
+        "--stale", "Allow stale data: any node may respond, even one that is partitioned from the others.");
 
     /// <summary>A whole number within bounds.</summary>
     public static Option<int> Number(string name, int defaultValue, int min, int max, string description)
     {
-        var option = Parsed<int>(name, description, "N", $"a whole number from {min} to {max}",
+        var option = Parsed<int>(name, description, "N", $"an integer from {min} to {max}",
             text => int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
                 && number >= min && number <= max
                     ? number
@@ -69,7 +69,7 @@ internal static class Arguments
     public static Option<double> Seconds(string name, double defaultValue, string description)
     {
         const double day = 86_400;
-        var option = Parsed<double>(name, description, "SECONDS", "a number of seconds from 0.001 to 86400 (a day)",
+        var option = Parsed<double>(name, description, "SECONDS", "a number of seconds from 0.001 to 86400",
             text => RealOf(text, 0.001, day));
         option.DefaultValueFactory = _ => defaultValue;
         return option;
@@ -77,7 +77,7 @@ internal static class Arguments
 
     /// <summary>How long to wait, or not at all.</summary>
     public static Option<double> Wait(string description) => Parsed<double>(
-        "--wait", description, "SECONDS", "a number of seconds, 0 or more,", text => RealOf(text, 0, 1e9));
+        "--wait", description, "SECONDS", "a non-negative number of seconds", text => RealOf(text, 0, 1e9));
 
     /// <summary>For how long something lives by itself; 0 if it is not said.</summary>
     public static Option<double> TimeToLive(string description) =>
@@ -86,7 +86,7 @@ internal static class Arguments
     /// <summary>The same as a word of its own.</summary>
     public static Argument<double> TimeToLive() => new("SECONDS")
     {
-        Description = "How long it lives without being kept alive.",
+        Description = "The time to live (TTL) of the lease, in seconds.",
         CustomParser = result => Parse(result, "SECONDS", TimeToLiveText, TimeToLiveOf),
     };
 
@@ -103,7 +103,7 @@ internal static class Arguments
 
     /// <summary>The uid of a version.</summary>
     public static Option<long> Uid(string name, string description) =>
-        Parsed<long>(name, description, "N", "a uid, 1 or more,", PositiveOf);
+        Parsed<long>(name, description, "N", "a uid (a positive integer)", PositiveOf);
 
     /// <summary>A revision; 0 if it is not said.</summary>
     public static Option<long> Revision(string description)
@@ -116,7 +116,7 @@ internal static class Arguments
     /// <summary>The same as a word of its own.</summary>
     public static Argument<long> Revision() => new("REVISION")
     {
-        Description = "The first revision that can still be read and watched from then on.",
+        Description = "The oldest revision to keep.",
         CustomParser = result => Parse(result, "REVISION", RevisionText, PositiveOf),
     };
 
@@ -127,14 +127,14 @@ internal static class Arguments
     /// <summary>The same as a word of its own.</summary>
     public static Argument<long> Lease() => new("ID")
     {
-        Description = "The id of the lease, a decimal number.",
+        Description = "The lease ID, a decimal number.",
         CustomParser = result => Parse(result, "ID", LeaseText, PositiveOf),
     };
 
     /// <summary>A whole number of 64 bits.</summary>
     public static Option<long> Whole(string name, long defaultValue, string description)
     {
-        var option = Parsed<long>(name, description, "N", "a whole number of 64 bits",
+        var option = Parsed<long>(name, description, "N", "a 64-bit integer",
             text => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
                 ? number
                 : null);
@@ -145,7 +145,7 @@ internal static class Arguments
     /// <summary>How many at most.</summary>
     public static Option<long> Limit(string description)
     {
-        var option = Parsed<long>("--limit", description, "N", "a whole number, 0 or more,",
+        var option = Parsed<long>("--limit", description, "N", "a non-negative integer",
             text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null);
         option.DefaultValueFactory = _ => long.MaxValue;
         return option;
@@ -156,8 +156,8 @@ internal static class Arguments
         parsed.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Any(t => ReferenceEquals(t, word));
 
     private const string TimeToLiveText = "a number of seconds from 0.001 to 9000000000";
-    private const string RevisionText = "a revision, 1 or more,";
-    private const string LeaseText = "the id of a lease, a decimal number above 0,";
+    private const string RevisionText = "a revision (a positive integer)";
+    private const string LeaseText = "a lease ID (a positive decimal integer)";
 
     private static double? TimeToLiveOf(string text) => RealOf(text, 0.001, 9e9);
 
@@ -186,7 +186,7 @@ internal static class Arguments
     {
         var text = result.Tokens is [var token] ? token.Value : "";
         if (parse(text) is { } value) return value;
-        result.AddError($"{name}: {wanted} is wanted, not \"{text}\"");
+        result.AddError($"{name}: expected {wanted}, got \"{text}\"");
         return default;
     }
 }

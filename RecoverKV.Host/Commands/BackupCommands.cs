@@ -18,27 +18,27 @@ internal static class BackupCommands
 
     public static Command CreateBackup(CommandContext context)
     {
-        var file = FileArgument("The file to write; it appears when it is whole.");
+        var file = FileArgument("The backup file to create. It must not exist.");
         var node = new Option<string?>("--node")
         {
             Description =
-                "The node whose checkpoint it is to be; an in-sync one that does not lead, if it is left out.",
+                "The node to take the backup from. Default: an ALIVE node, preferably not the sequencer (leader).",
             HelpName = "NODE",
         };
         var command = context.NewCommand(
-            "backup", "Write all keys, as they are at one point, into a file, while the store runs.",
+            "backup", "Save a consistent backup of a running cluster",
             async (parsed, client, cancellation) =>
             {
                 var name = Path.GetFullPath(parsed.GetRequiredValue(file));
                 if (File.Exists(name) || Directory.Exists(name))
-                    throw new UsageException($"{name} exists: a backup overwrites nothing");
+                    throw new UsageException($"{name} already exists; choose another name or remove it");
                 // Another one may be under way to the same place.
                 var partial = $"{name}.{Guid.NewGuid():N}{Partial}";
                 try
                 {
                     RemoveAbandoned(name);
                     var info = await InterruptSource.RunAsync(
-                        "the backup was not made",
+                        "the backup failed",
                         ended => TakeAsync(context.Terminal, client, parsed.GetValue(node), partial, ended),
                         cancellation);
                     File.Move(partial, name, overwrite: false);
@@ -50,7 +50,7 @@ internal static class BackupCommands
                     or SqliteException or FormatException)
                 {
                     var why = JournalFile.IsPassing(e) ? JournalFile.InWords(e, partial) : e.Message;
-                    throw new CommandFailedException($"the backup was not made: {why}");
+                    throw new CommandFailedException($"the backup failed: {why}");
                 }
                 finally
                 {
@@ -65,9 +65,9 @@ internal static class BackupCommands
 
     public static Command CreateVerify(Terminal terminal)
     {
-        var file = FileArgument("The backup.");
+        var file = FileArgument("The backup file.");
         var command = new Command(
-            "verify", "Read all of a backup, and say what it has; code 3 if it is not whole.") { file };
+            "verify", "Check the integrity of a backup file") { file };
         command.SetAction(parsed => Run(() =>
         {
             var name = parsed.GetRequiredValue(file);
@@ -78,15 +78,14 @@ internal static class BackupCommands
 
     public static Command CreateRestore(Terminal terminal)
     {
-        var file = FileArgument("The backup.");
+        var file = FileArgument("The backup file.");
         var folder = Arguments.NeverEmpty(new Argument<string>("DIR")
         {
-            Description = "Gets a data folder for each node, of its name: for `up --data DIR`, "
-                + "or to be copied to the machines of the nodes.",
+            Description = "The directory in which to create one data directory per node, named after the node.",
         });
         var nodes = NodesOption();
         var command = new Command(
-            "restore", "Make the data folders of a new store of a backup. It has an id of its own.")
+            "restore", "Create the data directories of a new cluster from a backup")
         {
             file, folder, nodes
         };
@@ -104,7 +103,8 @@ internal static class BackupCommands
     /// <summary>The nodes of a new store.</summary>
     public static Option<string> NodesOption() => new("--nodes")
     {
-        Description = "The ids of all nodes of the new store, with commas, as recoverkv.members will have them.",
+        Description =
+            "The comma-separated IDs of all nodes of the new cluster, as they will appear in recoverkv.members.",
         HelpName = "NAMES",
         DefaultValueFactory = _ => LocalNodes,
     };
@@ -116,9 +116,9 @@ internal static class BackupCommands
         var names = parsed.GetRequiredValue(option).Split(',');
         if (names.FirstOrDefault(n => !Actors.Configuration.Member.IsNodeId(n)) is { } bad)
             throw new UsageException(
-                $"--nodes: \"{bad}\" is no id of a node: letters, digits, - and _ are wanted, at most 32");
+                $"--nodes: \"{bad}\" is not a valid node ID; use up to 32 letters, digits, - and _");
         if (names.Length > 9 || names.Distinct().Count() < names.Length)
-            throw new UsageException("--nodes: 1 to 9 nodes are wanted, each once");
+            throw new UsageException("--nodes: expected 1 to 9 distinct node IDs");
         return names;
     }
 
@@ -192,7 +192,7 @@ internal static class BackupCommands
                         file, new BackupInfo(part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize));
             }
 
-            throw new BadBackupException("the last part did not come");
+            throw new BadBackupException("the node did not send the last part of the backup");
         });
     }
 }

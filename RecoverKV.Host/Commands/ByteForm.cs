@@ -29,10 +29,10 @@ internal static class ByteForms
     {
         ByteForm.Hex => word.Length % 2 == 0 && word.All(char.IsAsciiHexDigit)
             ? Convert.FromHexString(word)
-            : throw new UsageException($"--hex: {what} is wanted as hexadecimal digits, two a byte, not \"{word}\""),
+            : throw new UsageException($"--hex: expected {what} in hexadecimal, two digits per byte, got \"{word}\""),
         ByteForm.Base64 => Base64.IsValid(word)
             ? Convert.FromBase64String(word)
-            : throw new UsageException($"--base64: {what} is wanted as base64, not \"{word}\""),
+            : throw new UsageException($"--base64: expected {what} in base64, got \"{word}\""),
         _ => Encoding.UTF8.GetBytes(word),
     };
 

@@ -10,18 +10,17 @@ internal sealed class ByteFormOptions
 
     /// <summary>Adds them to a command.</summary>
     /// <param name="command">The command.</param>
-    /// <param name="words">The words that stand so, and a verb.</param>
-    /// <param name="printed">What is printed so.</param>
-    public ByteFormOptions(Command command, string words, string printed)
+    /// <param name="subject">The arguments and output that they apply to, for the help text.</param>
+    public ByteFormOptions(Command command, string subject)
     {
-        _hex = Arguments.Flag("--hex", $"{words} hexadecimal digits, two a byte; {printed} printed so.");
-        _base64 = Arguments.Flag("--base64", $"{words} base64; {printed} printed so.");
+        _hex = Arguments.Flag("--hex", $"Use hexadecimal for {subject}.");
+        _base64 = Arguments.Flag("--base64", $"Use base64 for {subject}.");
         command.Add(_hex);
         command.Add(_base64);
         command.Validators.Add(result =>
         {
             if (result.GetValue(_hex) && result.GetValue(_base64))
-                result.AddError("--hex and --base64 exclude each other");
+                result.AddError("--hex and --base64 cannot be used together");
         });
     }
 

@@ -8,10 +8,10 @@ internal static class CasCommand
     public static Command Create(CommandContext context)
     {
         Words words = null!;
-        var uid = Arguments.Uid("--uid", "Only if this is the uid of the key's version now.");
-        var absent = Arguments.Flag("--absent", "Only if the key is absent.");
+        var uid = Arguments.Uid("--uid", "Write only if the key's current uid is N (see `get --with-uid`).");
+        var absent = Arguments.Flag("--absent", "Write only if the key does not exist.");
         var command = context.NewCommand(
-            "cas", "Compare and set: store a value if the key has not changed.", parsed =>
+            "cas", "Compare and set: write a key only if it has not changed", parsed =>
             {
                 var expected = parsed.GetValue(absent) ? 0 : parsed.GetValue(uid);
                 var (key, value) = (words.KeyOf(parsed), words.ValueOf(parsed, context.FreeInput));
@@ -25,7 +25,7 @@ internal static class CasCommand
                         return ExitCode.Done;
                     }
 
-                    var now = result.PreviousOmitted ? "has another uid"
+                    var now = result.PreviousOmitted ? "has a different uid"
                         : result.Previous is [{ } version, ..] ? $"has uid {version.Uid}" : "is absent";
                     context.Terminal.Error.WriteLine($"recoverkv: condition failed: the key {now}");
                     return ExitCode.Negative;
@@ -37,7 +37,7 @@ internal static class CasCommand
         command.Validators.Add(result =>
         {
             if (result.GetResult(uid) is null == result.GetResult(absent) is null)
-                result.AddError("cas: either --uid N or --absent is wanted");
+                result.AddError("cas: specify exactly one of --uid N and --absent");
         });
         return command;
     }

@@ -14,25 +14,22 @@ internal static class CertsCommand
     {
         var folder = Arguments.NeverEmpty(new Argument<string>("DIR")
         {
-            Description = "The folder: an authority that is there signs; else one is made.",
+            Description = "The output directory.",
         });
         var nodes = new Option<string[]>("--node")
         {
-            Description = "A node's id and a host name or address at which it is reached; may be given several times, "
-                + $"also for one node. Default, if no client is named either: {string.Join(", ", LocalNodes)}. "
-                + "All are good for localhost, too.",
+            Description = "Create a node certificate for this node ID and host name or IP address. Repeat the option "
+                + "for more nodes, or for more hosts of one node. Node certificates are also valid for localhost.",
             HelpName = "ID@HOST",
         };
         var clients = new Option<string[]>("--client")
         {
-            Description = "The name of a client; may be given several times. "
-                + $"Default, if no node is named either: {CertificateFolder.Client}.",
+            Description = "Create a client certificate with this name. Can be repeated.",
             HelpName = "NAME",
         };
-        var days = Arguments.Number("--days", 365, 1, 3650, "How many days the certificates are good.");
+        var days = Arguments.Number("--days", 365, 1, 3650, "The validity period of the certificates, in days.");
         var command = new Command("certs",
-            "Make an authority and certificates of nodes and clients, for recoverkv.tls and --cacert, --cert, --key. "
-            + "What is there is exchanged, but for the authority.")
+            "Create a CA and TLS certificates for nodes and clients")
         {
             folder, nodes, clients, days,
         };
@@ -48,8 +45,8 @@ internal static class CertsCommand
             {
                 if (!Member.IsNodeId(name) || hosts.Contains(name) || name == "authority")
                     throw new UsageException(
-                        $"--client \"{name}\": letters, digits, - and _ are wanted, at most 32, "
-                        + "and no name of a node or of the authority");
+                        $"--client \"{name}\": use up to 32 letters, digits, - and _; the name must not be a node ID "
+                        + "or \"authority\"");
             }
 
             var made = CertificateFolder.Open(parsed.GetRequiredValue(folder));
@@ -78,6 +75,6 @@ internal static class CertsCommand
         return Member.IsNodeId(node) && node != "authority" && Hosts.Normalize(host, bare: true) is { } normal
             ? (node, Hosts.Bare(normal))
             : throw new UsageException(
-                $"--node \"{text}\": ID@HOST is wanted, the host a name or an address without a port");
+                $"--node \"{text}\": expected ID@HOST, where HOST is a host name or IP address without a port");
     }
 }

@@ -15,21 +15,21 @@ internal static class CheckCommand
     {
         var grpc = new Option<string>("--grpc")
         {
-            Description = "The gRPC endpoint, which is called as the original's clients do.",
+            Description = "The address of the gRPC endpoint.",
             HelpName = "HOST:PORT",
             DefaultValueFactory = _ => DefaultGrpc,
         };
         var servers = new Option<string>("--servers")
         {
-            Description = "The servers under the names that the endpoint has for them.",
-            HelpName = "HOST:PORT[,HOST:PORT...]",
+            Description = "The nodes, by the server names that the gRPC endpoint uses for them.",
+            HelpName = "HOST:PORT,...",
             DefaultValueFactory = _ => DefaultServers,
         };
         var contact = CommandContext.NewContactOption(
-            "Check by the native client instead, with these nodes to ask first; they need recoverkv.chaos = on.");
-        var timeout = Arguments.Seconds("--timeout", 60, "How long to wait for all servers to be ALIVE.");
+            "Use the native protocol with these nodes instead of gRPC. The nodes must run with recoverkv.chaos = on.");
+        var timeout = Arguments.Seconds("--timeout", 60, "How long to wait for all nodes to become ALIVE.");
         var command = new Command(
-            "check", "Run what the users of the original test: ten checks. Kills and cuts servers.")
+            "check", "Run ten acceptance checks (kills and partitions nodes)")
         {
             grpc, servers, contact, timeout,
         };
@@ -38,7 +38,7 @@ internal static class CheckCommand
         {
             if (result.GetResult(contact) is { Implicit: false }
                 && (result.GetResult(grpc) is { Implicit: false } || result.GetResult(servers) is { Implicit: false }))
-                result.AddError("check: --contact excludes --grpc and --servers");
+                result.AddError("check: --contact cannot be used with --grpc or --servers");
         });
         command.SetAction(async (parsed, _) =>
         {
@@ -74,7 +74,7 @@ internal static class CheckCommand
         }
         catch (RpcException e)
         {
-            throw new CommandFailedException($"no gRPC endpoint answers at {grpc}: {e.Status.Detail}");
+            throw new CommandFailedException($"cannot reach a gRPC endpoint at {grpc}: {e.Status.Detail}");
         }
     }
 }

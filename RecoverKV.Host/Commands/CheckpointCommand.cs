@@ -10,11 +10,11 @@ internal static class CheckpointCommand
     {
         var node = Arguments.NeverEmpty(new Argument<string?>("NODE")
         {
-            Description = "The node's id, as `status` shows it; all nodes, one after the other, if it is left out.",
+            Description = "The node ID, as shown by `status`. Default: all nodes, one at a time.",
             Arity = ArgumentArity.ZeroOrOne,
         });
         var command = context.NewCommand(
-            "checkpoint", "Write a checkpoint, so that the next start replays little.",
+            "checkpoint", "Write a checkpoint (snapshot) to speed up the next restart",
             async (parsed, client, cancellation) =>
             {
                 var nodes = parsed.GetValue(node) is { } one
@@ -29,7 +29,7 @@ internal static class CheckpointCommand
                     }
                     catch (NotDoneException e) when (nodes.Length > 1)
                     {
-                        context.Terminal.Error.WriteLine($"recoverkv: not done: {e.Message}");
+                        context.Terminal.Error.WriteLine($"recoverkv: not applied: {e.Message}");
                         code = ExitCode.NotDone;
                     }
                 }

@@ -21,7 +21,8 @@ internal sealed class ChildProgram
     /// <exception cref="UsageException">There is no such program.</exception>
     public ChildProgram(IReadOnlyList<string> words)
     {
-        _file = Find(words[0]) ?? throw new UsageException($"there is no program \"{words[0]}\"");
+        _file = Find(words[0]) ?? throw new UsageException(
+            $"program \"{words[0]}\" was not found or is not executable");
         _arguments = [.. words.Skip(1)];
     }
 

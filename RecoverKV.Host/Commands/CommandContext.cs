@@ -12,7 +12,7 @@ internal delegate Task<int> StoreCall(RecoverKvClient client, CancellationToken 
 internal sealed class CommandContext
 {
     private const string ContactVariable = "RECOVERKV_CONTACT";
-    private const string DefaultContact = "127.0.0.1:4051,127.0.0.1:4052,127.0.0.1:4053";
+    internal const string DefaultContact = "127.0.0.1:4051,127.0.0.1:4052,127.0.0.1:4053";
 
     private readonly RecoverKvClient? _shared;
 
@@ -55,7 +55,7 @@ internal sealed class CommandContext
         }
 
         var seconds = Arguments.Seconds(
-            "--timeout", timeout, "Each call to the store ends within this time, with an answer or an error.");
+            "--timeout", timeout, "The time limit for each request.");
         command.Add(Contact);
         command.Add(seconds);
         var tls = new TlsArguments(command);
@@ -74,7 +74,7 @@ internal sealed class CommandContext
     public static IReadOnlyList<string> ParseContact(string text, string origin)
     {
         var points = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (points.Length == 0) throw new UsageException($"{origin}: HOST:PORT[,HOST:PORT...] is wanted");
+        if (points.Length == 0) throw new UsageException($"{origin}: expected HOST:PORT[,HOST:PORT...]");
         try
         {
             // What the client takes, and nothing else.
@@ -91,7 +91,7 @@ internal sealed class CommandContext
     public static Option<string> NewContactOption(string description) => new("--contact", "-c")
     {
         Description = description,
-        HelpName = "HOST:PORT[,HOST:PORT...]",
+        HelpName = "HOST:PORT,...",
     };
 
     /// <summary>The nodes that the option, or else the environment, names; null if neither does.</summary>
@@ -115,6 +115,5 @@ internal sealed class CommandContext
     }
 
     private static Option<string> ContactOption() => NewContactOption(
-        "Nodes to ask first; any one that answers leads to the others. "
-            + $"Default: ${ContactVariable}, else {DefaultContact}.");
+        $"The nodes to connect to; the rest are discovered. Default: ${ContactVariable}, or else {DefaultContact}.");
 }

@@ -7,7 +7,7 @@ internal static class CompactCommand
     {
         var revision = Arguments.Revision();
         var command = context.NewCommand(
-            "compact", "Give up history below a revision. Nodes do so by themselves, too (recoverkv.history).",
+            "compact", "Discard key history older than a revision",
             async (parsed, client, cancellation) =>
             {
                 await client.CompactAsync(parsed.GetValue(revision), cancellation);

@@ -9,8 +9,8 @@ internal static class DeleteCommand
     {
         Words words = null!;
         var prefix = Arguments.Flag(
-            "--prefix", "Remove all keys that begin with KEY, in one revision; says how many there were.");
-        var command = context.NewCommand("delete", "Remove a key; says the write's uid and the old value.", parsed =>
+            "--prefix", "Atomically delete all keys that start with KEY, and print their number.");
+        var command = context.NewCommand("delete", "Delete a key, or all keys with a prefix", parsed =>
         {
             var key = words.KeyOf(parsed);
             return async (client, cancellation) =>
@@ -45,7 +45,8 @@ internal static class DeleteCommand
             .CommitAsync(cancellation);
         if (result.IsOmitted)
         {
-            terminal.Error.WriteLine("recoverkv: how many is not known: the write's first answer was lost");
+            terminal.Error.WriteLine(
+                "recoverkv: the keys were deleted, but their number is unknown because the original response was lost");
             return true;
         }
 

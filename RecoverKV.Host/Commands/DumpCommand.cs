@@ -12,27 +12,27 @@ internal static class DumpCommand
     {
         var file = Arguments.NeverEmpty(new Argument<string>("FILE")
         {
-            Description = "The file to write; - is the standard output.",
+            Description = "The output file, or - for standard output.",
             DefaultValueFactory = _ => "-",
         });
         file.Validators.Add(result =>
         {
             if (result.Tokens is [{ Value: var name }] && Directory.Exists(name))
-                result.AddError($"cannot write {name}: it is a folder");
+                result.AddError($"cannot write {name}: it is a directory");
         });
         var format = FormatOption.Create();
         var stale = Arguments.Stale();
         var node = new Option<string?>("--node")
         {
-            Description = "With --stale: what this node has. Else any node is asked.",
+            Description = "With --stale, read from this node. Default: any node.",
             HelpName = "NODE",
         };
         var atOnePoint = new Option<bool>("--at-one-point")
         {
             Description =
-                "All keys as they are at one point of the order of writes, of a checkpoint that a node makes for it.",
+                "Export a consistent point-in-time view. A node writes a checkpoint (snapshot) for this purpose.",
         };
-        var command = context.NewCommand("dump", "Write all keys and values, in the order of the keys' bytes.",
+        var command = context.NewCommand("dump", "Export all keys and values to a file or standard output",
             async (parsed, client, cancellation) =>
             {
                 var name = parsed.GetRequiredValue(file);
@@ -57,9 +57,9 @@ internal static class DumpCommand
         command.Validators.Add(result =>
         {
             if (result.GetValue(stale) && result.GetValue(atOnePoint))
-                result.AddError("--stale and --at-one-point exclude each other");
+                result.AddError("--stale and --at-one-point cannot be used together");
             if (result.GetValue(node) is not null && !result.GetValue(stale))
-                result.AddError("--node goes with --stale: all nodes have the same else");
+                result.AddError("--node requires --stale");
         });
         return command;
     }
@@ -140,8 +140,9 @@ internal static class DumpCommand
             return ExitCode.Done;
         }
 
-        terminal.Error.WriteLine($"dumped {writer.Written}, left out {writer.Refused} that {format.Name} cannot hold: "
-            + "use --format ndjson");
+        terminal.Error.WriteLine(
+            $"dumped {writer.Written}, left out {writer.Refused} that {format.Name} cannot represent; use --format "
+            + "ndjson");
         return ExitCode.Usage;
     }
 }

@@ -14,27 +14,28 @@ internal static class ElectCommand
         Holding holding = null!;
         var name = Arguments.NeverEmpty(new Argument<string?>("NAME")
         {
-            Description = "The election's name; no lock has it. Who stands first leads first.",
+            Description = "The name of the election. Do not use the same name for a lock.",
             Arity = ArgumentArity.ExactlyOne,
         });
         var value = new Argument<string?>("VALUE")
         {
-            Description = "What those who observe the election are told, such as an address.",
+            Description = "The value that observers see while this candidate is the leader, such as its address.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var observe = Arguments.Flag("--observe", "Print each leader's token and value as it comes, until Ctrl-C.");
+        var observe = Arguments.Flag("--observe",
+            "Do not campaign. Print the fencing token and value of each new leader until interrupted.");
         var command = context.NewCommand(
-            "elect", "Stand for election, and lead while a program runs, or until Ctrl-C.", parsed =>
+            "elect", "Campaign in a leader election, or observe one", parsed =>
             {
                 var election = ProgramWords.Before(parsed, name)
-                    ?? throw new UsageException("elect: NAME is wanted before --");
+                    ?? throw new UsageException("elect: expected NAME before --");
                 var told = ProgramWords.Before(parsed, value);
                 if (told is null != parsed.GetValue(observe))
-                    throw new UsageException("elect: either VALUE or --observe is wanted");
+                    throw new UsageException("elect: specify exactly one of VALUE and --observe");
                 if (told is null)
                 {
                     return holding.HasProgram(parsed)
-                        ? throw new UsageException("elect: --observe runs no program")
+                        ? throw new UsageException("elect: --observe cannot be used with a program")
                         : (client, _) => Following.RunAsync(
                             interrupt => ObserveAsync(context.Terminal.Output, client, election, interrupt));
                 }

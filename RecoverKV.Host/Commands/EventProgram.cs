@@ -22,7 +22,7 @@ internal sealed class EventProgram(ChildProgram program, ByteForm form, Cancella
             interrupt.ThrowIfCancellationRequested();
             if (code != 0)
                 throw new CommandFailedException(
-                    $"the program ended with code {code}: go on with --revision {told.Revision}");
+                    $"the program exited with code {code}; resume with --revision {told.Revision}");
         }
     }
 
@@ -35,8 +35,8 @@ internal sealed class EventProgram(ChildProgram program, ByteForm form, Cancella
             ["RECOVERKV_EVENT"] = EventPrinter.WordOf(told),
             ["RECOVERKV_EVENT_REVISION"] = revision,
             ["RECOVERKV_EVENT_KEY"] = TextOf(told.Item.Key.Bytes.Span) ?? throw new CommandFailedException(
-                $"the key {told.Item.Key} cannot be a variable: use --hex or --base64, and go on with --revision "
-                + revision),
+                $"the key {told.Item.Key} cannot be passed in an environment variable; "
+                + $"resume with --revision {revision} and --hex or --base64"),
             ["RECOVERKV_EVENT_VALUE"] = isPut ? TextOf(told.Item.Value.Span) : null,
         };
         using var process = program.Start(variables, takesInput: true);

@@ -10,8 +10,9 @@ internal static class FormatOption
     {
         var option = new Option<string?>("--format", "-f")
         {
-            Description = "tsv (bytes taken literally, the first tab splits), csv (RFC 4180, no heading) or ndjson "
-                + "(key, value, keyBase64, valueBase64). Default: as the file's extension says, else tsv.",
+            HelpName = "tsv|csv|ndjson",
+            Description = "The record format: tsv (key, tab, value; no escaping), csv (RFC 4180, no header) or ndjson "
+                + "(one JSON object per line; can hold any bytes). Default: by file extension, or else tsv.",
         };
         option.AcceptOnlyFromAmong([.. RecordFormat.All.Select(f => f.Name)]);
         return option;

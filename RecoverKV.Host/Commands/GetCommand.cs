@@ -12,16 +12,18 @@ internal static class GetCommand
     public static Command Create(CommandContext context)
     {
         Words words = null!;
-        var revision = Arguments.Revision("The value that the key had in this revision.");
+        var revision = Arguments.Revision("Read the value as of this revision.");
         var stale = Arguments.Stale();
         var available = Arguments.Flag(
             "--available",
-            "Take what a node has that reaches no peer, if it runs with recoverkv.on-partition = available.");
+            "Accept possibly stale data from a node that cannot reach any peer. The node must run with "
+            + "recoverkv.on-partition = available.");
         var withUid = Arguments.Flag(
-            "--with-uid", "Print a line with the uid of the version first (what `cas --uid` wants).");
+            "--with-uid", "First print a line with the uid of the write that set the value, for use with `cas --uid`.");
         var withRevisions = Arguments.Flag(
-            "--with-revisions", "Print a line first with what `txn` compares: create, mod, ver and lease.");
-        var command = context.NewCommand("get", "Print the value of a key.", parsed =>
+            "--with-revisions",
+            "First print a line with the fields that `txn` can compare: create, mod, ver and lease.");
+        var command = context.NewCommand("get", "Print the value of a key", parsed =>
         {
             var key = words.KeyOf(parsed);
             var consistency = parsed.GetValue(stale) ? ReadConsistency.Stale
@@ -30,7 +32,7 @@ internal static class GetCommand
             var query = new RangeQuery { Range = KeyRange.Only(key), Revision = parsed.GetValue(revision) };
             var isOfRange = query.Revision > 0 || parsed.GetValue(withRevisions);
             if (isOfRange && consistency == ReadConsistency.Available)
-                throw new UsageException("--available: not with --revision or --with-revisions");
+                throw new UsageException("--available cannot be used with --revision or --with-revisions");
             return async (client, cancellation) =>
             {
                 KeyValue? item = null;

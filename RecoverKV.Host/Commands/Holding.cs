@@ -18,10 +18,11 @@ internal sealed class Holding
 {
     private readonly CommandContext _context;
     private readonly Option<double> _wait = Arguments.Wait(
-        "How long to wait while another one has it; 0: not at all. Default: for ever.");
+        "How long to wait while another client is the holder; 0 fails immediately. Default: no limit.");
 
     private readonly Option<double> _timeToLive = Arguments.Seconds(
-        "--ttl", 10, "How soon others get their turn when this process has died.");
+        "--ttl", 10,
+        "The TTL of the holder's lease. If this process dies, the next client takes over when it expires.");
 
     private readonly ProgramWords _program;
 
@@ -33,10 +34,8 @@ internal sealed class Holding
         command.Add(_wait);
         _program = new ProgramWords(
             command,
-            "Run this program meanwhile, with RECOVERKV_TOKEN and RECOVERKV_LOCK_KEY in its environment, and end "
-            + "with its code. When another one may have its turn soon, as no node answers, it and what it has started "
-            + "are told to end, and killed after a tenth of --ttl. Without a program the two are printed, and Ctrl-C "
-            + "ends it.");
+            "The program to run, with its arguments. Its environment contains RECOVERKV_TOKEN (the fencing token) and "
+            + "RECOVERKV_LOCK_KEY.");
     }
 
     /// <summary>Whether there is a program to run.</summary>
@@ -68,7 +67,8 @@ internal sealed class Holding
                 await EndOf(end.Token);
                 return interrupt.Token.IsCancellationRequested
                     ? ExitCode.Done
-                    : throw new CommandFailedException($"{what} was lost");
+                    : throw new CommandFailedException(
+                        $"{what} was lost: its key was deleted, or its lease was revoked or could not be renewed");
             }
         };
     }
@@ -102,7 +102,9 @@ internal sealed class Holding
             var later = Task.Delay(options.TimeToLive / 10, CancellationToken.None);
             if (await Task.WhenAny(ended, later) != ended) tree.Kill();
             await ended;
-            throw new CommandFailedException($"{what} was lost, and the program was stopped");
+            throw new CommandFailedException(
+                $"{what} was lost, so the program was stopped; the key was deleted, or its lease was revoked or could "
+                + "not be renewed");
         }
     }
 

@@ -6,9 +6,9 @@ internal static class IncrCommand
     public static Command Create(CommandContext context)
     {
         Words words = null!;
-        var by = Arguments.Whole("--by", 1, "What to add; it may be negative.");
+        var by = Arguments.Whole("--by", 1, "The amount to add; may be negative.");
         var command = context.NewCommand(
-            "incr", "Add to the number that a key has, 0 if it is absent; prints the sum.", parsed =>
+            "incr", "Atomically add to an integer value", parsed =>
             {
                 var key = words.KeyOf(parsed);
                 return async (client, cancellation) =>

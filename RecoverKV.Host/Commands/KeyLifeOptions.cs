@@ -8,13 +8,14 @@ namespace RecoverKV.Host.Commands;
 /// <c>--keep-lease</c>.</summary>
 internal sealed class KeyLifeOptions
 {
-    private readonly Option<long> _lease = Arguments.Lease("--lease", "The key ends with this lease.");
+    private readonly Option<long> _lease = Arguments.Lease("--lease",
+        "Attach the key to this lease. The key is deleted when the lease expires or is revoked.");
 
     private readonly Option<double> _timeToLive = Arguments.TimeToLive(
-        "The key ends by itself after this time, unless it is put again.");
+        "Delete the key after this time, unless it is written again.");
 
     private readonly Option<bool> _keepLease = Arguments.Flag(
-        "--keep-lease", "The key, which must be there, keeps the lease or the time to live that it has.");
+        "--keep-lease", "Keep the key's current lease or TTL. The key must exist.");
 
     private readonly Option[] _all;
 
@@ -28,7 +29,7 @@ internal sealed class KeyLifeOptions
         command.Validators.Add(result =>
         {
             if (_all.Count(o => IsGiven(result.GetResult(o))) > 1)
-                result.AddError("--lease, --ttl and --keep-lease exclude each other");
+                result.AddError("specify at most one of --lease, --ttl and --keep-lease");
         });
     }
 

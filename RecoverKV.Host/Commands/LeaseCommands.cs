@@ -11,7 +11,7 @@ internal static class LeaseCommands
     private static readonly TimeSpan LongestPause = TimeSpan.FromHours(1);
 
     public static Command Create(CommandContext context) => new("lease",
-        "Leases: keys that are put with one (`put --lease ID`) end with it. Ids are decimal numbers.")
+        "Manage leases, which delete their keys when they expire")
     {
         Grant(context), Revoke(context), KeepAlive(context), List(context), Show(context),
     };
@@ -19,9 +19,9 @@ internal static class LeaseCommands
     private static Command Grant(CommandContext context)
     {
         var timeToLive = Arguments.TimeToLive();
-        var id = Arguments.Lease("--id", "Its id. Default: one that no other lease has.");
+        var id = Arguments.Lease("--id", "The lease ID to use. Default: an unused ID.");
         var command = context.NewCommand(
-            "grant", "Make a lease; prints its id. It ends after SECONDS, unless it is kept alive.",
+            "grant", "Create a lease and print its ID",
             async (parsed, client, cancellation) =>
             {
                 var lease = await client.GrantLeaseAsync(
@@ -38,7 +38,7 @@ internal static class LeaseCommands
     private static Command Revoke(CommandContext context)
     {
         var id = Arguments.Lease();
-        var command = context.NewCommand("revoke", "End a lease, and delete its keys.",
+        var command = context.NewCommand("revoke", "Revoke a lease and delete its keys",
             async (parsed, client, cancellation) =>
             {
                 try
@@ -58,8 +58,8 @@ internal static class LeaseCommands
     private static Command KeepAlive(CommandContext context)
     {
         var id = Arguments.Lease();
-        var once = Arguments.Flag("--once", "Give it its whole time once, and say how it is.");
-        var command = context.NewCommand("keep-alive", "Keep a lease alive until Ctrl-C; code 1 when it has ended.",
+        var once = Arguments.Flag("--once", "Renew the lease once, print its state and exit.");
+        var command = context.NewCommand("keep-alive", "Renew a lease until interrupted",
             async (parsed, client, cancellation) =>
             {
                 var lease = parsed.GetValue(id);
@@ -82,7 +82,7 @@ internal static class LeaseCommands
     }
 
     private static Command List(CommandContext context) => context.NewCommand(
-        "list", "Print all leases: id, time to live and what is left of it, in seconds.",
+        "list", "List all leases",
         async (_, client, cancellation) =>
         {
             foreach (var state in await client.ListLeasesAsync(cancellation)) Write(context.Terminal, state);
@@ -93,8 +93,8 @@ internal static class LeaseCommands
     {
         ByteFormOptions bytes = null!;
         var id = Arguments.Lease();
-        var keys = Arguments.Flag("--keys", "Print its keys, too, a line each.");
-        var command = context.NewCommand("show", "Print a lease as `list` does.",
+        var keys = Arguments.Flag("--keys", "Also print the attached keys, one per line.");
+        var command = context.NewCommand("show", "Show a lease and, optionally, its keys",
             async (parsed, client, cancellation) =>
             {
                 var state = await client.GetLeaseAsync(parsed.GetValue(id), cancellation);
@@ -103,12 +103,13 @@ internal static class LeaseCommands
                 foreach (var key in state.Keys)
                     VersionOutput.WriteValue(context.Terminal, key.Bytes.Span, bytes.Read(parsed));
                 if (state.MoreKeys)
-                    context.Terminal.Error.WriteLine("recoverkv: it has more keys than an answer holds");
+                    context.Terminal.Error.WriteLine(
+                        "recoverkv: the list is incomplete: the lease has more keys than fit in one response");
                 return code;
             });
         command.Add(id);
         command.Add(keys);
-        bytes = new ByteFormOptions(command, "Keys are", "they are");
+        bytes = new ByteFormOptions(command, "the printed keys");
         return command;
     }
 

@@ -13,17 +13,17 @@ internal static class LoadCommand
     public static Command Create(CommandContext context)
     {
         var file = Arguments.NeverEmpty(
-            new Argument<string>("FILE") { Description = "The file to load; - is the standard input." });
+            new Argument<string>("FILE") { Description = "The input file, or - for standard input." });
         // Told at once, and not after a search for the store.
         file.Validators.Add(result =>
         {
             if (result.Tokens is not [{ Value: not "-" and { Length: > 0 } name }]) return;
-            if (Directory.Exists(name)) result.AddError($"cannot read {name}: it is a folder");
-            else if (!File.Exists(name)) result.AddError($"cannot read {name}: there is no such file");
+            if (Directory.Exists(name)) result.AddError($"cannot read {name}: it is a directory");
+            else if (!File.Exists(name)) result.AddError($"cannot read {name}: no such file");
         });
         var format = FormatOption.Create();
         var command = context.NewCommand("load",
-            "Store the keys and values of a file. Bad lines are named and passed over. It may be run again.",
+            "Import keys and values from a TSV, CSV or NDJSON file",
             async (parsed, client, _) =>
             {
                 var name = parsed.GetRequiredValue(file);
@@ -45,7 +45,7 @@ internal static class LoadCommand
         var reader = new RecordReader(input, format);
         long named = 0;
         var loader = new Loader(
-            record => client.PutAsync(new Key(record.Key), record.Value, CancellationToken.None),
+            record => client.PutAsync(new Key(record.Key), record.Value, returnPrevious: false, CancellationToken.None),
             (line, error) =>
             {
                 if (named++ < NamedBadLines) terminal.Error.WriteLine($"line {line}: {Failures.OneLine(error)}");
@@ -79,7 +79,7 @@ internal static class LoadCommand
         if (name == "-")
         {
             return context.FreeInput
-                ?? throw new UsageException("the standard input is that of the shell: name a file");
+                ?? throw new UsageException("cannot load from standard input inside the shell; name a file");
         }
 
         try

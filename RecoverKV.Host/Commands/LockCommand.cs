@@ -10,13 +10,14 @@ internal static class LockCommand
         Holding holding = null!;
         var name = Arguments.NeverEmpty(new Argument<string?>("NAME")
         {
-            Description = "The lock's name. Who comes first has it first.",
+            Description = "The name of the lock.",
             Arity = ArgumentArity.ExactlyOne,
         });
-        var command = context.NewCommand("lock", "Have a lock while a program runs, or until Ctrl-C.", parsed =>
+        var command = context.NewCommand("lock",
+            "Hold a distributed lock, optionally while running a program", parsed =>
         {
             var which = ProgramWords.Before(parsed, name)
-                ?? throw new UsageException("lock: NAME is wanted before --");
+                ?? throw new UsageException("lock: expected NAME before --");
             return holding.Read(parsed, $"the lock {Failures.OneLine(which)}", async (client, options, cancellation) =>
             {
                 var held = await client.LockAsync(which, options, cancellation);

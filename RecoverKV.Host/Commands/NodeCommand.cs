@@ -12,17 +12,17 @@ internal static class NodeCommand
     {
         var config = Arguments.NeverEmpty(new Option<string>("--config")
         {
-            Description = "The node's configuration, a HOCON file.",
+            Description = "The node's configuration file (HOCON).",
             HelpName = "FILE",
             Required = true,
         });
         var settings = SettingsOption.Create();
         var stopWithInput = new Option<bool>("--stop-with-stdin")
         {
-            Description = "Leave when the standard input ends, as the children of `up` do.",
+            Description = "Shut down when standard input is closed. Used by `up`.",
             Hidden = true,
         };
-        var command = new Command("node", "Run one node; SIGTERM and SIGINT make it leave in good order.")
+        var command = new Command("node", "Run one node from a configuration file")
         {
             config, settings, stopWithInput,
         };
@@ -41,7 +41,7 @@ internal static class NodeCommand
         // It outlives the node's last moments, in which its calls go to other nodes.
         await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(settings) : null;
         while (await RunOnceAsync(settings, interrupt.Token) == NodeExit.Restart)
-            StderrLogger.Lines.Add("the node starts again");
+            StderrLogger.Lines.Add("restarting the node");
         return ExitCode.Done;
     }
 

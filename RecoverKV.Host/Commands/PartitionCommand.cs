@@ -10,16 +10,17 @@ internal static class PartitionCommand
         var node = Arguments.Node();
         var reachable = new Option<string?>("--reachable")
         {
-            Description = "Node ids that it may still talk to. Default: none.",
+            Description = "The IDs of the nodes that NODE can still reach. Default: none.",
             HelpName = "A,B",
         };
         var healOnly = new Option<bool>("--heal-only")
         {
-            Description = "Limit only from whom it may heal its gaps; everything else still passes.",
+            Description =
+                "Only restrict the nodes from which NODE may fetch missing writes (gaps). Other traffic is unaffected.",
         };
-        var off = new Option<bool>("--off") { Description = "Restore every link of the node." };
+        var off = new Option<bool>("--off") { Description = "Remove the partition." };
         var command = context.NewCommand("partition",
-            "Cut a node from others (for tests: it must run with recoverkv.chaos = on).",
+            "Partition a node from its peers (fault injection)",
             async (parsed, client, cancellation) =>
             {
                 IReadOnlyList<string>? nodes = parsed.GetValue(off) ? null : Names(parsed.GetValue(reachable));
@@ -34,7 +35,7 @@ internal static class PartitionCommand
         command.Validators.Add(result =>
         {
             if (result.GetResult(off) is not null && result.GetResult(reachable) is not null)
-                result.AddError("partition: --off and --reachable exclude each other");
+                result.AddError("partition: --off and --reachable cannot be used together");
         });
         return command;
     }

@@ -24,7 +24,7 @@ internal sealed class ProgramWords
     public ChildProgram? Read(ParseResult parsed)
     {
         if (parsed.GetResult(_words)?.Tokens.FirstOrDefault(t => !Arguments.IsBehindDashes(parsed, t)) is { } word)
-            throw new UsageException($"\"{word.Value}\" is one word too many: a program to run stands behind --");
+            throw new UsageException($"unexpected argument \"{word.Value}\"; put -- before the program to run");
         string[] words =
             [.. parsed.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Select(t => t.Value)];
         return words.Length == 0 ? null : new ChildProgram(words);

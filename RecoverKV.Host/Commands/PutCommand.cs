@@ -7,7 +7,7 @@ internal static class PutCommand
     {
         Words words = null!;
         KeyLifeOptions life = null!;
-        var command = context.NewCommand("put", "Store a value; says its uid and the old value.", parsed =>
+        var command = context.NewCommand("put", "Set the value of a key", parsed =>
         {
             var key = words.KeyOf(parsed);
             var value = words.ValueOf(parsed, context.FreeInput);

@@ -17,11 +17,11 @@ internal sealed class RangeWords
     {
         Prefix = new Argument<string?>("PREFIX")
         {
-            Description = $"{verb} the keys that begin with it; all keys if it is left out.",
+            Description = $"{verb} the keys that start with this prefix. Default: all keys.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        _from = KeyOption("--from", $"{verb} keys from this one on.");
-        _to = KeyOption("--to", $"{verb} keys below this one.");
+        _from = KeyOption("--from", "The first key of the range (inclusive).");
+        _to = KeyOption("--to", "The end of the range (exclusive).");
         command.Add(Prefix);
         command.Add(_from);
         command.Add(_to);
@@ -47,10 +47,11 @@ internal sealed class RangeWords
         {
             return from is null && to is null
                 ? KeyRange.Prefix(begin)
-                : throw new UsageException("either PREFIX or --from and --to");
+                : throw new UsageException("PREFIX cannot be used with --from or --to");
         }
 
-        if (from is { } first && to is { } end && end < first) throw new UsageException("--to is before --from");
+        if (from is { } first && to is { } end && end < first)
+            throw new UsageException("--to must not sort before --from");
         return KeyRange.Between(from, to);
     }
 }

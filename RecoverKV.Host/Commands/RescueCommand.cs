@@ -10,19 +10,19 @@ internal static class RescueCommand
     {
         var target = Arguments.NeverEmpty(new Argument<string>("OUT")
         {
-            Description = "Gets a data folder for each node of the new store, of its name: for `up --data OUT`, or "
-                + "for the machines of the nodes.",
+            Description = "The directory in which to create one data directory per node of the new cluster, named "
+                + "after the node.",
         });
         var folders = new Argument<string[]>("DIR")
         {
-            Description = "A data folder that no node uses, or one that was set aside (damaged-DATE, retired-N): all "
-                + "that are left. Nothing in them is changed.",
+            Description = "The surviving data directories, including quarantined ones (damaged-DATE, retired-N). They "
+                + "must not be in use and are not modified.",
             Arity = ArgumentArity.OneOrMore,
         };
         var nodes = BackupCommands.NodesOption();
         var command = new Command(
             "rescue",
-            "Where no majority of the nodes is left: make a new store of the best folder, and say what may be missing.")
+            "Rebuild a cluster that has permanently lost its quorum")
         {
             target, folders, nodes,
         };
@@ -30,10 +30,12 @@ internal static class RescueCommand
         {
             var names = BackupCommands.NodesOf(parsed, nodes);
             string[] paths = [.. parsed.GetRequiredValue(folders).Select(Folder)];
-            if (paths.Distinct().Count() < paths.Length) throw new UsageException("DIR: each folder is wanted once");
+            if (paths.Distinct().Count() < paths.Length)
+                throw new UsageException("DIR: the same directory is listed more than once");
             var (made, lines) = (Folder(parsed.GetRequiredValue(target)), terminal.Out);
             if (paths.FirstOrDefault(p => IsWithin(made, p)) is { } within)
-                throw new UsageException($"OUT: {made} is within {within}, in which nothing is to be changed");
+                throw new UsageException(
+                    $"OUT: {made} is inside the source directory {within}; choose a location outside it");
             var rescued = Rescue.Run(made, paths, names, lines.WriteLine);
             lines.WriteLine($"{made}: {BackupCommands.Describe(rescued.Backup)}");
             lines.WriteLine(
@@ -43,7 +45,7 @@ internal static class RescueCommand
     }
 
     private static string Folder(string name) => name.Length == 0
-        ? throw new UsageException("DIR: the empty text names nothing")
+        ? throw new UsageException("DIR must not be empty")
         : WithoutLinks(Path.TrimEndingDirectorySeparator(Path.GetFullPath(name)));
 
     // By two names a folder would be taken for two.

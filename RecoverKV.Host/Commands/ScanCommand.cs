@@ -15,16 +15,16 @@ internal static class ScanCommand
         RangeWords range = null!;
         ByteFormOptions bytes = null!;
         var after = RangeWords.KeyOption(
-            "--after", "Go on behind this key: the last one that an earlier scan printed.");
-        var revision = Arguments.Revision("The keys as they were in this revision.");
-        var limit = Arguments.Limit("Print no more keys than this.");
-        var reverse = Arguments.Flag("--reverse", "The last key first.");
-        var keys = Arguments.Flag("--keys", "Print keys only, a line each.");
-        var count = Arguments.Flag("--count", "Print only how many keys there are.");
+            "--after", "Resume after this key, typically the last key of the previous scan.");
+        var revision = Arguments.Revision("Read the keys as of this revision.");
+        var limit = Arguments.Limit("Print at most N keys.");
+        var reverse = Arguments.Flag("--reverse", "Print in descending key order.");
+        var keys = Arguments.Flag("--keys", "Print only the keys, one per line.");
+        var count = Arguments.Flag("--count", "Print only the number of keys.");
         var stale = Arguments.Stale();
         var format = FormatOption.Create();
         var command = context.NewCommand(
-            "scan", "Print keys and values in the order of the keys' bytes.", parsed =>
+            "scan", "List the keys and values in a range", parsed =>
             {
                 var form = bytes.Read(parsed);
                 var options = new ScanOptions
@@ -55,7 +55,7 @@ internal static class ScanCommand
             });
         range = new RangeWords(command, "Print");
         foreach (var option in new Option[] { after, revision, limit, reverse, keys, count }) command.Add(option);
-        bytes = new ByteFormOptions(command, "PREFIX and bounds are", "keys and values are");
+        bytes = new ByteFormOptions(command, "PREFIX, range bounds and printed keys and values");
         command.Add(stale);
         command.Add(format);
         command.Validators.Add(result =>
@@ -63,9 +63,9 @@ internal static class ScanCommand
             if (result.GetValue(count)
                 && new Option[] { after, limit, reverse, keys, format }
                     .Any(o => result.GetResult(o) is { Implicit: false }))
-                result.AddError("scan: --count goes with a range, --revision and --stale only");
+                result.AddError("scan: --count cannot be used with --after, --limit, --reverse, --keys or --format");
             if (result.GetValue(keys) && result.GetResult(format) is { Implicit: false })
-                result.AddError("scan: --keys and --format exclude each other");
+                result.AddError("scan: --keys and --format cannot be used together");
         });
         return command;
     }
@@ -91,7 +91,7 @@ internal static class ScanCommand
         {
             var key = form.Print(item.Key.Bytes.Span);
             if (format is not null) return format.Write(key, form.Print(item.Version.Value.Span), output);
-            if (key.Contains((byte)'\n')) return "has a newline: use --hex";
+            if (key.Contains((byte)'\n')) return "contains a newline; use --hex";
             output.Write(key);
             output.Write("\n"u8);
             return null;
@@ -101,7 +101,7 @@ internal static class ScanCommand
         await writer.WriteAsync(items);
         if (writer.Refused == 0) return ExitCode.Done;
         terminal.Error.WriteLine(
-            $"recoverkv: left out {writer.Refused} of {writer.Refused + writer.Written}: use --hex"
+            $"recoverkv: left out {writer.Refused} of {writer.Refused + writer.Written} keys; use --hex"
             + (format is null ? "" : " or --format ndjson"));
         return ExitCode.Usage;
     }

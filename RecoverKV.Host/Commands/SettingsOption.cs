@@ -9,8 +9,7 @@ internal static class SettingsOption
     {
         var option = new Option<string[]>("--set")
         {
-            Description = "A setting that overrides the configuration, for example recoverkv.durability=os; "
-                + "may be given several times.",
+            Description = "Override a configuration setting, for example recoverkv.durability=os. Can be repeated.",
             HelpName = "KEY=VALUE",
         };
         option.Validators.Add(result =>

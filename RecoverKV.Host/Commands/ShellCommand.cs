@@ -7,12 +7,14 @@ namespace RecoverKV.Host.Commands;
 internal static class ShellCommand
 {
     public static Command Create(CommandContext context) => context.NewCommand("shell",
-        "An interactive prompt with the client commands; reads lines from the standard input if that is no terminal.",
+        "Run commands at an interactive prompt",
         async (_, client, _) =>
         {
             var terminal = context.Terminal;
-            var root = Cli.NewRoot("The commands of the shell. Words with spaces stand in quotes, 'literally' or "
-                + "\"with \\n \\t \\\" \\\\\"; exit leaves.");
+            var root = Cli.NewRoot(
+                "Type a command without the leading \"recoverkv\". Quote arguments that contain spaces: single quotes "
+                + "are literal, and double quotes accept the escapes \\n, \\t, \\\" and \\\\. Type \"exit\" to quit.",
+                isShell: true);
             foreach (var command in ClientCommands.All(new CommandContext(terminal, client))) root.Add(command);
             var interpreter = new Interpreter(terminal, async words =>
             {
@@ -26,7 +28,7 @@ internal static class ShellCommand
 
     private static async Task PromptAsync(Terminal terminal, Interpreter interpreter)
     {
-        terminal.Out.WriteLine("help lists the commands, exit leaves");
+        terminal.Out.WriteLine("Type \"help\" for a list of commands, or \"exit\" to quit.");
         var history = new History(History.DefaultFile, text => terminal.Error.WriteLine($"recoverkv: {text}"));
         var editor = new LineEditor(terminal, "recoverkv> ", history);
         while (editor.Read() is { } line)

@@ -33,7 +33,7 @@ internal static class StateParts
             if (chunk.Next is not { } next) break;
             part = await AskAsync(client, from, part.At, StateCodec.Encode(next), cancellation);
             if (part.At < 0)
-                throw new NotDoneException($"Node {from} has made another checkpoint meanwhile; try it again.");
+                throw new NotDoneException($"Node {from} wrote a newer checkpoint during the transfer; try again.");
         }
     }
 
@@ -43,7 +43,7 @@ internal static class StateParts
     {
         var nodes = (await client.LedStatusAsync(cancellation)).Nodes;
         var sequencer = nodes.FirstOrDefault(n => n.IsSequencer) ?? throw new NotDoneException(
-            "No node leads, so none knows all that was written.");
+            "The cluster has no sequencer (leader); check `recoverkv status` and try again.");
         string[] givers = node is not null ? [node]
             : [.. nodes.Where(n => n.Mode == NodeMode.Alive).OrderBy(n => n.IsSequencer).Select(n => n.Node)];
         NotDoneException? refusal = null;
@@ -60,7 +60,8 @@ internal static class StateParts
                     await Task.Delay(CatchUp, cancellation);
                 }
 
-                refusal = new NotDoneException($"Node {giver} is behind: it has not all that was written.");
+                refusal = new NotDoneException(
+                    $"Node {giver} has not applied all committed writes yet; try again later.");
             }
             catch (NotDoneException e)
             {
@@ -68,13 +69,13 @@ internal static class StateParts
             }
         }
 
-        throw refusal ?? new NotDoneException("No node is ALIVE, so none has all that was written.");
+        throw refusal ?? new NotDoneException("No node is ALIVE; check `recoverkv status` and try again.");
     }
 
     private static async Task<BackupPart> AskAsync(
         RecoverKvClient client, string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation) =>
         await client.BackupPartAsync(node, at, after, cancellation)
-        ?? throw new NotDoneException($"Node {node} does not answer.");
+        ?? throw new NotDoneException($"Node {node} is not responding.");
 
     /// <summary>All keys with their values, in their order, as they are at one uid.</summary>
     /// <exception cref="NotDoneException">As above.</exception>

@@ -11,11 +11,12 @@ internal static class StatusCommand
     {
         var node = Arguments.NeverEmpty(new Argument<string>("NODE")
         {
-            Description = "Only this node; the exit code is then 0 if it is ALIVE, else 1 (for health checks).",
+            Description =
+                "Show only this node, and exit with code 0 if it is ALIVE or 1 if not. Useful as a health check.",
             Arity = ArgumentArity.ZeroOrOne,
         });
-        var json = new Option<bool>("--json") { Description = "Print JSON." };
-        var command = context.NewCommand("status", "Show the nodes and what they may do.",
+        var json = new Option<bool>("--json") { Description = "Print JSON instead of a table." };
+        var command = context.NewCommand("status", "Show the state of each node",
             async (parsed, client, cancellation) =>
             {
                 var status = await client.GetStatusAsync(cancellation);
@@ -34,5 +35,5 @@ internal static class StatusCommand
     private static NodeStatus Find(ClusterStatus status, string name) =>
         status.Nodes.FirstOrDefault(n => n.Node == name)
         ?? throw new UsageException(
-            $"there is no node \"{name}\"; the nodes are {string.Join(", ", status.Nodes.Select(n => n.Node))}");
+            $"unknown node \"{name}\"; the nodes are {string.Join(", ", status.Nodes.Select(n => n.Node))}");
 }

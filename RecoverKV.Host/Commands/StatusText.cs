@@ -84,10 +84,10 @@ internal static class StatusText
 
     private static string[] Row(NodeStatus n, Guid store)
     {
-        var role = n.IsSequencer ? "sequencer" : n.IsAlone ? "alone, serves what it has" : null;
+        var role = n.IsSequencer ? "sequencer" : n.IsAlone ? "isolated, may serve stale reads" : null;
         var remark = role is null ? n.Reason ?? "" : n.Reason is { Length: > 0 } reason ? $"{role}; {reason}" : role;
         if (n.Cluster != store && n.Cluster != Guid.Empty)
-            remark = $"of another store, {n.Cluster}" + (remark.Length > 0 ? $"; {remark}" : "");
+            remark = $"belongs to a different cluster, {n.Cluster}" + (remark.Length > 0 ? $"; {remark}" : "");
         var address = $"{n.Host}:{n.Port}";
         return n.Mode == NodeMode.Dead
             ? [n.Node, address, "-", Name(n.Mode), "-", "-", "-", "-", "-", "-", remark]

@@ -10,9 +10,9 @@ internal static class StopCommand
         var node = Arguments.Node();
         var unclean = new Option<bool>("--unclean")
         {
-            Description = "End its process at once, as kill -9 does, instead of leaving in good order.",
+            Description = "Kill the process immediately, like kill -9, instead of shutting down gracefully.",
         };
-        var command = context.NewCommand("stop", "Stop a node (for tests: it must run with recoverkv.chaos = on).",
+        var command = context.NewCommand("stop", "Stop or kill a node (fault injection)",
             async (parsed, client, cancellation) =>
             {
                 await client.StopNodeAsync(parsed.GetRequiredValue(node), !parsed.GetValue(unclean), cancellation);

@@ -9,12 +9,12 @@ namespace RecoverKV.Host.Commands;
 internal sealed class TlsArguments
 {
     private readonly Option<string> _authority = File("--cacert", "RECOVERKV_CACERT",
-        "Speak TLS: the certificates of the authorities that sign those of nodes, in PEM.");
+        "Use TLS and verify the nodes with the CA certificates in this PEM file.");
 
     private readonly Option<string> _certificate = File(
-        "--cert", "RECOVERKV_CERT", "The certificate of this client, in PEM.");
+        "--cert", "RECOVERKV_CERT", "The client certificate (PEM).");
 
-    private readonly Option<string> _key = File("--key", "RECOVERKV_KEY", "Its private key, in PEM.");
+    private readonly Option<string> _key = File("--key", "RECOVERKV_KEY", "The client's private key (PEM).");
 
     public TlsArguments(Command command)
     {
@@ -37,7 +37,7 @@ internal sealed class TlsArguments
         {
             return certificate is null && key is null ? null
                 : throw new UsageException(
-                    "--cert and --key go with --cacert: the authority that signs the nodes' certificates");
+                    "--cert and --key require --cacert, the CA certificate used to verify the nodes");
         }
 
         try

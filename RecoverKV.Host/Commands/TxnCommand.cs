@@ -12,10 +12,7 @@ internal static class TxnCommand
     {
         ByteFormOptions bytes = null!;
         var command = context.NewCommand(
-            "txn", "Do a transaction of the standard input, in the language of `etcdctl txn`: compares, such as "
-            + "mod(\"key\") = \"3\", of create, mod, ver, value or lease; an empty line; requests that are done if all "
-            + "hold (put KEY VALUE, get KEY, del KEY, with their options); an empty line; those that are done if not. "
-            + "Prints SUCCESS or FAILURE (code 1), and the answers.",
+            "txn", "Run a transaction read from standard input",
             async (parsed, client, cancellation) =>
             {
                 var form = bytes.Read(parsed);
@@ -28,7 +25,7 @@ internal static class TxnCommand
                 Write(terminal, transaction, result, form);
                 return result.Succeeded ? ExitCode.Done : ExitCode.Negative;
             });
-        bytes = new ByteFormOptions(command, "Keys and values are", "what is read is");
+        bytes = new ByteFormOptions(command, "keys and values, in both input and output");
         return command;
     }
 
@@ -37,7 +34,8 @@ internal static class TxnCommand
         terminal.Out.WriteLine(result.Succeeded ? "SUCCESS" : "FAILURE");
         if (result.IsOmitted)
         {
-            terminal.Error.WriteLine("recoverkv: the answers are not known: the first one was lost");
+            terminal.Error.WriteLine(
+                "recoverkv: the transaction ran, but its results are unknown because the original response was lost");
             return;
         }
 
@@ -58,7 +56,7 @@ internal static class TxnCommand
                 : query is { Limit: > 0 } ? Math.Min(query.Limit, outcome.Count) : outcome.Count;
             if (outcome.More && outcome.Items.Count < wanted)
                 terminal.Error.WriteLine(
-                    $"recoverkv: only {outcome.Items.Count} of {wanted} keys fit the answer");
+                    $"recoverkv: only {outcome.Items.Count} of {wanted} keys fit in the response");
         }
     }
 }

@@ -13,32 +13,33 @@ internal static class UpCommand
 
     public static Command Create(Terminal terminal)
     {
-        var nodes = Arguments.Number("--nodes", 3, 1, 9, "How many nodes, fixed when the data folder is made.");
+        var nodes = Arguments.Number("--nodes", 3, 1, 9,
+            "The number of nodes. It is fixed once the data directory exists.");
         var data = Arguments.NeverEmpty(new Option<string>("--data")
         {
-            Description = "The folder that holds a folder per node.",
+            Description = "The data directory. Each node has a subdirectory in it.",
             HelpName = "DIR",
             DefaultValueFactory = _ => "data",
         });
         var port = Arguments.Number(
-            "--port", DefaultPort, 1, 65_000, "The port of node1 on loopback; the others follow.");
+            "--port", DefaultPort, 1, 65_000, "The loopback port of node1. The other nodes use the following ports.");
         var fresh = new Option<bool>("--fresh")
         {
-            Description = "Begin empty: delete the node folders in --data first.",
+            Description = "Delete the existing node data in --data and start empty.",
         };
-        var chaos = new Option<bool>("--chaos") { Description = "Let `stop` and `partition` through (for tests)." };
+        var chaos = new Option<bool>("--chaos") { Description = "Allow fault injection with `stop` and `partition`." };
         var tls = new Option<bool>("--tls")
         {
-            Description = "Encrypt the connections of the nodes, by certificates that are made in DIR/tls; the first "
-                + "line says how clients reach them. The gRPC endpoint on localhost stays without.",
+            Description = "Use TLS, with certificates generated in DIR/tls. The client options are printed at startup. "
+                + "The gRPC endpoint on localhost stays unencrypted.",
         };
         var grpcPort = Arguments.Number(
             "--grpc-port", GrpcOptions.DefaultPort, 0, 65_535,
-            "The port on localhost that the original's clients are served at; 0: none. The default goes with the "
-            + "default of --port: with another one, there is none.");
-        var noGrpc = new Option<bool>("--no-grpc") { Description = "Do not serve the original's clients." };
+            "The localhost port of the gRPC endpoint for clients of the original RecoverKV; 0 disables it. With a "
+            + "non-default --port, the endpoint is disabled unless you set this option.");
+        var noGrpc = new Option<bool>("--no-grpc") { Description = "Disable the gRPC endpoint." };
         var settings = SettingsOption.Create();
-        var command = new Command("up", "Run a local cluster: a process per node, restarted whenever it dies.")
+        var command = new Command("up", "Run a local cluster (the default command)")
         {
             nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, settings,
         };

@@ -18,7 +18,9 @@ internal static class VersionOutput
     {
         terminal.Out.WriteLine($"uid {result.Uid}");
         if (result.PreviousOmitted)
-            terminal.Error.WriteLine("recoverkv: the old value is not known: the write's first answer was lost");
+            terminal.Error.WriteLine(
+                "recoverkv: the write was applied, but the previous value is unknown because the original response was "
+                + "lost");
         if (result.Previous is not [{ } previous, ..]) return;
         terminal.Out.Write("old ");
         WriteValue(terminal, previous.Value.Span, form);

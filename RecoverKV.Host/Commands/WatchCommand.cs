@@ -12,16 +12,16 @@ internal static class WatchCommand
         RangeWords range = null!;
         ByteFormOptions bytes = null!;
         ProgramWords program = null!;
-        var only = RangeWords.KeyOption("--only", "Tell of this key only.");
-        var revision = Arguments.Revision("Begin with what happened in this revision. Default: with what comes.");
-        var previous = Arguments.Flag("--previous", "Tell the value before, too, in a line of its own (old).");
-        var noPuts = Arguments.Flag("--no-puts", "Tell of deletions only.");
-        var noDeletes = Arguments.Flag("--no-deletes", "Tell of puts only.");
-        var limit = Arguments.Limit("End after so many events.");
+        var only = RangeWords.KeyOption("--only", "Watch only this key.");
+        var revision = Arguments.Revision("Start at this revision (inclusive). Default: only new changes.");
+        var previous = Arguments.Flag("--previous", "Also print the previous value, on a separate \"old\" line.");
+        var noPuts = Arguments.Flag("--no-puts", "Report only deletes.");
+        var noDeletes = Arguments.Flag("--no-deletes", "Report only puts.");
+        var limit = Arguments.Limit("Exit after N events.");
         var format = new Option<string>("--format", "-f")
         {
-            Description = "text (revision, put or delete, key, value; a newline is \\n) or ndjson, which has every "
-                + "byte.",
+            Description = "The output format: text (revision, put or delete, key, value; newlines are shown as \\n) or "
+                + "ndjson (lossless).",
             HelpName = "text|ndjson",
             DefaultValueFactory = _ => "text",
         };
@@ -29,17 +29,17 @@ internal static class WatchCommand
         var exec = new Option<string?>("--exec")
         {
             HelpName = "COMMAND",
-            Description = "The same with a line for the shell instead of a program and its words.",
+            Description = "Like PROGRAM, but run this shell command line for each event.",
         };
         var command = context.NewCommand(
-            "watch", "Print each change as it comes, a line each, until Ctrl-C. It goes on when nodes die.", parsed =>
+            "watch", "Stream changes to keys", parsed =>
             {
                 var form = bytes.Read(parsed);
                 var keys = range.Read(parsed, form, ProgramWords.Before(parsed, range.Prefix));
                 if (form.KeyOf("--only", parsed.GetValue(only)) is { } key)
                 {
                     if (!keys.From.IsEmpty || keys.To is not null)
-                        throw new UsageException("--only excludes PREFIX, --from and --to");
+                        throw new UsageException("--only cannot be used with PREFIX, --from or --to");
                     keys = KeyRange.Only(key);
                 }
 
@@ -53,7 +53,7 @@ internal static class WatchCommand
                 var run = program.Read(parsed);
                 if (parsed.GetValue(exec) is { } line)
                 {
-                    if (run is not null) throw new UsageException("--exec excludes a program behind --");
+                    if (run is not null) throw new UsageException("--exec cannot be used with a program after --");
                     run = new ChildProgram(OperatingSystem.IsWindows() ? ["cmd", "/c", line] : ["sh", "-c", line]);
                 }
 
@@ -64,19 +64,20 @@ internal static class WatchCommand
                         ? new EventPrinter(context.Terminal.Output, form, json, interrupt).PrintAsync
                         : new EventProgram(run, form, interrupt).RunAsync), prints: run is null);
             });
-        range = new RangeWords(command, "Tell of");
+        range = new RangeWords(command, "Watch");
         foreach (var option in new Option[] { only, revision, previous, noPuts, noDeletes, limit, format, exec })
             command.Add(option);
-        bytes = new ByteFormOptions(command, "PREFIX and bounds are", "keys and values are");
+        bytes = new ByteFormOptions(command, "PREFIX, key options and reported keys and values");
         program = new ProgramWords(
             command,
-            "Instead of printing, run this program for each event, one after the other, until it fails. It has "
-            + "RECOVERKV_EVENT (put or delete), RECOVERKV_EVENT_KEY, _VALUE and _REVISION in its environment, and the "
-            + "value as its standard input.");
+            "Run this program for each event instead of printing it. Events are handled one at a time, and the watch "
+            + "stops if the program fails. The program receives the value on standard input, and RECOVERKV_EVENT (put "
+            + "or delete), RECOVERKV_EVENT_KEY, RECOVERKV_EVENT_VALUE and RECOVERKV_EVENT_REVISION in its "
+            + "environment.");
         command.Validators.Add(result =>
         {
             if (result.GetValue(noPuts) && result.GetValue(noDeletes))
-                result.AddError("watch: --no-puts and --no-deletes leave nothing to tell");
+                result.AddError("watch: --no-puts and --no-deletes cannot be used together");
         });
         return command;
     }

@@ -23,12 +23,12 @@ internal sealed class Words
             _value = new Argument<string>("VALUE")
             {
                 Description =
-                    "The value; may be empty. - is the standard input, byte by byte; -- - is a value of one dash.",
+                    "The value; may be empty. Use - to read it from standard input, or -- - for a literal dash.",
                 Arity = ArgumentArity.ZeroOrOne,
             };
             _file = Arguments.NeverEmpty(new Option<string>("--file")
             {
-                Description = "Take the value from this file, byte by byte.",
+                Description = "Read the value from this file.",
                 HelpName = "FILE",
             });
             command.Add(_value);
@@ -36,13 +36,13 @@ internal sealed class Words
             command.Validators.Add(result =>
             {
                 if (result.GetResult(_value)?.Tokens.Count is 1 == result.GetResult(_file) is { Implicit: false })
-                    result.AddError($"{command.Name}: either VALUE or --file FILE is wanted");
+                    result.AddError($"{command.Name}: specify exactly one of VALUE and --file FILE");
             });
         }
 
         _form = hasValue
-            ? new ByteFormOptions(command, "KEY and VALUE are", "an old value is")
-            : new ByteFormOptions(command, "KEY is", "a value is");
+            ? new ByteFormOptions(command, "KEY, VALUE and printed values")
+            : new ByteFormOptions(command, "KEY and printed values");
     }
 
     /// <summary>Adds KEY and its form to a command.</summary>
@@ -72,7 +72,7 @@ internal sealed class Words
         if (token.Value != "-" || Arguments.IsBehindDashes(parsed, token))
             return FormOf(parsed).Read("VALUE", token.Value);
         return input is null
-            ? throw new UsageException("the standard input is that of the shell; take a file with --file")
+            ? throw new UsageException("cannot read a value from standard input inside the shell; use --file")
             : Read(input, "the standard input");
     }
 
@@ -96,7 +96,7 @@ internal sealed class Words
         for (int read; (read = input.Read(buffer, 0, buffer.Length)) > 0;)
         {
             if (all.Length + read > MostBytes)
-                throw new UsageException($"{name} has more than {MostBytes} bytes: that is no value");
+                throw new UsageException($"{name} is too large for a value: it has more than {MostBytes} bytes");
             all.Write(buffer, 0, read);
         }
 

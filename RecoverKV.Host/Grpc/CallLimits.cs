@@ -76,7 +76,7 @@ internal sealed class CallLimits(long bytes = CallLimits.DefaultBytes)
         response.ContentType = "application/grpc";
         response.Headers["grpc-status"] =
             ((int)StatusCode.ResourceExhausted).ToString(System.Globalization.CultureInfo.InvariantCulture);
-        response.Headers["grpc-message"] = "the endpoint has too many calls at once";
+        response.Headers["grpc-message"] = "too many concurrent requests; retry later";
     }
 
     /// <summary>What one call holds: the most that it had at once. Used by one thread at a time.</summary>
@@ -92,7 +92,7 @@ internal sealed class CallLimits(long bytes = CallLimits.DefaultBytes)
             if (!TryHold(ref _request, length))
                 throw new RpcException(new Status(
                     StatusCode.ResourceExhausted,
-                    "the endpoint has too many large requests and answers under way: try again"));
+                    "too many large requests and responses in flight; retry later"));
         }
 
         /// <summary>Whether there is an answer that is not small.</summary>

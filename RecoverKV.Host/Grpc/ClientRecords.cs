@@ -23,7 +23,8 @@ internal sealed class ClientRecords(ReadConsistency consistency)
         RecoverKvClient store, string id, IEnumerable<string> nodes, CancellationToken cancellation)
     {
         string[] named = [.. nodes.Distinct()];
-        var written = await store.PutIfAbsentAsync(ReservedKeys.OfClient(id), string.Join(',', named), cancellation);
+        var written = await store.CompareAndSetAsync(
+            ReservedKeys.OfClient(id), string.Join(',', named), 0, returnPrevious: false, cancellation);
         if (written.Applied) Keep(id, named);
         return written.Applied;
     }

@@ -22,7 +22,7 @@ internal sealed class EndpointHealth(GrpcOptions options, NodeClient nodes) : IH
         }
         catch (Exception e) when (e is RecoverKvException or OperationCanceledException or ObjectDisposedException)
         {
-            return HealthCheckResult.Unhealthy("no node answers reads");
+            return HealthCheckResult.Unhealthy("no node is serving reads");
         }
     }
 }

@@ -64,8 +64,8 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
             await nodes.DisposeAsync();
             var place = string.Create(CultureInfo.InvariantCulture, $"{options.Host}:{options.Port}");
             throw new CommandFailedException(e.InnerException is AddressInUseException
-                ? $"{place} is in use: stop what listens there, "
-                    + $"or choose another port for gRPC with {options.PortSetting}"
+                ? $"{place} is in use: stop the process that listens on it, or choose another gRPC port with "
+                    + $"{options.PortSetting}"
                 : $"gRPC cannot listen on {place}: {e.Message}");
         }
     }
@@ -151,10 +151,10 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
                 {
                     var objection = certificate is X509Certificate2 shown ? current.WhyNotClient(shown, chain)
                         : credentials.ClientsNeedCertificates
-                            ? "it shows no certificate (recoverkv.tls.client-certificates)"
+                            ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
                         : null;
                     var from = connection.Connection.RemoteEndPoint;
-                    if (objection is not null) complaints.Add($"a gRPC client at {from} is refused: {objection}");
+                    if (objection is not null) complaints.Add($"rejected a gRPC client at {from}: {objection}");
                     return objection is null;
                 });
                 options.ApplicationProtocols = [SslApplicationProtocol.Http2];

@@ -27,7 +27,7 @@ internal sealed class NodeClient : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw new NotDoneException("no node answers");
+            throw new NotDoneException("no node is responding");
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed class OriginalService(GrpcOptions options, NodeClient nodes, Cli
             var written = await store.PutAsync(key, request.Value.Memory, returnPrevious: true, end);
             // The code for a key that existed has the old value with it.
             if (written.PreviousOmitted) throw new OutcomeUnknownException(
-                $"The write was done (uid {written.Uid}), but the value before it is not known any more.");
+                $"The write was applied (uid {written.Uid}), but the previous value is no longer available.");
             return written.Previous[0] is { } old
                 ? Answer(Codes.Existed, old.Value)
                 : Answer(Codes.New, request.Value.Memory);
@@ -44,7 +44,7 @@ internal sealed class OriginalService(GrpcOptions options, NodeClient nodes, Cli
         AnswerAsync(context, Codes.Failed, async (store, end) =>
         {
             if (request.ClientID.Length == 0)
-                throw new RefusalException(StatusCode.InvalidArgument, "the client id is empty");
+                throw new RefusalException(StatusCode.InvalidArgument, "the client ID is empty");
             var named = options.Servers.NodesOf(request.ServersList);
             if (named.Count == 0 || named.Contains(null)) return Answer(Codes.Failed);
             if (!await AreAliveAsync(store, named, end))
@@ -109,7 +109,7 @@ internal sealed class OriginalService(GrpcOptions options, NodeClient nodes, Cli
     {
         var key = new Key(request.Key.Memory);
         return ReservedKeys.Holds(key)
-            ? throw new RefusalException(StatusCode.InvalidArgument, "the key is reserved")
+            ? throw new RefusalException(StatusCode.InvalidArgument, "the key is reserved for internal use")
             : key.Length == 0 ? throw new RefusalException(StatusCode.InvalidArgument, "the key is empty") : key;
     }
 

@@ -12,7 +12,8 @@ internal sealed class RefusalException(StatusCode code, string message) : Except
 /// <summary>The gRPC status of a call that failed.</summary>
 internal static class Refusal
 {
-    public static RefusalException UnknownClient(string id) => new(StatusCode.NotFound, $"client \"{id}\" is not open");
+    public static RefusalException UnknownClient(string id) => new(StatusCode.NotFound,
+        $"unknown client \"{id}\"; call initLBState first");
 
     /// <summary>The status that tells of a failure; <see cref="StatusCode.Internal"/>: of one that should not happen.
     /// </summary>
@@ -26,8 +27,8 @@ internal static class Refusal
         // To UNAVAILABLE a client may answer by calling again; whether that does it twice is not known here.
         OutcomeUnknownException => new(StatusCode.DeadlineExceeded, failure.Message),
         OperationCanceledException when context.Deadline <= DateTime.UtcNow =>
-            new(StatusCode.DeadlineExceeded, "too late"),
-        OperationCanceledException or ObjectDisposedException => new(StatusCode.Cancelled, "the call was given up"),
+            new(StatusCode.DeadlineExceeded, "deadline exceeded"),
+        OperationCanceledException or ObjectDisposedException => new(StatusCode.Cancelled, "the request was canceled"),
         _ => new(StatusCode.Internal, Failures.Describe(failure)),
     };
 }

@@ -11,7 +11,8 @@ internal sealed class ServerOrders(GrpcOptions options, ClientRecords records)
     public async Task StopAsync(RecoverKvClient store, KillRequest request, CancellationToken end)
     {
         if (request.CleanType is not (0 or 1))
-            throw new RefusalException(StatusCode.InvalidArgument, $"there is no cleanType {request.CleanType}");
+            throw new RefusalException(StatusCode.InvalidArgument,
+                $"cleanType: expected 0 or 1, got {request.CleanType}");
         var node = Named(await OpenAsync(store, request.ClientID, end), request.ServerName);
         if (request.CleanType == 0)
         {
@@ -21,7 +22,7 @@ internal sealed class ServerOrders(GrpcOptions options, ClientRecords records)
         }
 
         var process = await NodeEnd.ProcessAsync(store, node, end);
-        if (process == 0) throw new NotDoneException($"server {request.ServerName} does not run");
+        if (process == 0) throw new NotDoneException($"server {request.ServerName} is not running");
         options.Stopping(node);
         await NodeEnd.LeaveAsync(store, node, process, end);
     }
@@ -34,7 +35,8 @@ internal sealed class ServerOrders(GrpcOptions options, ClientRecords records)
         var reachable = options.Servers.NodesOf(request.Reachable);
         if (reachable.Any(n => n is null || !named.Contains(n)))
             throw new RefusalException(
-                StatusCode.PermissionDenied, "a server in \"reachable\" is not one that this client named at init");
+                StatusCode.PermissionDenied,
+                "\"reachable\" contains a server that this client did not list in initLBState");
         var others = options.Servers.Nodes.Where(n => n != node);
         // Who reaches all others is not cut at all.
         string[]? cut = others.All(reachable.Contains)
@@ -50,5 +52,5 @@ internal sealed class ServerOrders(GrpcOptions options, ClientRecords records)
         options.Servers.Node(server) is { } node && named.Contains(node)
             ? node
             : throw new RefusalException(
-                StatusCode.PermissionDenied, $"server \"{server}\" is not one that this client named at init");
+                StatusCode.PermissionDenied, $"this client did not list server \"{server}\" in initLBState");
 }

@@ -58,7 +58,7 @@ internal sealed class Loader(Func<Record, Task> put, Action<long, string> report
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Fail(0, new CommandFailedException($"the input cannot be read any further: {e.Message}"));
+            Fail(0, new CommandFailedException($"cannot read the rest of the input: {e.Message}"));
         }
         finally
         {

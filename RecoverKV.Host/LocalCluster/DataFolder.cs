@@ -36,7 +36,7 @@ internal sealed class DataFolder : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CommandFailedException($"the data folder {path}: {e.Message}");
+            throw new CommandFailedException($"cannot use the data directory {path}: {e.Message}");
         }
     }
 
@@ -52,7 +52,9 @@ internal sealed class DataFolder : IDisposable
         }
         catch (IOException e) when (DurableFiles.IsHeld(e))
         {
-            throw new CommandFailedException($"the data folder {path} is in use by another `recoverkv up`");
+            throw new CommandFailedException(
+                $"the data directory {path} is in use by another `recoverkv up`; stop it, or choose another directory "
+                + "with --data");
         }
     }
 
@@ -69,7 +71,8 @@ internal sealed class DataFolder : IDisposable
             if (Directory.Exists(node.Folder) && !NodeConfigFile.Marks(node.Folder)
                 && Directory.EnumerateFileSystemEntries(node.Folder).Any())
                 throw new UsageException(
-                    $"--fresh: {node.Folder} was not made by `recoverkv up` and is not deleted; move it away");
+                    $"--fresh: refusing to delete {node.Folder}, which was not created by `recoverkv up`; move it "
+                    + "elsewhere");
         }
 
         foreach (var folder in NodeFolders(path)) Directory.Delete(folder, recursive: true);
@@ -81,6 +84,7 @@ internal sealed class DataFolder : IDisposable
         var found = NodeFolders(path).Select(NodeConfigFile.MembersIn).DefaultIfEmpty(0).Max();
         if (found > 0 && found != nodes)
             throw new UsageException(
-                $"the data folder {path} is of {found} nodes: run with --nodes {found}, or begin empty with --fresh");
+                $"the data directory {path} belongs to a {found}-node cluster; use --nodes {found}, or delete its data "
+                + "with --fresh");
     }
 }

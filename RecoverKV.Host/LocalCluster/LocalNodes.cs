@@ -38,7 +38,8 @@ internal sealed class LocalNodes
             {
                 if (clock.Elapsed >= _options.PortPatience)
                     throw new CommandFailedException(
-                        $"{node.Address} is in use: stop what listens there, or choose other ports with --port");
+                        $"{node.Address} is in use: stop the process that listens on it, or choose other ports with "
+                        + "--port");
                 await Task.Delay(100);
             }
         }

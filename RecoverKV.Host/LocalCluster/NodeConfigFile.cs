@@ -25,6 +25,7 @@ internal static class NodeConfigFile
     {
         var text = new StringBuilder();
         text.Append(Mark).Append('\n');
+        text.Append("# To change a setting, run `recoverkv up --set KEY=VALUE`.\n");
         text.Append("recoverkv {\n");
         text.Append("  node = ").Append(Quote(node.Id)).Append('\n');
         text.Append(MembersBegin).Append('\n');

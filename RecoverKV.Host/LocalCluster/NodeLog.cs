@@ -64,7 +64,7 @@ internal sealed class NodeLog(string file, string name, Action<string> notice)
                 _torn = false;
                 if (_missing == 0) return;
                 notice(string.Create(
-                    CultureInfo.InvariantCulture, $"{name}: its log is written again, without {_missing} lines"));
+                    CultureInfo.InvariantCulture, $"{name}: logging resumed; {_missing} lines were lost"));
                 _missing = 0;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -72,7 +72,7 @@ internal sealed class NodeLog(string file, string name, Action<string> notice)
                 Release();
                 _retryAt = Environment.TickCount64 + RetryMilliseconds;
                 if (_missing++ == 0)
-                    notice($"{name}: its log cannot be written: {Failures.OneLine(e.Message)}; it runs on without");
+                    notice($"{name}: cannot write the log file: {Failures.OneLine(e.Message)}; the node keeps running");
             }
         }
     }

@@ -87,7 +87,7 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
         if (answers || _silent.Pid != pid || IsStopped(pid)) _silent = (pid, Stopwatch.GetTimestamp());
         if (Stopwatch.GetElapsedTime(_silent.Since) < SilenceLimit) return;
         notice(string.Create(CultureInfo.InvariantCulture,
-            $"{name} runs, but has answered nothing for {SilenceLimit.TotalSeconds:0} s: it is killed"));
+            $"{name} has not responded for {SilenceLimit.TotalSeconds:0} s; killing it"));
         _silent = default;
         try
         {
@@ -187,7 +187,7 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
 
         if (!process.HasExited)
         {
-            notice($"{name} is killed");
+            notice($"killing {name}");
             process.Kill();
         }
 
@@ -219,10 +219,9 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
         else if (_told is not { } told || told.ExitCode != exitCode || error is not null && error != told.Error)
         {
             var ends = string.Create(CultureInfo.InvariantCulture,
-                $"{name} has ended {_policy.Failures} times in a row before it was in service, and {end} at last");
+                $"{name} failed {_policy.Failures} times in a row during startup; the last time it {end}");
             notice(string.Create(CultureInfo.InvariantCulture,
-                $"{ends}: it is started again and again, "
-                + $"with pauses of up to {RestartPolicy.Longest.TotalSeconds:0} s"));
+                $"{ends}; retrying at intervals of up to {RestartPolicy.Longest.TotalSeconds:0} s"));
             _told = (exitCode, error);
         }
     }
@@ -238,8 +237,8 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
 
     private static string Describe(int exitCode) => exitCode switch
     {
-        0 => "has left",
+        0 => "stopped gracefully",
         > 128 => string.Create(CultureInfo.InvariantCulture, $"was killed by signal {exitCode - 128}"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"ended with exit code {exitCode}"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"exited with code {exitCode}"),
     };
 }

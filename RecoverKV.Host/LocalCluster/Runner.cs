@@ -53,7 +53,7 @@ internal sealed class Runner
     {
         Host = "localhost",
         Port = _options.GrpcPort,
-        PortSetting = "--grpc-port (0: none)",
+        PortSetting = "--grpc-port (0 disables gRPC)",
         Contact = [.. _cluster.Nodes.Select(n => n.Address)],
         Servers = new ServerNames(_options.GrpcServers),
         Tls = _options.ClientTls,
@@ -113,7 +113,7 @@ internal sealed class Runner
         {
             // The terminal may have been closed.
             _terminal.Error.WriteLine(
-                $"{Failures.Prefix}the table cannot be shown, the nodes run on: {Failures.Describe(e)}");
+                $"{Failures.Prefix}cannot display the status table: {Failures.Describe(e)}; the nodes keep running");
         }
     }
 
@@ -126,7 +126,7 @@ internal sealed class Runner
         catch (IOException e) when (!_muted)
         {
             _muted = true;
-            _terminal.Error.WriteLine($"{Failures.Prefix}{Failures.Describe(e)}; the nodes run on");
+            _terminal.Error.WriteLine($"{Failures.Prefix}{Failures.Describe(e)}; the nodes keep running");
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class Runner
     }
 
     private Spectre.Console.Rendering.IRenderable Draw() => LiveTable.Draw(
-        Snapshot(), Notices(), "Ctrl-C stops all nodes. In another terminal: recoverkv put KEY VALUE, get KEY, status");
+        Snapshot(), Notices(), "Press Ctrl-C to stop all nodes. In another terminal, try: recoverkv put KEY VALUE");
 
     /// <summary>Waits for the next refresh; false once interrupted.</summary>
     private static async Task<bool> IntervalAsync(TimeSpan interval, CancellationToken interrupt)

@@ -48,9 +48,11 @@ internal sealed class CsvFormat : RecordFormat
         if (rest is [.. var content, (byte)'\r']) rest = content;
         if (rest.IsEmpty) return "the line is empty";
         if (Field(ref rest, out var key, out var more) is { } keyError) return keyError;
-        if (!more) return "one field, where a key and a value are wanted";
+        if (!more) return "expected two comma-separated fields (key and value), got one";
         if (Field(ref rest, out var value, out more) is { } valueError) return valueError;
-        return more ? "more than two fields" : Make(key, value, out record);
+        return more
+            ? "expected two fields (key and value), got more; quote fields that contain commas"
+            : Make(key, value, out record);
     }
 
     /// <inheritdoc/>
@@ -72,17 +74,17 @@ internal sealed class CsvFormat : RecordFormat
         if (quoted)
         {
             var close = ClosingQuote(rest, 0);
-            if (close < 0) return "a quote is not closed";
+            if (close < 0) return "missing closing quote";
             field = Unescape(rest[1..close]);
             end = close + 1;
-            if (end < rest.Length && rest[end] != ',') return "text after a closing quote";
+            if (end < rest.Length && rest[end] != ',') return "unexpected text after a closing quote";
         }
         else
         {
             end = rest.IndexOf((byte)',');
             if (end < 0) end = rest.Length;
             field = rest[..end];
-            if (field.Contains((byte)'"')) return "a quote inside a field that is not quoted";
+            if (field.Contains((byte)'"')) return "unexpected quote in an unquoted field";
         }
 
         more = end < rest.Length;

@@ -36,15 +36,15 @@ internal sealed class NdjsonFormat : RecordFormat
         catch (JsonException e)
         {
             // Its text goes on with positions within the line.
-            return "no JSON: " + e.Message.Split(" LineNumber:")[0];
+            return "invalid JSON: " + e.Message.Split(" LineNumber:")[0];
         }
         catch (InvalidOperationException)
         {
-            return "a string that is no Unicode text";
+            return "a string is not valid Unicode";
         }
         catch (FormatException)
         {
-            return "a string that is no base64";
+            return "keyBase64 or valueBase64 is not valid base64";
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class NdjsonFormat : RecordFormat
         byte[]? key = null, value = null;
         var reader = new Utf8JsonReader(content);
         reader.Read();
-        if (reader.TokenType != JsonTokenType.StartObject) return "no JSON object";
+        if (reader.TokenType != JsonTokenType.StartObject) return "expected a JSON object";
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             if (reader.ValueTextEquals("key"u8))
@@ -96,15 +96,15 @@ internal sealed class NdjsonFormat : RecordFormat
 
         // Anything after the object is an error that the reader finds.
         while (reader.Read()) { }
-        if (key is null) return "no \"key\"";
-        return value is null ? "no \"value\"" : Make(key, value, out record);
+        if (key is null) return "missing \"key\" property";
+        return value is null ? "missing \"value\" property" : Make(key, value, out record);
     }
 
     private static string? Take(ref Utf8JsonReader reader, string name, bool base64, ref byte[]? field)
     {
-        if (field is not null) return $"\"{name}\" is given twice";
+        if (field is not null) return $"\"{name}\" is specified more than once";
         reader.Read();
-        if (reader.TokenType != JsonTokenType.String) return $"\"{name}\" is no string";
+        if (reader.TokenType != JsonTokenType.String) return $"\"{name}\" must be a string";
         if (base64)
         {
             field = reader.GetBytesFromBase64();

@@ -85,7 +85,7 @@ internal sealed class RecordReader(
         }
 
         Advance(newline < 0 ? _end - _start : newline + 1);
-        return new InputRecord(line, default, $"longer than {maxRecordBytes} bytes");
+        return new InputRecord(line, default, $"the record is longer than {maxRecordBytes} bytes");
     }
 
     private void Advance(int count)

@@ -58,7 +58,7 @@ internal sealed class History
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _warn($"the history is not kept: {Failures.OneLine(e.Message)}");
+            _warn($"cannot use the history file: {Failures.OneLine(e.Message)}");
         }
     }
 }

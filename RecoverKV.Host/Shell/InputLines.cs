@@ -24,7 +24,7 @@ internal sealed class InputLines(Stream input) : IDisposable
             bytes = bytes[RecordReader.ByteOrderMark.Length..];
         return Utf8.IsValid(bytes)
             ? Encoding.UTF8.GetString(bytes)
-            : throw new UsageException("the line is no UTF-8: other bytes are given with --hex or --base64");
+            : throw new UsageException("the line is not valid UTF-8; pass binary data with --hex or --base64");
     }
 
     /// <inheritdoc/>

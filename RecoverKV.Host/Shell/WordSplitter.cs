@@ -72,7 +72,7 @@ internal static class WordSplitter
         var bytes = CollectionsMarshal.AsSpan(word);
         return Utf8.IsValid(bytes)
             ? Encoding.UTF8.GetString(bytes)
-            : throw new UsageException("a word is no UTF-8: other bytes are given with --hex or --base64");
+            : throw new UsageException("an argument is not valid UTF-8; pass binary data with --hex or --base64");
     }
 
     /// <summary>Appends what stands between the quotes; returns the place of the closing one.</summary>
@@ -86,7 +86,7 @@ internal static class WordSplitter
             else word.Add(line[i]);
         }
 
-        throw new UsageException($"the quote {(char)quote} is not closed");
+        throw new UsageException($"missing closing quote ({(char)quote})");
     }
 
     /// <summary>Appends what an escape stands for, given from behind its backslash, and returns its length; 0 and the
@@ -118,7 +118,7 @@ internal static class WordSplitter
         {
             if (digits == 2) word.Add((byte)number);
             else if (Rune.TryCreate(number, out var rune)) word.AddRange(Encoding.UTF8.GetBytes(rune.ToString()));
-            else throw new UsageException($"there is no character {number:x}");
+            else throw new UsageException($"invalid escape: U+{number:X4} is not a valid Unicode character");
             return 1 + digits;
         }
 

@@ -37,7 +37,7 @@ internal sealed class TransactionReader(InputLines lines, ByteForm form, Action<
         while (true)
         {
             var line = await lines.ReadAsync(cancellation) ?? throw new UsageException(
-                $"the input ended before the empty line behind the {title.TrimEnd(':')}; nothing was done");
+                $"incomplete transaction: expected an empty line after the {title.TrimEnd(':')}; nothing was applied");
             if (string.IsNullOrWhiteSpace(line)) return list;
             try
             {
@@ -47,7 +47,7 @@ internal sealed class TransactionReader(InputLines lines, ByteForm form, Action<
             catch (UsageException e)
             {
                 if (ask is null) throw new UsageException($"line {lines.Number}: {e.Message}");
-                ask($"{e.Message}; again:");
+                ask($"{e.Message}; try again:");
             }
         }
     }
@@ -77,10 +77,10 @@ internal sealed class TransactionReader(InputLines lines, ByteForm form, Action<
         if (what == ConditionTarget.Value) return new Condition(range, what, how, 0, form.Read("the value", right));
         return long.TryParse(right, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             ? new Condition(range, what, how, number)
-            : throw new UsageException($"{target}: a decimal number is wanted, not \"{right}\"");
+            : throw new UsageException($"{target}: expected a decimal integer, got \"{right}\"");
     }
 
     private static UsageException Wrong(IReadOnlyList<string> words) => new(
-        $"a compare is wanted, such as mod(\"key\") = \"3\", of create, mod, ver, value or lease, by =, !=, > or <, "
-        + $"not: {string.Join(' ', words)}");
+        "expected a comparison such as mod(\"key\") = \"3\" (create, mod, ver, value or lease, with =, !=, > or <), "
+        + $"got: {string.Join(' ', words)}");
 }

@@ -37,7 +37,7 @@ internal sealed class TransactionRequests
         command.Validators.Add(result =>
         {
             if (result.GetResult(value)?.Tokens.Count is 1 == result.GetValue(keepValue))
-                result.AddError("put: either VALUE or --ignore-value is wanted");
+                result.AddError("put: specify exactly one of VALUE and --ignore-value");
         });
         var life = new KeyLifeOptions(command);
         Add(command, parsed =>
@@ -137,8 +137,8 @@ internal sealed class TransactionRequests
                 (null, false, true) => KeyRange.Between(key, null),
                 (null, false, false) when key.Length > 0 => KeyRange.Only(key),
                 ({ } to, false, false) => KeyRange.Between(key, to > key ? to : key),
-                (null, false, false) => throw new UsageException("a key is never empty"),
-                _ => throw new UsageException("either RANGE_END, --prefix or --from-key"),
+                (null, false, false) => throw new UsageException("the key must not be empty"),
+                _ => throw new UsageException("specify at most one of RANGE_END, --prefix and --from-key"),
             };
         }
     }

@@ -88,7 +88,7 @@ internal sealed class OwnCluster : IAsyncDisposable
         {
             if (clock.Elapsed > StartTime)
                 throw new CommandFailedException(
-                    $"the nodes did not get ready: {LastError ?? "no node says why"}");
+                    $"the nodes failed to start: {LastError ?? "no node reported an error"}");
             await Task.Delay(50, interrupt);
         }
     }
@@ -140,7 +140,7 @@ internal sealed class OwnCluster : IAsyncDisposable
             if (_nodes.Nodes[i].Id == node) return _nodes.Processes[i];
         }
 
-        throw new CommandFailedException($"{node} is no node that this benchmark started");
+        throw new CommandFailedException($"{node} was not started by this benchmark");
     }
 
     private static string NewFolder(string parent)

@@ -36,7 +36,7 @@ internal sealed class RecoveryWatch
         {
             if (Nanoseconds.Now - begun > Nanoseconds.FromSeconds(Patience.TotalSeconds))
                 throw new CommandFailedException(
-                    $"the nodes did not come back: {_cluster.LastError ?? "no node says why"}");
+                    $"the nodes did not recover: {_cluster.LastError ?? "no node reported an error"}");
             NoteListeners();
             // Not one after the other: a node that is not up yet holds up the answer for longer than it may take to
             // come back.

@@ -82,8 +82,8 @@ internal sealed class WorkerProcess : IPutGetLoad
     private async Task<CommandFailedException> EndedAsync()
     {
         await _process.WaitForExitAsync();
-        var error = _error ?? "without a reason";
-        return new CommandFailedException("a client process ended: "
+        var error = _error ?? "no error was reported";
+        return new CommandFailedException("a client process exited: "
             + (error.StartsWith(Failures.Prefix, StringComparison.Ordinal) ? error[Failures.Prefix.Length..] : error));
     }
 }

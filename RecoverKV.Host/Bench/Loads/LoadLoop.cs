@@ -54,7 +54,8 @@ internal sealed class LoadLoop(IBenchClock clock, Workload workload, int callers
         var figures = recorder.Collect();
         if (_hopeless)
             throw new CommandFailedException(
-                $"nothing but errors any more: {figures.Select(f => f.AnError).First(e => e is not null)}");
+                "stopped after too many consecutive errors: "
+                + $"{figures.Select(f => f.AnError).First(e => e is not null)}");
         return figures;
     }
 

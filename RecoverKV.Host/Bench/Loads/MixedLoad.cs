@@ -74,8 +74,8 @@ internal sealed class MixedLoad(RecoverKvClient client, KeySpace keys, ValueForm
         {
             var fault = uid < acknowledged ? "it is older than an acknowledged write"
                 : acknowledged == 0 && version == 0 ? null
-                : version == 0 || version > _issued[key] ? "nobody wrote that value"
-                : uid == _uids[key] && version != _versions[key] ? "another value was acknowledged with that uid"
+                : version == 0 || version > _issued[key] ? "that value was never written"
+                : uid == _uids[key] && version != _versions[key] ? "a different value was acknowledged with that uid"
                 : null;
             if (fault is null) return true;
             _aWrong ??= $"{keys[key]} was read with uid {uid}, acknowledged uid {acknowledged}: {fault}";
@@ -91,7 +91,7 @@ internal sealed class MixedLoad(RecoverKvClient client, KeySpace keys, ValueForm
     {
         var version = Issue(key);
         values.Write(caller.Buffer, keys.First + key, version);
-        var written = await client.PutAsync(keys[key], caller.Buffer);
+        var written = await client.PutAsync(keys[key], caller.Buffer, returnPrevious: false);
         Acknowledge(key, version, written.Uid);
     }
 

@@ -170,7 +170,7 @@ internal sealed class PutGetLoad : IPutGetLoad
             load.BeforePut(ticket);
             var index = from + (int)ticket;
             load._values.Write(caller.Buffer, load._keys.First + index, 1);
-            await load._client.PutAsync(load._keys[index], caller.Buffer);
+            await load._client.PutAsync(load._keys[index], caller.Buffer, returnPrevious: false);
             load._states[index] = Acknowledged;
         }
     }
@@ -193,7 +193,7 @@ internal sealed class PutGetLoad : IPutGetLoad
                 && load._values.VersionOf(version.Value.Span, load._keys.First + index) == 1;
             if (!right)
                 load._aWrong ??= $"{load._keys[index]} has "
-                    + (found.Version is null ? "no value" : $"another value, of uid {found.Version.Uid}");
+                    + (found.Version is null ? "no value" : $"a different value, with uid {found.Version.Uid}");
             load._states[index] = right ? ReadBack : Wrong;
         }
     }
@@ -208,7 +208,8 @@ internal sealed class PutGetLoad : IPutGetLoad
         {
             var index = (int)(ticket / 2 % load._warmKeys.Count);
             load._values.Write(caller.Buffer, index, 1);
-            if (ticket % 2 == 0) await load._client.PutAsync(load._warmKeys[index], caller.Buffer);
+            if (ticket % 2 == 0)
+                await load._client.PutAsync(load._warmKeys[index], caller.Buffer, returnPrevious: false);
             else await load._client.GetAsync(load._warmKeys[index]);
         }
     }

@@ -53,7 +53,8 @@ internal sealed class Recorder
     public void NeverBegun(long count)
     {
         if (count == 0) return;
-        lock (_stripes[0]) _stripes[0].Parts[0].Count("never begun", count, "the store did not keep up with the rate");
+        lock (_stripes[0])
+            _stripes[0].Parts[0].Count("never begun", count, "the cluster could not sustain the requested rate");
     }
 
     /// <summary>What was taken down, of each kind. Nobody may write any more.</summary>

@@ -85,9 +85,9 @@ internal sealed class WatchLoad
     private void Take(int watch, WatchEvent told)
     {
         var put = _values.VersionOf(told.Item.Value.Span, watch) - 1;
-        var fault = put < 0 || told.Kind != WatchEventKind.Put ? "nobody did that"
-            : told.Revision <= _revisions[watch] ? "it comes after a later one"
-            : Interlocked.Exchange(ref _told[put], Nanoseconds.Now) != 0 ? "it came before"
+        var fault = put < 0 || told.Kind != WatchEventKind.Put ? "the event matches no put"
+            : told.Revision <= _revisions[watch] ? "the event arrived out of order"
+            : Interlocked.Exchange(ref _told[put], Nanoseconds.Now) != 0 ? "the event is a duplicate"
             : null;
         _revisions[watch] = told.Revision;
         Interlocked.Increment(ref _events);
@@ -109,7 +109,7 @@ internal sealed class WatchLoad
             var key = caller.Random.Next(load._keys.Length);
             load._values.Write(caller.Buffer, key / KeysOfPrefix, (int)ticket + 1);
             load._begun[ticket] = Nanoseconds.Now;
-            await load._client.PutAsync(load._keys[key], caller.Buffer);
+            await load._client.PutAsync(load._keys[key], caller.Buffer, returnPrevious: false);
             load._answered[ticket] = Nanoseconds.Now;
         }
     }

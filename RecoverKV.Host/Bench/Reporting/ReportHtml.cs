@@ -52,14 +52,14 @@ internal static class ReportHtml
                 new XElement("p", new XAttribute("class", "soft"), string.Create(
                     CultureInfo.InvariantCulture, $"{report.Date:yyyy-MM-dd HH:mm:ss zzz}, version {report.Version}")),
                 new XElement("p", new XElement("code", report.CommandLine)),
-                new XElement("h2", "Figures"),
+                new XElement("h2", "Results"),
                 new XElement("div", new XAttribute("class", "wide"), Operations(report)),
                 Words.Lines(report).Select(l => new XElement("p", l)),
                 new XElement("h2", "Throughput over time"),
                 Charts(report.Operations.Select((o, i) => Throughput(report, o, i))),
                 new XElement("h2", "Latency distribution"),
                 new XElement("p", new XAttribute("class", "soft"),
-                    "The share of operations that stayed below a latency; both axes are logarithmic."),
+                    "Latency by percentile. Both axes are logarithmic."),
                 Charts([Latency(report)]),
                 new XElement("h2", "Parameters"),
                 Parameters(report)));
@@ -87,14 +87,14 @@ internal static class ReportHtml
             string.Create(CultureInfo.InvariantCulture, $"{(i + 0.5) * interval:F2} s: {Words.Number(r)}/s")));
         // Kills are timed from the start of the puts.
         double? mark = color == 0 ? report.Kill?.AtSecond : null;
-        return SvgChart.Draw($"{operation.Name} per second", new ChartAxis.Linear("s", operation.Seconds),
+        return SvgChart.Draw($"{Words.Label(operation.Name)} per second", new ChartAxis.Linear("s", operation.Seconds),
             new ChartAxis.Linear("", rates.DefaultIfEmpty(0).Max()),
-            [new ChartLine(operation.Name, color, [.. points])], mark);
+            [new ChartLine(Words.Label(operation.Name), color, [.. points])], mark);
     }
 
     private static XElement Latency(Report report)
     {
-        var lines = report.Operations.Select((o, i) => new ChartLine(o.Name, i, [.. o.Distribution
+        var lines = report.Operations.Select((o, i) => new ChartLine(Words.Label(o.Name), i, [.. o.Distribution
             .Where(p => p.Milliseconds > 0)
             .Select(p => new ChartPoint(
                 1 / (1 - Math.Min(p.Percentile, MostOf(o)) / 100), p.Milliseconds,

@@ -8,14 +8,14 @@ internal static class Words
     /// <summary>The headings of the table of operations.</summary>
     public static readonly IReadOnlyList<string> Heading =
         [
-            "operation", "per second", "done", "failed",
-            "p50 ms", "p90 ms", "p99 ms", "p99.9 ms", "max ms", "CPU µs each"
+            "operation", "ops/s", "succeeded", "failed",
+            "p50 ms", "p90 ms", "p99 ms", "p99.9 ms", "max ms", "CPU µs/op"
         ];
 
     /// <summary>A row of that table.</summary>
     public static IReadOnlyList<string> Row(OperationReport o) =>
     [
-        o.Name, Number(o.PerSecond), Number(o.Count), Number(o.Errors.Values.Sum()),
+        Label(o.Name), Number(o.PerSecond), Number(o.Count), Number(o.Errors.Values.Sum()),
         Milliseconds(o.Latency.P50), Milliseconds(o.Latency.P90), Milliseconds(o.Latency.P99),
         Milliseconds(o.Latency.P999), Milliseconds(o.Latency.Max),
         o.CpuMicroseconds is { } cpu ? cpu.ToString("F1", CultureInfo.InvariantCulture) : "-",
@@ -23,7 +23,20 @@ internal static class Words
 
     /// <summary>The errors of an operation, by kind.</summary>
     public static string Errors(OperationReport o) =>
-        $"{o.Name}: {string.Join(", ", o.Errors.Select(e => $"{Number(e.Value)} {e.Key}"))} ({o.AnError})";
+        $"{Label(o.Name)}: {string.Join(", ", o.Errors.Select(e => $"{Number(e.Value)} {Label(e.Key)}"))} "
+        + $"({o.AnError})";
+
+    /// <summary>The displayed name of an operation or error kind. The names in the JSON report are a format and
+    /// cannot change.</summary>
+    public static string Label(string name) => name switch
+    {
+        "not done" => "not applied",
+        "never begun" => "never started",
+        "puts without it" => "puts while down",
+        "events, from the put's begin" => "events, since put request",
+        "events, from the put's answer" => "events, since put response",
+        _ => name,
+    };
 
     /// <summary>What else there is to say, in lines.</summary>
     public static IEnumerable<string> Lines(Report report)
@@ -33,21 +46,21 @@ internal static class Words
         if (report.Kill is { } kill)
         {
             var back = kill.BackAfterSeconds is { } seconds
-                ? $"throughput above 90% of before again after {Seconds(seconds)}"
-                : "throughput not above 90% of before again within the puts";
+                ? $"throughput recovered to 90% after {Seconds(seconds)}"
+                : "throughput did not recover to 90% before the puts ended";
             yield return $"{kill.Node} ({(kill.WasSequencer ? "the sequencer" : "a replica")}) was killed at "
                 + $"{Seconds(kill.AtSecond)}: longest pause {Seconds(kill.LongestPauseSeconds)}, {back}";
         }
 
         foreach (var r in report.Recoveries)
         {
-            yield return $"{r.Node} ALIVE {Seconds(r.Alive)} after its start: process start {Seconds(r.Listens)}, "
-                + $"journal replay {Seconds(r.Replayed - r.Listens)}, gaps fetched {Seconds(r.Complete - r.Replayed)}, "
+            yield return $"{r.Node} ALIVE {Seconds(r.Alive)} after restart: process start {Seconds(r.Listens)}, "
+                + $"journal replay {Seconds(r.Replayed - r.Listens)}, catch-up {Seconds(r.Complete - r.Replayed)}, "
                 + $"until ALIVE {Seconds(r.Alive - r.Complete)}";
         }
 
         if (report.Recoveries.Count > 1)
-            yield return $"all nodes ALIVE {Seconds(report.Recoveries.Max(r => r.Alive))} after their start";
+            yield return $"all nodes ALIVE {Seconds(report.Recoveries.Max(r => r.Alive))} after restart";
         foreach (var node in report.Nodes)
             yield return $"{node.Node}: "
                 + $"{(node.ResidentBytes == 0 ? "down" : $"{Megabytes(node.ResidentBytes)} of memory")}, "
@@ -60,7 +73,7 @@ internal static class Words
     public static string Of(Machine machine) =>
         $"{machine.Processor}, {machine.Cores} cores, {Number(machine.MemoryBytes / 1e9)} GB, "
         + $"{machine.System}, {machine.Runtime}"
-        + (machine.Load is null ? "" : $", load before {machine.Load}");
+        + (machine.Load is null ? "" : $", initial load average {machine.Load}");
 
     /// <summary>A number without decimals.</summary>
     public static string Number(double number) => number.ToString("N0", CultureInfo.InvariantCulture);

@@ -58,7 +58,8 @@ public sealed class BenchArgumentsSpec
         Assert.Equal(3, await Cli.RunAsync(args, terminal.Terminal));
         Assert.Equal("", terminal.Output);
         Assert.Equal(
-            "recoverkv: not done: No node answered at 127.0.0.1:1 within 0.2 s: Connection refused.\n", terminal.Error);
+            "recoverkv: not applied: No node answered at 127.0.0.1:1 within 0.2 s: Connection refused.\n",
+            terminal.Error);
     }
 
     [Fact]

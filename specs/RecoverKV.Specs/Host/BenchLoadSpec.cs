@@ -62,7 +62,7 @@ public sealed class BenchLoadSpec
             await new LoadLoop(clock, load, 1).RunAsync(Schedule.Of(clock.Now, 100), CancellationToken.None));
         Assert.Equal(50, figures.Count);
         Assert.Equal(new Dictionary<string, long> { ["not done"] = 25, ["outcome unknown"] = 25 }, figures.Errors);
-        Assert.Equal("not done: no sequencer", figures.AnError);
+        Assert.Equal("not applied: no sequencer", figures.AnError);
     }
 
     [Fact]

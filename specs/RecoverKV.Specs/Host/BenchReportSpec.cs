@@ -33,7 +33,7 @@ public sealed class BenchReportSpec
         foreach (var text in new[]
         {
             "puts", "gets", "1,000", "keys <&>",
-            "A & B processor, 2 cores, 4 GB, Some system, .NET 10, load before 1 2 3"
+            "A & B processor, 2 cores, 4 GB, Some system, .NET 10, initial load average 1 2 3"
         })
             Assert.Contains(text, cells);
         // A course of throughput for each kind of operation, and one distribution with a line for each.
@@ -73,7 +73,7 @@ public sealed class BenchReportSpec
 
     [Theory]
     [InlineData(1000, 1000, 0, 0, 0, "")]
-    [InlineData(1000, 1000, 0, 3, 3, "recoverkv: 3 calls failed, for example: gone\n")]
+    [InlineData(1000, 1000, 0, 3, 3, "recoverkv: 3 requests failed, for example: gone\n")]
     [InlineData(1000, 998, 2, 3, 1, "recoverkv: 2 reads were wrong: a key\n")]
     [InlineData(1000, 999, 0, 0, 1, "recoverkv: 1 acknowledged writes could not be read back\n")]
     public void The_exit_code_tells_whether_promises_were_kept(

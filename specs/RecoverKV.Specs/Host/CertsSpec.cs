@@ -48,10 +48,10 @@ public sealed class CertsSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("--node", "a b@h", "--node \"a b@h\": ID@HOST is wanted")]
-    [InlineData("--node", "a@h:4051", "--node \"a@h:4051\": ID@HOST is wanted")]
+    [InlineData("--node", "a b@h", "--node \"a b@h\": expected ID@HOST")]
+    [InlineData("--node", "a@h:4051", "--node \"a@h:4051\": expected ID@HOST")]
     [InlineData("--node", "authority@h", "--node \"authority@h\"")]
-    [InlineData("--client", "../x", "--client \"../x\": letters, digits")]
+    [InlineData("--client", "../x", "--client \"../x\": use up to 32 letters, digits")]
     [InlineData("--client", "authority", "--client \"authority\"")]
     [InlineData("--days", "0", "--days")]
     public async Task A_wrong_word_is_wrong_usage_and_makes_nothing(string option, string word, string what)
@@ -72,7 +72,7 @@ public sealed class CertsSpec : IDisposable
         await RunAsync("certs", Path("made"), "--node", "a");
         var (code, _, error) = await RunAsync("certs", Path("made"), "--client", "a");
         Assert.Equal(ExitCode.NotDone, code);
-        Assert.Contains("a.pem is the certificate of a node", error, StringComparison.Ordinal);
+        Assert.Contains("a.pem is a node certificate", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class CertsSpec : IDisposable
         await File.WriteAllTextAsync(Path("file"), "");
         var (code, _, error) = await RunAsync("certs", Path("file"));
         Assert.Equal(ExitCode.NotDone, code);
-        Assert.StartsWith("recoverkv: certificates in ", error, StringComparison.Ordinal);
+        Assert.StartsWith("recoverkv: cannot create certificates in ", error, StringComparison.Ordinal);
 
         await RunAsync("certs", Path("made"));
         File.Delete(Path("made/authority.key"));
@@ -97,7 +97,7 @@ public sealed class CertsSpec : IDisposable
         var (authority, cert, key) = (Path("made/authority.pem"), Path("made/client.pem"), Path("made/client.key"));
         foreach (var (options, what) in new (string[], string)[]
         {
-            (["--cert", cert, "--key", key], "--cert and --key go with --cacert"),
+            (["--cert", cert, "--key", key], "--cert and --key require --cacert"),
             (["--cacert", authority, "--cert", cert], "--key is missing"),
             (["--cacert", authority, "--key", key], "--cert is missing"),
             (["--cacert", Path("none")], "--cacert \""),

@@ -45,7 +45,7 @@ public sealed class CheckSpec
         var store = new MemoryStore { ForgetsWhenStopped = true };
         var results = await RunAsync(store);
         Assert.Equal([3, 4, 5], Indexes(results, Verdict.Failed).Take(3));
-        Assert.Contains("is absent, not", results[3].Seen, StringComparison.Ordinal);
+        Assert.Contains("is absent, expected", results[3].Seen, StringComparison.Ordinal);
         Assert.Empty(store.Cut);
     }
 

@@ -33,16 +33,28 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         Assert.Equal((code, "", $"recoverkv: {error}\n"), await RunAsync("", words));
 
     [Fact]
+    public async Task Help_in_the_shell_shows_only_what_can_be_typed_there()
+    {
+        var (code, output, error) = await RunAsync("help\nget --help\nload -h\n", "shell");
+        Assert.Equal((0, ""), (code, error));
+        Assert.Contains("\nRead and write keys:\n  put ", output, StringComparison.Ordinal);
+        Assert.Contains("\nExamples:\n  get greeting\n", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("Run a cluster", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("--contact", output, StringComparison.Ordinal);
+        Assert.DoesNotContain(" | ", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Old_revisions_are_read_until_they_are_compacted()
     {
         await RunAsync("", "put", "k", "one");
         await RunAsync("", "put", "k", "two");
         await Prints("one\n", "get", "k", "--revision", "2");
         await Prints("k\tone\n", "scan", "--revision", "2");
-        await Fails(3, "not done: there is no such revision yet.", "get", "k", "--revision", "9");
+        await Fails(3, "not applied: there is no such revision yet.", "get", "k", "--revision", "9");
         await Prints("", "compact", "3");
-        await Fails(3, "not done: history begins with revision 3 now.", "get", "k", "--revision", "2");
-        await Fails(3, "not done: that part of history was given up already.", "compact", "3");
+        await Fails(3, "not applied: history begins with revision 3 now.", "get", "k", "--revision", "2");
+        await Fails(3, "not applied: that part of history was given up already.", "compact", "3");
     }
 
     [Fact]
@@ -58,7 +70,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
             $"echo $RECOVERKV_EVENT $RECOVERKV_EVENT_KEY `cat` >> {file}");
         Assert.Equal("put k one\nput k two\ndelete k\n", await File.ReadAllTextAsync(file));
         await Fails(
-            3, "the program ended with code 7: go on with --revision 2", "watch", "--revision", "2", "--", "sh", "-c",
+            3, "the program exited with code 7; resume with --revision 2", "watch", "--revision", "2", "--", "sh", "-c",
             "exit 7");
     }
 
@@ -104,7 +116,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
     {
         var (code, output, error) = await RunAsync(input, "txn");
         Assert.Equal((2, ""), (code, output));
-        Assert.StartsWith("recoverkv: the input ended before the empty line behind", error, StringComparison.Ordinal);
+        Assert.StartsWith("recoverkv: incomplete transaction: expected an empty line", error, StringComparison.Ordinal);
         await Prints("", "scan");
     }
 
@@ -140,7 +152,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         Assert.StartsWith($"{id} ttl 600 left ", shown, StringComparison.Ordinal);
         await Prints("", "lease", "revoke", id);
         await Fails(1, "absent: k", "get", "k");
-        await Fails(3, "not done: there is no such lease, or not any more.", "put", "k", "v", "--lease", id);
+        await Fails(3, "not applied: there is no such lease, or not any more.", "put", "k", "v", "--lease", id);
     }
 
     [Fact]

@@ -44,9 +44,9 @@ public sealed class NodeProcessSpec : IDisposable
         child.PauseOnce(TimeSpan.FromSeconds(0.7));
         var run = child.RunAsync(stop.Token);
         await NoticeAsync();
-        Assert.Equal("child has left, starting it again in 0.7 s", await NoticeAsync());
+        Assert.Equal("child stopped gracefully, starting it again in 0.7 s", await NoticeAsync());
         await NoticeAsync();
-        Assert.Equal("child has left, starting it again", await NoticeAsync());
+        Assert.Equal("child stopped gracefully, starting it again", await NoticeAsync());
         await stop.CancelAsync();
         await run.WaitAsync(_patience.Token);
     }
@@ -59,10 +59,10 @@ public sealed class NodeProcessSpec : IDisposable
         var run = child.RunAsync(stop.Token);
         await NoticeAsync();
         Assert.Equal(
-            "child ended with exit code 3 (the journal is damaged), starting it again", await NoticeAsync());
+            "child exited with code 3 (the journal is damaged), starting it again", await NoticeAsync());
         await NoticeAsync();
         Assert.Equal(
-            "child ended with exit code 3 (the journal is damaged), starting it again in 0.5 s", await NoticeAsync());
+            "child exited with code 3 (the journal is damaged), starting it again in 0.5 s", await NoticeAsync());
         Assert.Equal("the journal is damaged", child.LastError);
         await stop.CancelAsync();
         await run.WaitAsync(_patience.Token);
@@ -79,7 +79,7 @@ public sealed class NodeProcessSpec : IDisposable
         string[] notices = [await NoticeAsync(), await NoticeAsync()];
         Assert.Single(notices, n => n.StartsWith("child started", StringComparison.Ordinal));
         Assert.Single(
-            notices, n => n.StartsWith("child: its log cannot be written: No space left", StringComparison.Ordinal));
+            notices, n => n.StartsWith("child: cannot write the log file: No space left", StringComparison.Ordinal));
         for (var i = 0; i < 2; i++)
         {
             Process.GetProcessById(child.Pid).Kill();
@@ -97,7 +97,7 @@ public sealed class NodeProcessSpec : IDisposable
         var log = new NodeLog(Path.Combine(_folder, "later", "node.log"), "child", Notice);
         log.Open();
         log.Write("lost");
-        Assert.StartsWith("child: its log cannot be written", await NoticeAsync(), StringComparison.Ordinal);
+        Assert.StartsWith("child: cannot write the log file", await NoticeAsync(), StringComparison.Ordinal);
         Directory.CreateDirectory(Path.Combine(_folder, "later"));
         string? again;
         while (!_notices.Reader.TryRead(out again))
@@ -108,7 +108,7 @@ public sealed class NodeProcessSpec : IDisposable
 
         log.Close();
         log.Write("late");
-        Assert.StartsWith("child: its log is written again, without ", again, StringComparison.Ordinal);
+        Assert.StartsWith("child: logging resumed; ", again, StringComparison.Ordinal);
         Assert.Equal("kept\n", await File.ReadAllTextAsync(Path.Combine(_folder, "later", "node.log")));
     }
 
@@ -120,8 +120,8 @@ public sealed class NodeProcessSpec : IDisposable
         var run = child.RunAsync(stop.Token);
         for (var i = 0; i < 5; i++) await NoticeAsync();
         Assert.StartsWith(
-            "child has ended 3 times in a row before it was in service, "
-            + "and was killed by signal 6 (Out of memory.) at last",
+            "child failed 3 times in a row during startup; "
+            + "the last time it was killed by signal 6 (Out of memory.)",
             await NoticeAsync(), StringComparison.Ordinal);
         var runs = Path.Combine(_folder, "runs");
         while (File.ReadAllLines(runs).Length < 5) await Task.Delay(50, _patience.Token);
@@ -140,7 +140,7 @@ public sealed class NodeProcessSpec : IDisposable
         await stop.CancelAsync();
         child.Kill();
         await run.WaitAsync(_patience.Token);
-        Assert.Equal("child is killed", await NoticeAsync());
+        Assert.Equal("killing child", await NoticeAsync());
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class ShellSpec
         Assert.Equal(2, interpreter.ExitCode);
         Assert.False(await interpreter.RunAsync(" exit "));
         Assert.Equal(["put|a|b", "get|a b", "--help"], ran);
-        Assert.Equal("recoverkv: the quote \" is not closed", terminal.Error.Trim());
+        Assert.Equal("recoverkv: missing closing quote (\")", terminal.Error.Trim());
     }
 
     [Theory]

@@ -41,10 +41,10 @@ public sealed class StatusTextSpec
         var lines = StatusText.Table(nodes).Split('\n');
         Assert.EndsWith("900  sequencer", lines[1], StringComparison.Ordinal);
         Assert.EndsWith("does not answer", lines[3], StringComparison.Ordinal);
-        Assert.EndsWith($"of another store, {other}; no majority", lines[4], StringComparison.Ordinal);
+        Assert.EndsWith($"belongs to a different cluster, {other}; no majority", lines[4], StringComparison.Ordinal);
 
         // Nobody can tell which of two is the right one.
-        Assert.Equal(2, StatusText.Table([nodes[0], nodes[3]]).Split("of another store").Length - 1);
+        Assert.Equal(2, StatusText.Table([nodes[0], nodes[3]]).Split("belongs to a different cluster").Length - 1);
         using var json = JsonDocument.Parse(StatusText.Json(nodes));
         var stores = json.RootElement.GetProperty("nodes").EnumerateArray()
             .Select(n => n.GetProperty("store").GetString());

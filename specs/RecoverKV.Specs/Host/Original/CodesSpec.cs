@@ -223,7 +223,8 @@ public sealed class CodesSpec : IAsyncLifetime
         var port = await StartAsync();
         var failure = await Assert.ThrowsAsync<CommandFailedException>(() => StartAsync(port));
         Assert.Equal(
-            $"localhost:{port} is in use: stop what listens there, or choose another port for gRPC with --some-option",
+            $"localhost:{port} is in use: stop the process that listens on it, "
+            + "or choose another gRPC port with --some-option",
             failure.Message);
     }
 

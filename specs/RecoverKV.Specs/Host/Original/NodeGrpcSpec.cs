@@ -41,7 +41,8 @@ public sealed class NodeGrpcSpec : IDisposable
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var node = Start(((IPEndPoint)listener.LocalEndpoint).Port, []);
-        Assert.Contains("is in use: stop what listens there, or choose another port for gRPC with recoverkv.grpc.port",
+        Assert.Contains(
+            "is in use: stop the process that listens on it, or choose another gRPC port with recoverkv.grpc.port",
             await node.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
         await EndAsync(node);
         Assert.Equal(3, node.ExitCode);

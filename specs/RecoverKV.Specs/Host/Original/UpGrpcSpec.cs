@@ -74,7 +74,7 @@ public sealed class UpGrpcSpec : IAsyncLifetime
         var code = await Cli.RunAsync(["check", "--grpc", $"localhost:{_up.GrpcPort}"], terminal.Terminal);
         Assert.True(code == 0, terminal.Output + terminal.Error);
         Assert.Contains("9 of 10 passed; ", terminal.Output, StringComparison.Ordinal);
-        Assert.Contains("none of them old", terminal.Output, StringComparison.Ordinal);
+        Assert.Contains("none stale", terminal.Output, StringComparison.Ordinal);
         // No record of its clients is left.
         await using var store = await RecoverKvClient.ConnectAsync(_up.Contact.Split(','));
         await foreach (var item in store.ScanAsync()) Assert.False(ReservedKeys.Holds(item.Key));

@@ -1,0 +1,374 @@
+namespace RecoverKV.Host.Help;
+
+/// <summary>A heading in the list of commands, and the names of the commands under it.</summary>
+internal sealed record CommandGroup(string Title, params string[] Commands);
+
+/// <summary>What a command's own help page adds to its one-line summary.</summary>
+/// <param name="Details">Paragraphs separated by empty lines. An indented paragraph is printed as written.</param>
+/// <param name="Examples">Command lines for a POSIX shell.</param>
+internal sealed record HelpTopic(string Details, params string[] Examples);
+
+/// <summary>The long help texts. They are kept apart from the commands so that only <c>--help</c> loads them.</summary>
+internal static class HelpTopics
+{
+    /// <summary>The first paragraph of the program's help.</summary>
+    public const string Introduction =
+        "RecoverKV is a strongly consistent, replicated key-value store with watches, leases, locks and transactions. "
+        + "One node, the sequencer (leader), orders all writes, and the cluster stays available while a majority of "
+        + "its nodes is up.";
+
+    /// <summary>All top-level commands, in the order in which they are listed.</summary>
+    public static IReadOnlyList<CommandGroup> Groups =>
+    [
+        new("Run a cluster", "up", "node", "certs"),
+        new("Read and write keys", "put", "get", "delete", "scan", "cas", "incr", "txn", "shell"),
+        new("Coordinate", "watch", "lease", "lock", "elect"),
+        new("Import and export", "load", "dump"),
+        new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "restore", "rescue"),
+        new("Test and benchmark", "bench", "check", "stop", "partition"),
+    ];
+
+    /// <summary>The examples in the program's help.</summary>
+    public static IReadOnlyList<string> Examples =>
+    [
+        "recoverkv up                      # start three nodes; leave this running",
+        "recoverkv put greeting hello      # in another terminal",
+        "recoverkv get greeting",
+        "recoverkv status",
+    ];
+
+    /// <summary>The environment variables that the program reads.</summary>
+    public static IReadOnlyList<(string Name, string Meaning)> Variables =>
+    [
+        ("RECOVERKV_CONTACT", "The default for --contact."),
+        ("RECOVERKV_CACERT", "The default for --cacert."),
+        ("RECOVERKV_CERT", "The default for --cert."),
+        ("RECOVERKV_KEY", "The default for --key."),
+        ("RECOVERKV_SECRET", "For `node`: the secret with which nodes authenticate each other, if recoverkv.secret "
+            + "is empty."),
+    ];
+
+    /// <summary>The exit codes.</summary>
+    public static IReadOnlyList<(int Code, string Meaning)> ExitCodes =>
+    [
+        (ExitCode.Done, "Success."),
+        (ExitCode.Negative, "The key or lease does not exist, or a condition or check failed."),
+        (ExitCode.Usage, "Invalid arguments, input or configuration."),
+        (ExitCode.NotDone, "Not applied: the request failed and had no effect, or the command could not finish."),
+        (ExitCode.Unknown, "Outcome unknown: the write may or may not have been applied."),
+    ];
+
+    /// <summary>The topic of a command, such as "get" or "lease grant"; null if it has none.</summary>
+    public static HelpTopic? Of(string command) => command switch
+    {
+        "up" => new(
+            """
+            Starts one process per node on this machine, shows their state, and restarts any node that exits. The
+            cluster runs until you press Ctrl-C, and its data is kept for the next run. With the default ports, the
+            other commands find it without options.
+
+            Each node logs to node.log in its data directory. To deploy on several machines, use `node`.
+            """,
+            "recoverkv up",
+            "recoverkv up --nodes 5 --data /tmp/demo --fresh",
+            "recoverkv up --port 5051 --data second --set recoverkv.durability=os"),
+        "node" => new(
+            """
+            Runs in the foreground and logs to standard error. SIGTERM or SIGINT shuts the node down gracefully. The
+            settings are described in docs/configuration.md.
+            """,
+            "recoverkv node --config node1.conf",
+            "recoverkv node --config node1.conf --set recoverkv.data=/var/lib/recoverkv"),
+        "certs" => new(
+            """
+            Writes NAME.pem and NAME.key for each node and client, for use with the recoverkv.tls settings and with
+            --cert and --key. The CA is authority.pem and authority.key; it is created if DIR has none. Existing node
+            and client certificates of the same name are replaced.
+
+            Without --node and --client, creates certificates for node1, node2 and node3 on localhost, and for a client
+            named "client".
+            """,
+            "recoverkv certs tls",
+            "recoverkv certs tls --node a@10.0.0.1 --node b@10.0.0.2 --node c@10.0.0.3",
+            "recoverkv certs tls --client billing --days 90"),
+        "put" => new(
+            """
+            Prints the uid of the write (its position in the cluster's log) and, on a line that starts with "old", the
+            previous value if there was one.
+            """,
+            "recoverkv put greeting hello",
+            "recoverkv put service/web1 10.0.0.7:80 --ttl 30",
+            "recoverkv put config/app --file app.json"),
+        "get" => new(
+            """
+            Prints the value followed by a newline, or exits with code 1 if the key does not exist. Reads are
+            linearizable by default: they see every write that has been acknowledged.
+
+            Every write that changes something creates a new revision. Recent revisions stay readable; see `compact`.
+            """,
+            "recoverkv get greeting",
+            "recoverkv get greeting --with-uid",
+            "recoverkv get greeting --revision 18"),
+        "delete" => new(
+            """
+            Prints the uid of the write and the previous value; with --prefix, the number of deleted keys. Exits with
+            code 1 if there was nothing to delete. `del` is an alias.
+            """,
+            "recoverkv delete greeting",
+            "recoverkv delete --prefix sessions/"),
+        "scan" => new(
+            """
+            Prints one record per key, sorted by the bytes of the key. Select the keys with a prefix, or with --from and
+            --to.
+            """,
+            "recoverkv scan config/",
+            "recoverkv scan --from a --to m --limit 100 --keys",
+            "recoverkv scan users/ --count"),
+        "cas" => new(
+            """
+            The condition is either --uid or --absent. If it holds, writes the value and prints the uid of the write.
+            Otherwise writes nothing and exits with code 1.
+            """,
+            "recoverkv cas owner worker1 --absent",
+            "recoverkv cas greeting bye --uid 42"),
+        "incr" => new(
+            """
+            Prints the new value. A key that does not exist counts as 0.
+            """,
+            "recoverkv incr visits",
+            "recoverkv incr stock/apples --by -3"),
+        "txn" => new(
+            """
+            The input has the format of `etcdctl txn`: three sections, each of which ends with an empty line.
+
+              1. Comparisons of create, mod, ver, value or lease, such as mod("key") = "3".
+              2. The requests to run if all comparisons are true.
+              3. The requests to run otherwise.
+
+            The requests are put KEY VALUE, get KEY and del KEY, and accept options such as --prefix. The transaction is
+            atomic. The command prints SUCCESS or FAILURE and then the responses; FAILURE means exit code 1.
+            """,
+            "printf 'ver(\"k\") = \"0\"\\n\\nput k first\\n\\nget k\\n\\n' | recoverkv txn"),
+        "shell" => new(
+            """
+            Opens a prompt with line editing and history. Type "help" for the available commands. If standard input is
+            not a terminal, runs one command per line. The exit code is that of the last command that failed, or 0.
+            """,
+            "recoverkv shell",
+            "printf 'put a 1\\nget a\\n' | recoverkv shell"),
+        "watch" => new(
+            """
+            Prints one line per change until you press Ctrl-C. Each change is reported once, in revision order. If a
+            node fails, the watch resumes on another one.
+            """,
+            "recoverkv watch config/",
+            "recoverkv watch --only config/app --revision 18 --format ndjson",
+            "recoverkv watch config/ -- ./reload.sh"),
+        "lease" => new(
+            """
+            A lease has a time to live (TTL) and expires unless it is renewed. Attach keys to it with `put --lease ID`.
+            They are deleted when the lease expires or is revoked. Lease IDs are decimal numbers.
+            """,
+            "recoverkv lease grant 30 --id 7",
+            "recoverkv put service/web1 10.0.0.7:80 --lease 7",
+            "recoverkv lease keep-alive 7"),
+        "lease grant" => new(
+            """
+            The lease expires after SECONDS unless it is renewed with `lease keep-alive`.
+            """,
+            "recoverkv lease grant 30"),
+        "lease revoke" => new(
+            """
+            Exits with code 1 if the lease does not exist.
+            """,
+            "recoverkv lease revoke 7"),
+        "lease keep-alive" => new(
+            """
+            Renews the lease periodically until you press Ctrl-C. Exits with code 1 if the lease has expired or was
+            revoked.
+            """,
+            "recoverkv lease keep-alive 7",
+            "recoverkv lease keep-alive 7 --once"),
+        "lease list" => new(
+            """
+            Prints one line per lease: its ID, its TTL and the time left, in seconds.
+            """,
+            "recoverkv lease list"),
+        "lease show" => new(
+            """
+            Prints the lease's ID, its TTL and the time left, in seconds. Exits with code 1 if the lease does not exist.
+            """,
+            "recoverkv lease show 7 --keys"),
+        "lock" => new(
+            """
+            Waits for the lock, runs PROGRAM, releases the lock and exits with the program's exit code. Clients get the
+            lock in the order in which they request it. Without a program, prints the fencing token and the lock's key,
+            and holds the lock until you press Ctrl-C.
+
+            If the lock is lost, or its lease cannot be renewed and is about to expire, the program and its children
+            receive SIGTERM, then SIGKILL after a tenth of --ttl. A paused process can outlast its lease, so protect
+            external resources with the fencing token.
+            """,
+            "recoverkv lock nightly -- ./job.sh",
+            "recoverkv lock nightly --wait 0 --ttl 30 -- ./job.sh"),
+        "elect" => new(
+            """
+            Elects a leader among your own processes; this is unrelated to the cluster's sequencer. Candidates become
+            leader in the order in which they campaign.
+
+            Waits to become the leader, runs PROGRAM, resigns and exits with the program's exit code. Without a program,
+            prints the fencing token and the candidate's key, and leads until you press Ctrl-C. If leadership is lost,
+            the program is stopped as described for `lock`.
+            """,
+            "recoverkv elect scheduler 10.0.0.7:80 -- ./scheduler",
+            "recoverkv elect scheduler --observe"),
+        "load" => new(
+            """
+            Writes each record as a separate put, so the import is not atomic, but it can be run again after a failure.
+            If a key occurs more than once, the last record wins. Invalid lines are reported and skipped, and the exit
+            code is then 2.
+            """,
+            "recoverkv load data.tsv",
+            "find /usr -type f -printf '%p\\t%s\\n' | recoverkv load -"),
+        "dump" => new(
+            """
+            Writes the records sorted by key, in a format that `load` reads. Without --at-one-point, the output may
+            include writes made during the export. Records that the format cannot represent are reported and skipped,
+            and the exit code is then 2. For disaster recovery, use `backup`.
+            """,
+            "recoverkv dump data.ndjson --at-one-point",
+            "recoverkv dump --format csv"),
+        "status" => new(
+            """
+            Prints one line per node. The mode is one of:
+
+              ALIVE   In sync and serving requests.
+              READY   In sync, but currently without a sequencer (leader) or read lease.
+              ZOMBIE  Running, but not in sync; for example, still catching up.
+              DEAD    Not running or not reachable.
+
+            The epoch is the sequencer's term. A uid is a position in the log of writes: "uid" shows how far the node's
+            log reaches, "committed" how far it is committed, and "gap" how many writes the node is missing.
+            """,
+            "recoverkv status",
+            "recoverkv status --json",
+            "recoverkv status node2"),
+        "checkpoint" => new(
+            """
+            A checkpoint is a snapshot of a node's state on disk. On restart, the node replays only the part of its
+            journal that follows the checkpoint. Nodes also write checkpoints automatically.
+            """,
+            "recoverkv checkpoint",
+            "recoverkv checkpoint node2"),
+        "compact" => new(
+            """
+            Every write that changes something creates a new revision, and nodes keep recent ones for `get --revision`,
+            `scan --revision` and `watch --revision`.
+
+            After compaction, reads and watches at earlier revisions fail. Current values are not affected. Nodes also
+            compact their history automatically; see the recoverkv.history settings.
+            """,
+            "recoverkv compact 1000"),
+        "backup" => new(
+            """
+            The backup is a point-in-time snapshot that contains every write acknowledged before the command started.
+            The cluster keeps serving requests. FILE appears only once it is complete. See also `verify` and `restore`.
+            """,
+            "recoverkv backup monday.rkv",
+            "recoverkv backup monday.rkv --node node2"),
+        "verify" => new(
+            """
+            Reads the whole file, verifies its checksums and prints a summary. Exits with code 3 if the file is damaged
+            or incomplete. Does not need a running cluster.
+            """,
+            "recoverkv verify monday.rkv"),
+        "restore" => new(
+            """
+            Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. The cluster has a
+            new ID, so clients of the old cluster must reconnect. Existing data is never overwritten.
+            """,
+            "recoverkv restore monday.rkv restored",
+            "recoverkv restore monday.rkv restored --nodes a,b,c"),
+        "rescue" => new(
+            """
+            Use this when a majority of the nodes have lost their data. Stop all nodes and pass every data directory
+            that is left. The command builds a new cluster from the best one and reports which writes may be missing.
+
+            Start the new cluster with `up --data OUT`, or copy each node's directory to its machine. Read
+            docs/recovery.md first.
+            """,
+            "recoverkv rescue rescued data/node3 data/node1/damaged-*"),
+        "bench" => new(
+            """
+            By default, a benchmark starts a temporary three-node cluster. With --contact or RECOVERKV_CONTACT it uses a
+            running cluster instead, and leaves keys under bench/ and warm-/ there.
+
+            Every benchmark verifies the acknowledged writes. The exit code is 1 if any is missing or wrong, and 3 if
+            requests failed.
+            """,
+            "recoverkv bench multi",
+            "recoverkv bench mixed --reads 0.5 --html report.html"),
+        "bench simple" => new(
+            """
+            Writes each key once and then reads it back, one request at a time. This shows the latency of an otherwise
+            idle cluster.
+            """,
+            "recoverkv bench simple --count 5000"),
+        "bench multi" => new(
+            """
+            Writes each key once and then reads it back. This shows throughput and, with --kill, the pause that a node
+            failure causes.
+            """,
+            "recoverkv bench multi --callers 64",
+            "recoverkv bench multi --kill sequencer"),
+        "bench mixed" => new(
+            """
+            Writes all keys, then reads and overwrites them at random, and checks that no read is stale.
+            """,
+            "recoverkv bench mixed --reads 0.5 --duration 30",
+            "recoverkv bench mixed --rate 20000 --json -"),
+        "bench counter" => new(
+            """
+            All callers increment the same key. Checks that no increment is lost or applied twice.
+            """,
+            "recoverkv bench counter --count 100000"),
+        "bench watch" => new(
+            """
+            Writes at a fixed rate to many watched prefixes. Reports event latency and checks that each event arrives
+            once and in order.
+            """,
+            "recoverkv bench watch --watches 100 --rate 5000"),
+        "bench recovery" => new(
+            """
+            Writes keys, kills a node with SIGKILL, writes more keys and restarts the node. Reports the time for process
+            start, journal replay and catch-up. Always uses a temporary cluster.
+            """,
+            "recoverkv bench recovery",
+            "recoverkv bench recovery --all --count 1000000"),
+        "check" => new(
+            """
+            Runs the scenarios that clients of the original RecoverKV rely on: writes, reads, durability, recovery and
+            partitions. By default it uses the gRPC endpoint of `up`. Exits with code 1 if a check fails.
+
+            This command stops nodes and leaves test keys behind. Do not run it against a production cluster.
+            """,
+            "recoverkv check",
+            "recoverkv check --contact 127.0.0.1:4051"),
+        "stop" => new(
+            """
+            The node must run with recoverkv.chaos = on (`up --chaos`). Under `up`, it is restarted automatically. To
+            stop a node in production, send it SIGTERM.
+            """,
+            "recoverkv stop node2",
+            "recoverkv stop node1 --unclean"),
+        "partition" => new(
+            """
+            Simulates a network partition between NODE and the other nodes. The node must run with recoverkv.chaos = on
+            (`up --chaos`).
+            """,
+            "recoverkv partition node1",
+            "recoverkv partition node1 --reachable node2",
+            "recoverkv partition node1 --off"),
+        _ => null,
+    };
+}
