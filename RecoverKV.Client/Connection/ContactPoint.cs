@@ -14,7 +14,7 @@ internal sealed record ContactPoint(string Host, int Port)
         ContactPoint[] points = [.. texts.Select(Parse).Distinct()];
         return points.Length > 0
             ? points
-            : throw new ArgumentException("No contact point is given; one is needed, as host:port.");
+            : throw new ArgumentException("At least one contact point (host:port) is required.");
     }
 
     private static ContactPoint Parse(string text)
@@ -29,6 +29,6 @@ internal sealed record ContactPoint(string Host, int Port)
         }
 
         throw new ArgumentException(
-            $"'{text}' is no contact point; it must be host:port, as in 127.0.0.1:4053 or [::1]:4053.");
+            $"'{text}' is not a valid contact point; expected host:port, such as 127.0.0.1:4053 or [::1]:4053.");
     }
 }

@@ -10,6 +10,8 @@ internal static class Dialer
     // What waits in the system's buffers delays what is written later.
     private const int Buffer = 256 * 1024;
 
+    private const string NotANode = "the server is not a RecoverKV node";
+
     /// <summary>A connection that the node has welcomed.</summary>
     /// <exception cref="IOException">The node refused, with its words; or it could not be reached, as
     /// <see cref="SocketException"/> and <see cref="OperationCanceledException"/> tell too.</exception>
@@ -24,12 +26,7 @@ internal static class Dialer
             await socket.ConnectAsync(Hosts.Bare(node.Host), node.Port, limit.Token).ConfigureAwait(false);
             var stream = await SecureAsync(new NetworkStream(socket), node, tls, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(Knock.Longest);
-            await Greeting.SendAsync(stream, new Knock(Role.Client).Encode(), limit.Token).ConfigureAwait(false);
-            var answer = await Greeting.ReceiveAsync(stream, incoming, limit.Token).ConfigureAwait(false)
-                ?? throw new IOException("it closes the connection");
-            var welcome = Welcome.Decode(answer)
-                ?? throw new IOException("it is no node of RecoverKV that this client knows");
-            if (welcome.Version != Knock.Version) throw new IOException($"it refuses: {welcome.Refusal}");
+            await HandshakeAsync(stream, incoming, limit.Token).ConfigureAwait(false);
             // The largest that any node may have: answers go up to the node's own frame.
             incoming.Longest = ClientLimits.FrameBytesMost;
             return new FrameLink(socket, stream, strand, incoming);
@@ -41,25 +38,56 @@ internal static class Dialer
         }
     }
 
+    private static async Task HandshakeAsync(Stream stream, FrameReader incoming, CancellationToken limit)
+    {
+        await Greeting.SendAsync(stream, new Knock(Role.Client).Encode(), limit).ConfigureAwait(false);
+        byte[] response;
+        try
+        {
+            response = await Greeting.ReceiveAsync(stream, incoming, limit).ConfigureAwait(false)
+                ?? throw new IOException("the server closed the connection during the handshake");
+        }
+        catch (InvalidDataException e)
+        {
+            throw new IOException(NotANode, e);
+        }
+
+        var failure = Welcome.Decode(response) switch
+        {
+            { Version: Knock.Version } => null,
+            { Refusal: Welcome.OlderRelease } => Welcome.OlderRelease,
+            // Other protocols' bytes can decode as a refusal by accident, but a node always gives a reason in words.
+            { Refusal: var reason } when reason.Any(char.IsAsciiLetter) => $"the node refused the connection: {reason}",
+            _ => NotANode,
+        };
+        if (failure is not null) throw new IOException(failure);
+    }
+
     private static async Task<Stream> SecureAsync(
         Stream stream, ContactPoint node, TlsOptions? tls, CancellationToken limit)
     {
         if (tls is null) return stream;
+        var host = Hosts.Bare(node.Host);
+        Secured secured;
         try
         {
-            var host = Hosts.Bare(node.Host);
-            var secured = await Credentials.Load(tls.Authority, tls.Certificate, tls.Key)
+            secured = await Credentials.Load(tls.Authority, tls.Certificate, tls.Key)
                 .ConnectAsync(stream, host, limit)
                 .ConfigureAwait(false);
-            using var shown = secured.Certificate;
-            var objection = secured.Objection ?? Credentials.WhyNotHost(shown!, host);
-            if (objection is null) return secured.Stream;
-            await secured.Stream.DisposeAsync().ConfigureAwait(false);
-            throw new IOException($"{node} is not believed: {objection}");
         }
         catch (BadCredentialsException e)
         {
             throw new IOException($"{e.Path}: {e.Message}", e);
         }
+        catch (IOException e)
+        {
+            throw new IOException($"{e.Message.TrimEnd('.')}; check that the node has recoverkv.tls.mode = on", e);
+        }
+
+        using var shown = secured.Certificate;
+        var objection = secured.Objection ?? Credentials.WhyNotHost(shown!, host);
+        if (objection is null) return secured.Stream;
+        await secured.Stream.DisposeAsync().ConfigureAwait(false);
+        throw new IOException($"{node} is not trusted: {objection}");
     }
 }

@@ -144,7 +144,7 @@ internal sealed class NodeConnection : ILinkListener
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException
             or InvalidDataException)
         {
-            failure = e is OperationCanceledException ? "it does not answer" : e.Message;
+            failure = e is OperationCanceledException ? "the connection attempt timed out" : e.Message.TrimEnd('.');
         }
 
         IClientMessage[] waiting;

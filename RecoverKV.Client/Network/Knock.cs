@@ -97,6 +97,13 @@ internal sealed record Knock(
 internal sealed record Welcome(
     int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default)
 {
+    /// <summary>The refusal that a node of a release without this handshake is taken to have given.</summary>
+    internal const string OlderRelease =
+        "the node speaks the protocol of an older release; upgrade the nodes (see docs/upgrading.md)";
+
+    // Such a node expects Akka.Remote's handshake, and answers anything else with Akka's DISASSOCIATE instruction.
+    private static ReadOnlySpan<byte> Disassociate => [0x12, 0x02, 0x08, 0x02];
+
     internal byte[] Encode()
     {
         var writer = new WireWriter();
@@ -111,6 +118,7 @@ internal sealed record Welcome(
     /// <summary>Null if the frame is none.</summary>
     internal static Welcome? Decode(byte[] frame)
     {
+        if (Disassociate.SequenceEqual(frame)) return new Welcome(0, OlderRelease);
         var refusal = "";
         long version = 0;
         ReadOnlyMemory<byte> nonce = default, proof = default;

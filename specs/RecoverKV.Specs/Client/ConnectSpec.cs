@@ -1,6 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using RecoverKV.Client;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Specs.Client;
 
@@ -24,7 +28,7 @@ public sealed class ConnectSpec
         var e = await Assert.ThrowsAsync<ArgumentException>(
             () => RecoverKvClient.ConnectAsync(["127.0.0.1:4053", point]));
 
-        Assert.Contains($"'{point}' is no contact point", e.Message, StringComparison.Ordinal);
+        Assert.Contains($"'{point}' is not a valid contact point", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -75,19 +79,56 @@ public sealed class ConnectSpec
     }
 
     [Fact]
-    public async Task What_is_no_node_is_named_with_what_it_did()
+    public async Task A_node_of_release_57aae5b_is_recognized()
     {
-        using var other = new TcpListener(IPAddress.Loopback, 0);
-        other.Start();
-        var taken = other.AcceptSocketAsync();
-        var point = $"127.0.0.1:{((IPEndPoint)other.LocalEndpoint).Port}";
-        var search = RecoverKvClient.ConnectAsync([point], Short);
-        using var socket = await taken;
-        await socket.SendAsync("\u0003\0\0\0abc"u8.ToArray());
+        // What such a node sends in response to this client's handshake, before it closes the connection.
+        var reason = await ReasonAsync(Convert.FromHexString("0400000012020802"), Short);
 
-        var e = await Assert.ThrowsAsync<NotDoneException>(() => search);
-        Assert.StartsWith(
-            $"No node answered at {point} within 1 s: it is no node", e.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            "the node speaks the protocol of an older release; upgrade the nodes (see docs/upgrading.md).", reason);
+    }
+
+    [Theory]
+    [InlineData("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")]
+    [InlineData("SSH-2.0-server\r\n")]
+    [InlineData("\u0015\u0003\u0003\0\u0002\u0002\u0046")] // A TLS alert.
+    [InlineData("\u0003\0\0\0abc")] // A frame that is not Protobuf.
+    [InlineData("\0\0\0\0")] // An empty frame.
+    [InlineData("\u0004\0\0\0\u0012\u0002\u0001\u0007")] // A refusal that consists of control characters.
+    public async Task A_server_of_another_protocol_is_reported_without_its_bytes(string response) => Assert.Equal(
+        "the server is not a RecoverKV node.", await ReasonAsync(Encoding.Latin1.GetBytes(response), Short));
+
+    [Fact]
+    public async Task A_server_that_closes_the_connection_is_reported() =>
+        Assert.Equal("the server closed the connection during the handshake.", await ReasonAsync([], Short));
+
+    [Fact]
+    public async Task The_reason_of_a_refusal_is_passed_on()
+    {
+        var refusal = new Welcome(0, "too many connections").Encode();
+
+        var reason = await ReasonAsync([(byte)refusal.Length, 0, 0, 0, .. refusal], Short);
+
+        Assert.Equal("the node refused the connection: too many connections.", reason);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")]
+    public async Task A_server_without_tls_is_reported_to_a_client_with_tls(string response)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var ca = new CertificateRequest("CN=ca", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var folder = new TemporaryFolder();
+        var file = Path.Combine(folder.Path, "ca.pem");
+        await File.WriteAllTextAsync(file, ca.ExportCertificatePem());
+
+        var reason = await ReasonAsync(
+            Encoding.Latin1.GetBytes(response), Short with { Tls = new() { Authority = file } });
+
+        Assert.Matches(
+            @"^the TLS handshake failed: [ -~]+; check that the node has recoverkv\.tls\.mode = on\.$", reason);
     }
 
     [Fact]
@@ -98,5 +139,34 @@ public sealed class ConnectSpec
         await cancel.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => search);
+    }
+
+    /// <summary>Why a client cannot connect to a server that answers each connection with these bytes and closes
+    /// it.</summary>
+    private static async Task<string> ReasonAsync(byte[] response, RecoverKvClientOptions options)
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        using var stop = new CancellationTokenSource();
+        var serving = ServeAsync();
+        var point = $"127.0.0.1:{((IPEndPoint)server.LocalEndpoint).Port}";
+
+        var e = await Assert.ThrowsAsync<NotDoneException>(() => RecoverKvClient.ConnectAsync([point], options));
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+        var prefix = $"No node answered at {point} within 1 s: ";
+        Assert.StartsWith(prefix, e.Message, StringComparison.Ordinal);
+        return e.Message[prefix.Length..];
+
+        async Task ServeAsync()
+        {
+            while (true)
+            {
+                using var socket = await server.AcceptSocketAsync(stop.Token);
+                await socket.ReceiveAsync(new byte[16 * 1024], stop.Token);
+                await socket.SendAsync(response, stop.Token);
+            }
+        }
     }
 }
