@@ -37,7 +37,7 @@ internal sealed class CommandLimits
 
     private InvalidRequestException? Broken(Transaction transaction, int depth)
     {
-        if (depth == 0) return new($"Transactions are nested {CommandCodec.Depth} deep at most.");
+        if (depth == 0) return new($"Transactions can be nested at most {CommandCodec.Depth} levels deep.");
         _elements += transaction.Conditions.Count + transaction.Then.Count + transaction.Else.Count;
         if (_elements > CommandCodec.Elements)
             return new($"The transaction has more than {CommandCodec.Elements} conditions and operations.");
@@ -51,9 +51,9 @@ internal sealed class CommandLimits
     private InvalidRequestException? Broken(Condition condition)
     {
         if (condition.Target is < ConditionTarget.Version or > ConditionTarget.Lease)
-            return new($"A condition cannot look at {condition.Target}.");
+            return new($"Invalid condition target: {condition.Target}.");
         if (condition.Comparison is < Comparison.Equal or > Comparison.NotEqual)
-            return new($"There is no comparison {condition.Comparison}.");
+            return new($"Invalid comparison: {condition.Comparison}.");
         _bytes += condition.Value.Length;
         return Limits.Broken(condition.Value, _view) ?? Count(condition.Range);
     }
@@ -83,7 +83,7 @@ internal sealed class CommandLimits
         }
     }
 
-    private static InvalidRequestException Null(string what) => new($"A transaction has a null {what}.");
+    private static InvalidRequestException Null(string what) => new($"The transaction contains a null {what}.");
 
     private InvalidRequestException? Count(KeyRange range)
     {
@@ -95,7 +95,7 @@ internal sealed class CommandLimits
     private static InvalidRequestException? Broken(long timeToLive) =>
         timeToLive is > 0 and <= ClientLimits.TimeToLive
             ? null
-            : new($"The time to live is {timeToLive} ms; it must be 1 to {ClientLimits.TimeToLive}.");
+            : new($"The time to live is {timeToLive} ms; expected 1 to {ClientLimits.TimeToLive} ms.");
 
-    private static InvalidRequestException NoLease(long id) => new($"There is no lease {id}; their ids are above 0.");
+    private static InvalidRequestException NoLease(long id) => new($"Invalid lease id {id}; ids are positive.");
 }

@@ -1,97 +1,112 @@
 namespace RecoverKV.Client;
 
-/// <summary>Any failure of a call. The message is one line that a person can act on.</summary>
+/// <summary>
+/// The base class of the errors that a <see cref="RecoverKvClient"/> reports. The message is a single line meant for a
+/// person.
+/// </summary>
 public class RecoverKvException : Exception
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public RecoverKvException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>The call was not done, and will not be: nothing was changed.</summary>
+/// <summary>The request was not applied and never will be. Nothing was changed.</summary>
 public class NotDoneException : RecoverKvException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public NotDoneException(string message, Exception? inner = null) : base(message, inner) { }
 
     /// <summary>Whether a node declined an order, rather than nobody being there to do it.</summary>
     internal bool Refused { get; init; }
 }
 
-/// <summary>The write would add data, for which a node has no room in its memory or on its disk; not done. Deletions
-/// are done, and writes again when there is room.</summary>
+/// <summary>
+/// The write was not applied because it would add data and a node is out of memory or disk space. Deletions still
+/// succeed, and other writes succeed again once space is available.
+/// </summary>
 public sealed class StoreFullException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public StoreFullException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>There is no such lease, or not any more; not done.</summary>
+/// <summary>
+/// The request was not applied because the lease does not exist. It may have expired or been revoked.
+/// </summary>
 public sealed class LeaseUnknownException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public LeaseUnknownException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>There is a lease with the id that was asked for; not done.</summary>
+/// <summary>The lease was not granted because a lease with the requested id already exists.</summary>
 public sealed class LeaseExistsException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public LeaseExistsException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>History does not reach back to the revision that was asked for; not done.</summary>
+/// <summary>The request was not applied because the requested revision has been compacted.</summary>
 public sealed class CompactedException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>
+    /// Creates the exception with a one-line message, the oldest available revision and an optional cause.
+    /// </summary>
     public CompactedException(string message, long firstRevision = 0, Exception? inner = null) : base(message, inner) =>
         FirstRevision = firstRevision;
 
-    /// <summary>The first revision that can still be read, and watched from; 0 if it is not known.</summary>
+    /// <summary>The oldest revision that can still be read and watched, or 0 if it is unknown.</summary>
     public long FirstRevision { get; }
 }
 
-/// <summary>There is no such revision yet; not done.</summary>
+/// <summary>The request was not applied because the requested revision does not exist yet.</summary>
 public sealed class RevisionUnknownException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public RevisionUnknownException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>The value, or the lease, of a key that is absent was to be kept; not done.</summary>
+/// <summary>The write was not applied because it keeps the value or the lease of a key that does not exist.</summary>
 public sealed class KeyUnknownException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public KeyUnknownException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>The key's value is no decimal number of 64 bits, or would not be one any more; not done.</summary>
+/// <summary>
+/// The increment was not applied because the value is not a decimal 64-bit integer, or the sum would overflow.
+/// </summary>
 public sealed class NotANumberException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public NotANumberException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>A lock, or the leadership of an election, was another one's for as long as was to be waited; not
-/// done.</summary>
+/// <summary>
+/// A lock or the leadership of an election was not acquired because another client held it for the whole wait.
+/// </summary>
 public sealed class TakenException : NotDoneException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public TakenException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
 /// <summary>
-/// The write may or may not have been done, or may still be done: it may wait in the log for its commit. The client
-/// does not send it any more.
+/// The outcome of a write is unknown. It may or may not have been applied, and it may still be applied later if it is
+/// in the log waiting to be committed. The client no longer retries it.
 /// </summary>
 public sealed class OutcomeUnknownException : RecoverKvException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public OutcomeUnknownException(string message, Exception? inner = null) : base(message, inner) { }
 }
 
-/// <summary>The request breaks a limit of the store (empty or oversized key, oversized value); not done.</summary>
+/// <summary>
+/// The request was not applied because it is invalid or exceeds a limit, for example with an empty key, or a key or
+/// value that is too large.
+/// </summary>
 public sealed class InvalidRequestException : RecoverKvException
 {
-    /// <summary>With a message of one line.</summary>
+    /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public InvalidRequestException(string message, Exception? inner = null) : base(message, inner) { }
 }

@@ -3,47 +3,47 @@ using System.Text;
 namespace RecoverKV.Client;
 
 /// <summary>
-/// A key of the store: a non-empty sequence of bytes, usually the UTF-8 form of a string.
-/// Immutable, compared byte by byte; safe to share between threads. The memory that it wraps must not change.
+/// A key: a non-empty sequence of bytes, usually a string encoded as UTF-8. Keys are immutable and thread-safe, and are
+/// compared byte by byte. Do not modify the memory that a key wraps.
 /// </summary>
 public readonly struct Key : IEquatable<Key>, IComparable<Key>
 {
     private readonly int _hash;
 
-    /// <summary>Wraps <paramref name="bytes"/> without copying them.</summary>
+    /// <summary>Creates a key that wraps <paramref name="bytes"/> without copying them.</summary>
     public Key(ReadOnlyMemory<byte> bytes) => (Bytes, _hash) = (bytes, HashOf(bytes.Span));
 
-    /// <summary>The UTF-8 form of <paramref name="text"/>.</summary>
+    /// <summary>Creates a key from <paramref name="text"/>, encoded as UTF-8.</summary>
     public Key(string text) : this(Encoding.UTF8.GetBytes(text)) { }
 
     /// <summary>The bytes of the key.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
-    /// <summary>The number of bytes.</summary>
+    /// <summary>The length of the key in bytes.</summary>
     public int Length => Bytes.Length;
 
-    /// <summary>The UTF-8 form of <paramref name="text"/>.</summary>
+    /// <summary>Converts a string to a key by encoding it as UTF-8.</summary>
     public static implicit operator Key(string text) => new(text);
 
-    /// <summary>A key of these bytes, which are not copied.</summary>
+    /// <summary>Converts an array to a key without copying it.</summary>
     public static implicit operator Key(byte[] bytes) => new(bytes);
 
-    /// <summary>Same bytes.</summary>
+    /// <summary>Returns whether two keys have the same bytes.</summary>
     public static bool operator ==(Key left, Key right) => left.Equals(right);
 
-    /// <summary>Other bytes.</summary>
+    /// <summary>Returns whether two keys have different bytes.</summary>
     public static bool operator !=(Key left, Key right) => !left.Equals(right);
 
-    /// <summary>Byte order.</summary>
+    /// <summary>Returns whether the left key sorts before the right key in byte order.</summary>
     public static bool operator <(Key left, Key right) => left.CompareTo(right) < 0;
 
-    /// <summary>Byte order.</summary>
+    /// <summary>Returns whether the left key sorts before the right key in byte order, or equals it.</summary>
     public static bool operator <=(Key left, Key right) => left.CompareTo(right) <= 0;
 
-    /// <summary>Byte order.</summary>
+    /// <summary>Returns whether the left key sorts after the right key in byte order.</summary>
     public static bool operator >(Key left, Key right) => left.CompareTo(right) > 0;
 
-    /// <summary>Byte order.</summary>
+    /// <summary>Returns whether the left key sorts after the right key in byte order, or equals it.</summary>
     public static bool operator >=(Key left, Key right) => left.CompareTo(right) >= 0;
 
     /// <inheritdoc/>
@@ -63,12 +63,12 @@ public readonly struct Key : IEquatable<Key>, IComparable<Key>
         return hash.ToHashCode();
     }
 
-    /// <summary>Compares byte by byte, as unsigned numbers.</summary>
+    /// <summary>Compares this key with another lexicographically, treating bytes as unsigned.</summary>
     public int CompareTo(Key other) => Bytes.Span.SequenceCompareTo(other.Bytes.Span);
 
-    /// <summary>A copy in memory of its own, for keeping beyond the buffer that this key was read from.</summary>
+    /// <summary>Returns a copy with its own memory, which can outlive the buffer that this key was read from.</summary>
     public Key Detach() => new(Bytes.ToArray());
 
-    /// <summary>The key read as UTF-8; bytes that are no UTF-8 show as replacement characters.</summary>
+    /// <summary>Decodes the key as UTF-8. Invalid bytes become replacement characters.</summary>
     public override string ToString() => Encoding.UTF8.GetString(Bytes.Span);
 }

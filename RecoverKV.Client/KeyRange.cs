@@ -1,32 +1,36 @@
 namespace RecoverKV.Client;
 
-/// <summary>Keys from one on and up to another, by their bytes. Immutable; safe to share between threads. The default
-/// is all keys. The memory that it wraps must not change.</summary>
+/// <summary>
+/// A range of keys in byte order, with an inclusive start and an exclusive end. The default value contains all keys.
+/// Ranges are immutable and thread-safe. Do not modify the memory that a range wraps.
+/// </summary>
 public readonly struct KeyRange
 {
     private KeyRange(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to) => (From, To) = (from, to);
 
-    /// <summary>All keys.</summary>
+    /// <summary>The range that contains all keys.</summary>
     public static KeyRange All => default;
 
-    /// <summary>Keys at or above this are in it; every key is at or above an empty one.</summary>
+    /// <summary>The inclusive start of the range. If it is empty, the range has no lower bound.</summary>
     public ReadOnlyMemory<byte> From { get; }
 
-    /// <summary>Keys below this are in it; null if there is no such bound.</summary>
+    /// <summary>The exclusive end of the range, or null if the range has no upper bound.</summary>
     public ReadOnlyMemory<byte>? To { get; }
 
-    /// <summary>The keys from one on, itself included, up to another, that one not.</summary>
-    /// <param name="from">Null for the first key that there is.</param>
-    /// <param name="to">Null for the end of all keys.</param>
-    /// <exception cref="ArgumentException">The end is before the begin.</exception>
+    /// <summary>
+    /// Creates the range of keys from <paramref name="from"/> up to, but not including, <paramref name="to"/>.
+    /// </summary>
+    /// <param name="from">The inclusive start, or null for no lower bound.</param>
+    /// <param name="to">The exclusive end, or null for no upper bound.</param>
+    /// <exception cref="ArgumentException">The end sorts before the start.</exception>
     public static KeyRange Between(Key? from, Key? to)
     {
         if (from is { } first && to is { } end && end < first)
-            throw new ArgumentException($"The range ends at {end}, before its begin {first}.", nameof(to));
+            throw new ArgumentException($"The end of the range ({end}) is before its start ({first}).", nameof(to));
         return new KeyRange(from?.Bytes ?? default, to?.Bytes);
     }
 
-    /// <summary>The keys that begin with these bytes.</summary>
+    /// <summary>Creates the range of all keys that start with <paramref name="prefix"/>.</summary>
     public static KeyRange Prefix(Key prefix)
     {
         var bytes = prefix.Bytes.Span;
@@ -39,10 +43,10 @@ public readonly struct KeyRange
         return new KeyRange(prefix.Bytes, end);
     }
 
-    /// <summary>One key.</summary>
+    /// <summary>Creates the range that contains only <paramref name="key"/>.</summary>
     public static KeyRange Only(Key key) => new(key.Bytes, After(key));
 
-    /// <summary>Whether the key is in it.</summary>
+    /// <summary>Returns whether the range contains <paramref name="key"/>.</summary>
     public bool Contains(Key key) => IsAtOrAboveFrom(key.Bytes.Span) && IsBelowTo(key.Bytes.Span);
 
     /// <summary>What is left of it behind a key, in the direction of a scan.</summary>

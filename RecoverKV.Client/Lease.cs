@@ -3,11 +3,14 @@ using RecoverKV.Client.Leases;
 namespace RecoverKV.Client;
 
 /// <summary>
-/// A lease: keys that were put with it are deleted when it ends. It ends when this is disposed, or when the nodes have
-/// not heard of it for its time to live, as after the death of this process. Thread-safe.
+/// A lease. The keys attached to it are deleted when it is revoked or expires. Disposing this object revokes the lease.
+/// The lease expires if it is not renewed within its time to live, for example after this process has died. This class
+/// is thread-safe.
 /// </summary>
-/// <remarks>A process that stands still, for a garbage collection or with its whole machine, does not see its lease
-/// end: whoever relies on one for the right to change something elsewhere needs a fencing token, too.</remarks>
+/// <remarks>
+/// A process that is paused, by garbage collection or with its whole machine, does not notice that its lease has
+/// expired. If a lease grants the right to change something outside the cluster, use a fencing token as well.
+/// </remarks>
 public sealed class Lease : IAsyncDisposable
 {
     private readonly RecoverKvClient _client;
@@ -16,22 +19,26 @@ public sealed class Lease : IAsyncDisposable
 
     internal Lease(RecoverKvClient client, KeptLease kept) => (_client, _kept) = (client, kept);
 
-    /// <summary>Its id, above 0.</summary>
+    /// <summary>The id of the lease. It is always positive.</summary>
     public long Id => _kept.Id;
 
-    /// <summary>For how long it lives without being kept alive.</summary>
+    /// <summary>How long the lease lasts without being renewed.</summary>
     public TimeSpan TimeToLive => TimeSpan.FromMilliseconds(_kept.TimeToLive);
 
-    /// <summary>Cancelled when the lease cannot be relied on any more: the nodes do not know it, may have ended it
-    /// since they were heard last, or it was disposed, or its client. This is said before the nodes can end
-    /// it.</summary>
+    /// <summary>
+    /// A token that is cancelled when you can no longer rely on the lease: the nodes do not know it, it may expire
+    /// because it could not be renewed, or the lease or its client was disposed. The token is cancelled before the
+    /// nodes can expire the lease.
+    /// </summary>
     public CancellationToken Lost => _kept.Token;
 
     /// <summary>What it was for has ended before it: it cannot be relied on any more.</summary>
     internal void Lose() => _client.Lose(_kept);
 
-    /// <summary>Ends the lease; its keys are deleted. Failures are not told: it ends by itself, once its time to live
-    /// is over.</summary>
+    /// <summary>
+    /// Revokes the lease, which deletes its keys. A failure is not reported; the lease then expires after its time to
+    /// live.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 0) await _client.EndAsync(_kept).ConfigureAwait(false);

@@ -16,18 +16,18 @@ internal static class Limits
         long total = 64;
         bytes = 0;
         if (operations.Length is 0 or > ClientLimits.Operations)
-            return new($"The write has {operations.Length} operations; it must have 1 to {ClientLimits.Operations}.");
+            return new($"The write has {operations.Length} operations; expected 1 to {ClientLimits.Operations}.");
         for (var i = 0; i < operations.Length; i++)
         {
             var operation = operations[i];
             if (Broken(operation.Key, view) is { } broken) return broken;
             if (operation.Kind is < OperationKind.Put or > OperationKind.Increment)
-                return new($"There is no operation {operation.Kind} on a key.");
+                return new($"Invalid operation kind for a key: {operation.Kind}.");
             if (operation.Kind is OperationKind.Delete or OperationKind.Check && !operation.Value.IsEmpty)
-                return new($"An operation {operation.Kind} has no value.");
+                return new($"A {operation.Kind} operation must not have a value.");
             if (Broken(operation.Value, view) is { } tooLong) return tooLong;
             if (operation.ExpectedUid < 0)
-                return new($"There is no uid {operation.ExpectedUid}; 0 stands for an absent key.");
+                return new($"Invalid uid {operation.ExpectedUid}; expected a positive uid, or 0 for an absent key.");
             total += operation.Key.Length + operation.Value.Length + 32;
         }
 
@@ -40,16 +40,16 @@ internal static class Limits
     internal static InvalidRequestException? TooLong(long bytes, ClusterView view)
     {
         var most = Math.Min(view.MaxWriteBytes, MessageBytes(view));
-        return bytes > most ? new($"The write has {bytes} bytes; at most {most} are allowed together.") : null;
+        return bytes > most ? new($"The write has {bytes} bytes; at most {most} are allowed in total.") : null;
     }
 
     internal static InvalidRequestException? Broken(
         IReadOnlyList<Key> keys, ReadConsistency consistency, ClusterView view)
     {
         if (consistency is < ReadConsistency.Linearizable or > ReadConsistency.Available)
-            return new($"There is no consistency {consistency}.");
+            return new($"Invalid consistency level: {consistency}.");
         if (keys.Count > ClientLimits.KeysOfRead)
-            return new($"The read has {keys.Count} keys; at most {ClientLimits.KeysOfRead} are allowed together.");
+            return new($"The read has {keys.Count} keys; at most {ClientLimits.KeysOfRead} are allowed.");
         long total = 16;
         for (var i = 0; i < keys.Count; i++)
         {
@@ -59,7 +59,7 @@ internal static class Limits
 
         var most = MessageBytes(view);
         return total > most
-            ? new($"The keys of the read have {total} bytes; at most {most} are allowed together.")
+            ? new($"The keys of the read have {total} bytes; at most {most} are allowed in total.")
             : null;
     }
 
@@ -83,17 +83,17 @@ internal static class Limits
         if (Math.Max(range.From.Length, range.To?.Length ?? 0) - 1 > view.MaxKeyBytes)
             return new($"A bound of the range has more than {view.MaxKeyBytes} bytes.");
         return range.To is { } to && to.Span.SequenceCompareTo(range.From.Span) < 0
-            ? new("The range ends before its begin.")
+            ? new("The end of the range is before its start.")
             : null;
     }
 
     internal static InvalidRequestException? Broken(RangeQuery query, ClusterView view)
     {
-        if (query.SortBy is < SortTarget.Key or > SortTarget.Value) return new($"Nothing is sorted by {query.SortBy}.");
-        if (query.Limit < 0) return new($"The limit is {query.Limit}; 0 stands for none.");
+        if (query.SortBy is < SortTarget.Key or > SortTarget.Value) return new($"Invalid sort target: {query.SortBy}.");
+        if (query.Limit < 0) return new($"Invalid limit {query.Limit}; expected a positive number, or 0 for no limit.");
         return query.Revision < 0 ? NoRevision(query.Revision) : Broken(query.Range, view);
     }
 
     internal static InvalidRequestException NoRevision(long revision) =>
-        new($"There is no revision {revision}; they begin with 1.");
+        new($"Invalid revision {revision}; revisions start at 1.");
 }

@@ -2,10 +2,12 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
 
-/// <summary>A range as it was in one revision.</summary>
-/// <param name="Revision">That revision. A watch that goes on from here begins with the next one.</param>
-/// <param name="Items">The keys in the order asked for; empty if only their number was.</param>
-/// <param name="Count">If only their number was asked for, how many keys there are, whatever the limit; else how many
-/// <paramref name="Items"/> has.</param>
-/// <param name="More">There are more than the limit let in.</param>
+/// <summary>The contents of a range at one revision.</summary>
+/// <param name="Revision">The revision that was read. To follow later changes, start a watch at the next
+/// revision.</param>
+/// <param name="Items">The keys in the requested order. The list is empty with
+/// <see cref="RangeQuery.CountOnly"/>.</param>
+/// <param name="Count">With <see cref="RangeQuery.CountOnly"/>, the number of keys, regardless of the limit. Otherwise,
+/// the length of <paramref name="Items"/>.</param>
+/// <param name="More">Whether the limit left out further keys.</param>
 public sealed record RangeResult(long Revision, IReadOnlyList<KeyValue> Items, long Count, bool More);

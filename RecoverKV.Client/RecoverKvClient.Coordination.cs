@@ -4,67 +4,99 @@ using RecoverKV.Client.Coordination;
 
 namespace RecoverKV.Client;
 
-/// <summary>Locks, elections and barriers, made of leases, transactions and watches.</summary>
+// Locks, elections and barriers, built from leases, transactions and watches.
 public sealed partial class RecoverKvClient
 {
     /// <summary>
-    /// Waits for a lock and returns when it is had: <c>await using var held = await client.LockAsync("jobs/7");</c>.
-    /// Who comes first has it first. It is free again when it is disposed, or when this process has died.
+    /// Waits for a distributed lock and acquires it: <c>await using var held = await client.LockAsync("jobs/7");</c>.
+    /// Clients acquire the lock in the order in which they asked for it.
     /// </summary>
-    /// <param name="name">Its name. The store has a key for each who has it or waits, which begins with the name and a
+    /// <param name="name">The name of the lock. The holder and each waiter own a key that starts with the name and a
     /// slash.</param>
-    /// <param name="options">10 seconds to live, and to be waited for as long as it takes, if left out.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <remarks>What it promises, and what not while a process stands still, is said with
-    /// <see cref="HeldLock"/>.</remarks>
-    /// <exception cref="TakenException">Others had it for as long as was to be waited.</exception>
-    /// <exception cref="LeaseUnknownException">The lease ended while it waited: no node was heard for too
-    /// long.</exception>
+    /// <param name="options">The time to live and the longest wait. By default the time to live is 10 seconds and the
+    /// wait is unlimited.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The lock. It is released when it is disposed, or when its lease expires after this process has
+    /// died.</returns>
+    /// <exception cref="TakenException">Another client still held the lock after
+    /// <see cref="LockOptions.Wait"/>.</exception>
+    /// <exception cref="LeaseUnknownException">The lease expired during the wait, because no node could be reached for
+    /// too long.</exception>
+    /// <remarks>
+    /// See <see cref="HeldLock"/> for what a lock guarantees, and what it cannot guarantee while a process is paused.
+    /// </remarks>
     public async Task<HeldLock> LockAsync(
         string name, LockOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return new HeldLock(
-            await Place.TakeAsync(this, name, default, options ?? new(), cancellationToken).ConfigureAwait(false));
+        var place = await Place.TakeAsync(this, name, default, options ?? new(), isElection: false, cancellationToken)
+            .ConfigureAwait(false);
+        return new HeldLock(place);
     }
 
-    /// <summary>Stands for election, and returns when it is won. Who stands first leads first.</summary>
-    /// <param name="name">The election's name. The store has a key for each who leads or waits, which begins with the
-    /// name and a slash; so a name is either a lock's or an election's.</param>
-    /// <param name="value">What all who observe the election shall know, such as an address.</param>
-    /// <param name="options">As with <see cref="LockAsync"/>.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="TakenException">Others led for as long as was to be waited.</exception>
-    /// <exception cref="LeaseUnknownException">The lease ended while it waited: no node was heard for too
-    /// long.</exception>
+    /// <summary>
+    /// Joins an election and waits until this client is the leader. Candidates become leader in the order in which they
+    /// joined.
+    /// </summary>
+    /// <param name="name">The name of the election. The leader and each waiting candidate own a key that starts with
+    /// the name and a slash, so do not use the same name for a lock and an election.</param>
+    /// <param name="value">The value to announce to observers of the election, such as an address.</param>
+    /// <param name="options">The time to live and the longest wait. By default the time to live is 10 seconds and the
+    /// wait is unlimited.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The leadership. Dispose it to resign.</returns>
+    /// <exception cref="TakenException">Another client was still the leader after
+    /// <see cref="LockOptions.Wait"/>.</exception>
+    /// <exception cref="LeaseUnknownException">The lease expired during the wait, because no node could be reached for
+    /// too long.</exception>
     public async Task<Leadership> CampaignAsync(
         string name, ReadOnlyMemory<byte> value, LockOptions? options = null,
         CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return new Leadership(
-            this, await Place.TakeAsync(this, name, value, options ?? new(), cancellationToken).ConfigureAwait(false));
+        var place = await Place.TakeAsync(this, name, value, options ?? new(), isElection: true, cancellationToken)
+            .ConfigureAwait(false);
+        return new Leadership(this, place);
     }
 
-    /// <summary>Stands for election with the UTF-8 form of a string; else as above.</summary>
-    /// <inheritdoc cref="CampaignAsync(string, ReadOnlyMemory{byte}, LockOptions, CancellationToken)"/>
+    /// <summary>
+    /// Joins an election with a string value and waits until this client is the leader. Candidates become leader in the
+    /// order in which they joined.
+    /// </summary>
+    /// <param name="name">The name of the election. The leader and each waiting candidate own a key that starts with
+    /// the name and a slash, so do not use the same name for a lock and an election.</param>
+    /// <param name="value">The value to announce to observers of the election, such as an address, encoded as
+    /// UTF-8.</param>
+    /// <param name="options">The time to live and the longest wait. By default the time to live is 10 seconds and the
+    /// wait is unlimited.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The leadership. Dispose it to resign.</returns>
+    /// <exception cref="TakenException">Another client was still the leader after
+    /// <see cref="LockOptions.Wait"/>.</exception>
+    /// <exception cref="LeaseUnknownException">The lease expired during the wait, because no node could be reached for
+    /// too long.</exception>
     public Task<Leadership> CampaignAsync(
         string name, string value, LockOptions? options = null, CancellationToken cancellationToken = default) =>
         CampaignAsync(name, Encoding.UTF8.GetBytes(value), options, cancellationToken);
 
-    /// <summary>Who leads an election: the present leader first, then each new one, and each new value. While nobody
-    /// leads, nothing comes.</summary>
-    /// <param name="name">The election's name.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>The leaders' keys. <see cref="KeyValue.CreateRevision"/> is <see cref="Leadership.Token"/>.</returns>
+    /// <summary>
+    /// Observes an election. Yields the current leader first, then each new leader and each new value that a leader
+    /// proclaims. Yields nothing while there is no leader.
+    /// </summary>
+    /// <param name="name">The name of the election.</param>
+    /// <param name="cancellationToken">Stops observing.</param>
+    /// <returns>The key and value of each leader. Its <see cref="KeyValue.CreateRevision"/> is the leader's
+    /// <see cref="Leadership.Token"/>.</returns>
     public IAsyncEnumerable<KeyValue> ObserveAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         return Leaders.OfAsync(this, name, cancellationToken);
     }
 
-    /// <summary>Returns when a key is absent. So a key is a barrier: who waits goes on when it is deleted, or ends with
-    /// its lease.</summary>
+    /// <summary>
+    /// Waits until a key does not exist. This makes the key a barrier: all waiters continue when it is deleted or its
+    /// lease expires.
+    /// </summary>
     public async Task WaitForAbsenceAsync(Key key, CancellationToken cancellationToken = default)
     {
         var query = new RangeQuery { Range = KeyRange.Only(key), KeysOnly = true };

@@ -3,17 +3,18 @@ using RecoverKV.Client.Leases;
 
 namespace RecoverKV.Client;
 
-/// <summary>Leases: keys that end with who made them.</summary>
+// Leases: keys that are deleted when their owner is gone.
 public sealed partial class RecoverKvClient
 {
-    /// <summary>Makes a lease, and keeps it alive until it is disposed.</summary>
-    /// <param name="timeToLive">How long it lives when this client is not heard any more, as after its death. What is
-    /// shorter than some seconds may also end while another node takes over.</param>
-    /// <param name="id">Its id, above 0; 0: one that no other lease has.</param>
-    /// <param name="keepAlive">False: it ends after its time to live, unless <see cref="KeepAliveAsync"/> is
-    /// called.</param>
-    /// <param name="cancellationToken">Ends the wait; a lease that was made all the same ends by itself.</param>
-    /// <exception cref="LeaseExistsException">There is a lease with this id.</exception>
+    /// <summary>Grants a lease. By default, the client keeps it alive until it is disposed.</summary>
+    /// <param name="timeToLive">How long the lease outlives its last renewal, for example after this process has died.
+    /// A lease of less than a few seconds can also expire during a failover.</param>
+    /// <param name="id">A positive id for the lease, or 0 to have an unused id assigned.</param>
+    /// <param name="keepAlive">If false, the lease expires after its time to live unless you call
+    /// <see cref="KeepAliveAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. A lease that is granted nevertheless expires on its
+    /// own.</param>
+    /// <exception cref="LeaseExistsException">A lease with this id already exists.</exception>
     public async Task<Lease> GrantLeaseAsync(
         TimeSpan timeToLive, long id = 0, bool keepAlive = true, CancellationToken cancellationToken = default)
     {
@@ -44,14 +45,16 @@ public sealed partial class RecoverKvClient
         }
     }
 
-    /// <summary>Ends a lease, and deletes its keys.</summary>
-    /// <exception cref="LeaseUnknownException">There is no such lease.</exception>
+    /// <summary>Revokes a lease and deletes its keys.</summary>
+    /// <exception cref="LeaseUnknownException">The lease does not exist.</exception>
     public Task RevokeLeaseAsync(long id, CancellationToken cancellationToken = default) =>
         DoAsync(new RevokeLease(id), Deadline, cancellationToken);
 
-    /// <summary>Gives a lease its whole time to live again. A <see cref="Lease"/> needs this only if it is not kept
-    /// alive by itself.</summary>
-    /// <returns>The lease without its keys; null if there is no such one.</returns>
+    /// <summary>
+    /// Renews a lease for its full time to live. A <see cref="Lease"/> needs this only if it is not kept alive
+    /// automatically.
+    /// </summary>
+    /// <returns>The state of the lease without its keys, or null if the lease does not exist.</returns>
     public async Task<LeaseState?> KeepAliveAsync(long id, CancellationToken cancellationToken = default)
     {
         var (leases, askedAt) =
@@ -61,8 +64,8 @@ public sealed partial class RecoverKvClient
         return state.TimeToLive == 0 ? null : state;
     }
 
-    /// <summary>How a lease is, with its keys.</summary>
-    /// <returns>Null if there is no such lease.</returns>
+    /// <summary>Gets the state of a lease, including its keys.</summary>
+    /// <returns>The state of the lease, or null if the lease does not exist.</returns>
     public async Task<LeaseState?> GetLeaseAsync(long id, CancellationToken cancellationToken = default)
     {
         var (leases, _) =
@@ -72,8 +75,11 @@ public sealed partial class RecoverKvClient
             : null;
     }
 
-    /// <summary>All leases, by their ids, without their keys. They are asked for some thousand at a time: one that is
-    /// made or ends meanwhile may be there or not.</summary>
+    /// <summary>Lists all leases in the order of their ids, without their keys.</summary>
+    /// <remarks>
+    /// The list is fetched a few thousand leases at a time. A lease that is granted, is revoked or expires during the
+    /// call may or may not be included.
+    /// </remarks>
     public async Task<IReadOnlyList<LeaseState>> ListLeasesAsync(CancellationToken cancellationToken = default)
     {
         var all = new List<LeaseState>();

@@ -3,7 +3,7 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
 
-/// <summary>How a client begins, takes what nodes send, and ends.</summary>
+// Connecting, receiving messages and shutting down.
 public sealed partial class RecoverKvClient
 {
     private readonly RecoverKvClientOptions _options;
@@ -38,8 +38,10 @@ public sealed partial class RecoverKvClient
 
     private Administration Admin => new(Map, _core.Asks, _clock, _options.Deadline, _options.ChaosSecret);
 
-    /// <summary>Ends the client. Calls that are still open fail, each saying whether it was not done or is
-    /// unknown.</summary>
+    /// <summary>
+    /// Closes the client. Each pending call fails with <see cref="NotDoneException"/> or, if it is a write that may
+    /// have been applied, with <see cref="OutcomeUnknownException"/>.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
@@ -122,7 +124,7 @@ public sealed partial class RecoverKvClient
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _core.Close($"the client failed and must be made anew: {e.Message}");
+            _core.Close($"the client failed and must be recreated: {e.Message}");
         }
         finally
         {

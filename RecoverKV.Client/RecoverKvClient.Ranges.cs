@@ -3,25 +3,28 @@ using RecoverKV.Client.Reads;
 
 namespace RecoverKV.Client;
 
-/// <summary>Ranges of keys in one revision, and history.</summary>
+// Range reads at one revision, and the key history.
 public sealed partial class RecoverKvClient
 {
     private Pages NewPages(string? node = null) => new(Map, _core.Asks, _clock, _options.Deadline, node);
 
     /// <summary>
-    /// Reads a range of keys with their revisions, all of it as it was in one revision: the present one, or an earlier
-    /// one while history has it. Everything is in memory at once;
-    /// <see cref="ScanAsync(ScanOptions, CancellationToken)"/> gives items as they come.
+    /// Reads a range of keys with their metadata at a single revision: the current one, or an earlier one that has not
+    /// been compacted. The whole result is held in memory; use <see cref="ScanAsync(ScanOptions, CancellationToken)"/>
+    /// to stream it.
     /// </summary>
-    /// <param name="query">Which keys, and what of them.</param>
-    /// <param name="consistency">What the first page promises; <see cref="ReadConsistency.Available"/> is not for
-    /// ranges. The others are of its revision.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <remarks>Each page has the client's deadline. To sort by anything but keys, the client reads all that is within
-    /// the bounds.</remarks>
-    /// <exception cref="CompactedException">History does not reach back to the revision, or not any more.</exception>
-    /// <exception cref="RevisionUnknownException">There is no such revision yet.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The consistency is not for ranges.</exception>
+    /// <param name="query">The keys to read, and the filters, order and limit.</param>
+    /// <param name="consistency">The consistency level of the first page. Later pages are read at the revision of the
+    /// first.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="CompactedException">The revision has been compacted, before or during the call.</exception>
+    /// <exception cref="RevisionUnknownException">The revision does not exist yet.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The consistency level is
+    /// <see cref="ReadConsistency.Available"/>.</exception>
+    /// <remarks>
+    /// The client's deadline applies to each page. To sort by anything other than the key, the client reads every key
+    /// that matches the range and the revision filters.
+    /// </remarks>
     public Task<RangeResult> RangeAsync(
         RangeQuery query, ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellationToken = default)
@@ -34,10 +37,12 @@ public sealed partial class RecoverKvClient
             : RangeRead.ReadAsync(NewPages(), query, consistency, cancellationToken);
     }
 
-    /// <summary>Gives up history below a revision: what there was in it, and since, can still be read and watched.
-    /// Nodes do so by themselves, too, as they are configured.</summary>
-    /// <exception cref="CompactedException">It was given up already.</exception>
-    /// <exception cref="RevisionUnknownException">There is no such revision yet.</exception>
+    /// <summary>
+    /// Compacts the key history before a revision. That revision and later ones can still be read and watched. Nodes
+    /// also compact automatically, as configured.
+    /// </summary>
+    /// <exception cref="CompactedException">The revision has already been compacted.</exception>
+    /// <exception cref="RevisionUnknownException">The revision does not exist yet.</exception>
     public Task CompactAsync(long revision, CancellationToken cancellationToken = default) =>
         DoAsync(new Compact(revision), Deadline, cancellationToken);
 }

@@ -4,21 +4,24 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
 
-/// <summary>Writes that are more than a list of operations on keys.</summary>
+// Transactions, and the writes that need more than a list of operations on keys.
 public sealed partial class RecoverKvClient
 {
     /// <summary>
-    /// Begins a transaction:
-    /// <c>client.Transaction().If(Condition.Absent("a")).Then(Operation.Put("a", "1")).CommitAsync()</c>.
+    /// Starts building a transaction: <c>client.Transaction().If(Condition.Absent("a")).Then(Operation.Put("a",
+    /// "1")).CommitAsync()</c>.
     /// </summary>
     public TransactionBuilder Transaction() => new(this);
 
-    /// <summary>Does a transaction: one atomic write, which takes effect at most once.</summary>
-    /// <returns><see cref="TransactionResult.Succeeded"/> says which branch was done.</returns>
-    /// <exception cref="LeaseUnknownException">A key was to end with a lease that does not exist.</exception>
-    /// <exception cref="KeyUnknownException">The value or lease of an absent key was to be kept.</exception>
-    /// <exception cref="CompactedException">History does not reach back to a revision that it reads.</exception>
-    /// <exception cref="RevisionUnknownException">There is no such revision yet.</exception>
+    /// <summary>Runs a transaction as one atomic write, which takes effect at most once.</summary>
+    /// <returns>The result of the transaction. <see cref="TransactionResult.Succeeded"/> tells which branch
+    /// ran.</returns>
+    /// <exception cref="LeaseUnknownException">A put names a lease that does not exist.</exception>
+    /// <exception cref="KeyUnknownException">A put keeps the value or the lease of a key that does not
+    /// exist.</exception>
+    /// <exception cref="CompactedException">The transaction reads at a revision that has been compacted.</exception>
+    /// <exception cref="RevisionUnknownException">The transaction reads at a revision that does not exist
+    /// yet.</exception>
     public async Task<TransactionResult> TransactAsync(
         Transaction transaction, CancellationToken cancellationToken = default)
     {
@@ -26,14 +29,19 @@ public sealed partial class RecoverKvClient
         var result = await DoAsync(transaction, Deadline, cancellationToken).ConfigureAwait(false);
         return result.Transaction is { } outcome
             ? new(outcome.Succeeded, result.Revision, result.Uid, outcome.Outcomes, outcome.IsOmitted)
-            : throw new OutcomeUnknownException("The transaction was done; the node does not say how it went.");
+            : throw new OutcomeUnknownException("The transaction was committed, but the node returned no result.");
     }
 
-    /// <summary>Stores a value as the options say.</summary>
-    /// <returns>If the version before was asked for and is not known any more
-    /// (<see cref="WriteResult.PreviousOmitted"/>), the key may also have been absent.</returns>
-    /// <exception cref="LeaseUnknownException">There is no such lease.</exception>
-    /// <exception cref="KeyUnknownException">The lease of an absent key was to be kept.</exception>
+    /// <summary>Stores a value with options, such as a lease or a time to live.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="options">The lease or time to live of the key, and whether to return the previous version.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. If <see cref="WriteResult.PreviousOmitted"/> is true, it is unknown whether
+    /// the key existed before.</returns>
+    /// <exception cref="LeaseUnknownException">The lease does not exist.</exception>
+    /// <exception cref="KeyUnknownException"><see cref="PutOptions.KeepLease"/> is set and the key does not
+    /// exist.</exception>
     public async Task<WriteResult> PutAsync(
         Key key, ReadOnlyMemory<byte> value, PutOptions options, CancellationToken cancellationToken = default)
     {
@@ -50,19 +58,29 @@ public sealed partial class RecoverKvClient
             result.Revision);
     }
 
-    /// <summary>Stores the UTF-8 form of a string as the options say.</summary>
-    /// <inheritdoc cref="PutAsync(Key, ReadOnlyMemory{byte}, PutOptions, CancellationToken)"/>
+    /// <summary>Stores a string with options, such as a lease or a time to live.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store, encoded as UTF-8.</param>
+    /// <param name="options">The lease or time to live of the key, and whether to return the previous version.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. If <see cref="WriteResult.PreviousOmitted"/> is true, it is unknown whether
+    /// the key existed before.</returns>
+    /// <exception cref="LeaseUnknownException">The lease does not exist.</exception>
+    /// <exception cref="KeyUnknownException"><see cref="PutOptions.KeepLease"/> is set and the key does not
+    /// exist.</exception>
     public Task<WriteResult> PutAsync(
         Key key, string value, PutOptions options, CancellationToken cancellationToken = default) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
 
-    /// <summary>Adds to a number, which the value has in decimal form; an absent key counts as 0. It keeps its
-    /// lease.</summary>
+    /// <summary>
+    /// Atomically adds to a counter that is stored as a decimal integer. An absent key counts as 0. The key keeps its
+    /// lease.
+    /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="by">What to add; it may be negative.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The sum, which is the new value.</returns>
-    /// <exception cref="NotANumberException">The value is no number of 64 bits, or the sum is none.</exception>
+    /// <param name="by">The amount to add. It can be negative.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The new value.</returns>
+    /// <exception cref="NotANumberException">The value is not a 64-bit integer, or the sum would overflow.</exception>
     public async Task<long> IncrementAsync(Key key, long by = 1, CancellationToken cancellationToken = default)
     {
         var summand = Encoding.ASCII.GetBytes(by.ToString(CultureInfo.InvariantCulture));
@@ -70,7 +88,8 @@ public sealed partial class RecoverKvClient
             [new WriteOperation(OperationKind.Increment, key, summand)], returnPrevious: true, cancellationToken)
             .ConfigureAwait(false);
         if (!result.Applied)
-            throw new NotANumberException("Nothing was added: the value, or the sum, is no number of 64 bits.");
+            throw new NotANumberException(
+                "The increment was not applied: the value or the sum is not a 64-bit integer.");
         if (result.Previous is [var before])
         {
             if (before is null) return by;
@@ -79,7 +98,7 @@ public sealed partial class RecoverKvClient
                 return number + by;
         }
 
-        throw new OutcomeUnknownException("It was added; the node does not say to which number.");
+        throw new OutcomeUnknownException("The increment was applied, but the node did not return the previous value.");
     }
 
     /// <summary>Numbers a command and sends it until it is answered.</summary>

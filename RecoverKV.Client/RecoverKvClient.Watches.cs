@@ -1,27 +1,29 @@
 namespace RecoverKV.Client;
 
-/// <summary>Watches: being told of changes.</summary>
+// Watches: notifications of changes.
 public sealed partial class RecoverKvClient
 {
     /// <summary>
-    /// Tells each change of a range, in the order of revisions, none twice and none left out, whatever nodes die or
-    /// come back meanwhile. It goes on until the enumeration is ended.
+    /// Watches a range of keys. Yields every change exactly once and in revision order, even when nodes fail or
+    /// restart. The watch runs until the enumeration ends.
     /// </summary>
-    /// <param name="range">Which keys: <see cref="KeyRange.Only"/> for one.</param>
-    /// <param name="options">From now on, puts and deletions, if left out.</param>
-    /// <param name="cancellationToken">Ends the watch.</param>
+    /// <param name="range">The keys to watch. Use <see cref="KeyRange.Only"/> for a single key.</param>
+    /// <param name="options">The first revision and the kinds of events. By default, the watch reports puts and
+    /// deletions from now on.</param>
+    /// <param name="cancellationToken">Cancels the watch.</param>
+    /// <exception cref="CompactedException">Thrown by the enumeration: the revision at which the watch should start or
+    /// resume has been compacted. Read the range again and watch from there.</exception>
+    /// <exception cref="NotDoneException">Thrown by the enumeration: the client was closed, or the nodes now belong to
+    /// a different cluster.</exception>
+    /// <exception cref="InvalidRequestException">The range or the revision is invalid.</exception>
     /// <remarks>
-    /// <para>The watch begins when the enumeration does. Who reads a range and wants to know what happens to it since
-    /// begins with the revision after that of the answer; who must know that a watch from now on has begun asks for
+    /// <para>The watch starts when the enumeration starts. To read a range and then follow its changes, start at the
+    /// revision after that of the read. To know when a watch without a start revision is established, set
     /// <see cref="WatchOptions.Progress"/>.</para>
-    /// <para>The events of a revision come together. While no node can tell, nothing comes: there is no deadline. What
-    /// the application does not take waits in the client up to some MiB, and then in the nodes' history.</para>
+    /// <para>The events of one revision are delivered together. A watch has no deadline: while no node can serve it, it
+    /// yields nothing. Events that the application has not consumed are buffered in the client up to a few MiB; the
+    /// rest stay in the nodes' key history.</para>
     /// </remarks>
-    /// <exception cref="CompactedException">By the enumeration: history does not reach back to the revision where the
-    /// watch should begin, or go on. Read the range anew, and watch from there.</exception>
-    /// <exception cref="NotDoneException">By the enumeration: the client was closed, or the nodes are of another store
-    /// now.</exception>
-    /// <exception cref="InvalidRequestException">The range or the revision is none.</exception>
     public IAsyncEnumerable<WatchEvent> WatchAsync(
         KeyRange range, WatchOptions? options = null, CancellationToken cancellationToken = default)
     {

@@ -7,32 +7,33 @@ using RecoverKV.Client.Reads;
 namespace RecoverKV.Client;
 
 /// <summary>
-/// A client of a RecoverKV cluster. One instance serves a whole process: it is thread-safe, gathers concurrent calls
-/// into few messages, finds the nodes from any one of them, and goes on by itself when nodes die and come back.
+/// A client of a RecoverKV cluster. One instance is enough for a whole process: it is thread-safe, batches concurrent
+/// calls into few messages, discovers all nodes from any one of them, and fails over and reconnects automatically.
 /// </summary>
 /// <remarks>
-/// <para>Every call ends within <see cref="RecoverKvClientOptions.Deadline"/>: with its result, or with a
-/// <see cref="NotDoneException"/> (nothing was changed), an <see cref="OutcomeUnknownException"/> (a write that may or
-/// may not have been done) or an <see cref="InvalidRequestException"/> (a limit is broken). A write is sent again until
-/// it is answered and still takes effect at most once (R9). Only what waits for others has no such end: watches, locks,
-/// elections and barriers.</para>
-/// <para>A client keeps to the store that it found (R12). Once most nodes are of another one, as after a store was made
-/// anew at the same addresses, its calls end with a <see cref="NotDoneException"/> that says so, and a new client is
-/// needed.</para>
-/// <para>Cancelling a call ends the wait, not a write that is already under way: it may still be done.</para>
-/// <para>Calls that run at the same time have no order among each other. The memory of keys, values and lists must
-/// not change until the call has ended.</para>
+/// <para>Every call completes within <see cref="RecoverKvClientOptions.Deadline"/>. It returns its result or throws
+/// <see cref="NotDoneException"/> (not applied: nothing was changed), <see cref="OutcomeUnknownException"/> (the write
+/// may or may not have been applied) or <see cref="InvalidRequestException"/> (the request exceeds a limit). The client
+/// retries a write until it gets a response, and the write still takes effect at most once. Only calls that wait for
+/// other clients have no deadline: watches, locks, elections and barriers.</para>
+/// <para>A client stays bound to the cluster that it first connected to. If a majority of the nodes later belongs to a
+/// different cluster, for example after a cluster was recreated at the same addresses, calls throw a
+/// <see cref="NotDoneException"/> that says so, and you must create a new client.</para>
+/// <para>Cancelling a call stops the wait. It does not stop a write that is already in flight, which may still be
+/// applied.</para>
+/// <para>Concurrent calls are not ordered relative to each other. Do not modify the memory of keys, values and lists
+/// until the call has completed.</para>
 /// </remarks>
 public sealed partial class RecoverKvClient : IAsyncDisposable
 {
-    /// <summary>
-    /// Finds the cluster and connects to it.
-    /// </summary>
-    /// <param name="contactPoints">One or several nodes as <c>host:port</c>; one that runs is enough.</param>
-    /// <param name="options">Deadlines.</param>
-    /// <param name="cancellationToken">Ends the search.</param>
-    /// <exception cref="ArgumentException">A contact point or an option is none.</exception>
-    /// <exception cref="NotDoneException">No node answered within the time to connect.</exception>
+    /// <summary>Discovers the cluster and connects to it.</summary>
+    /// <param name="contactPoints">One or more nodes, each as <c>host:port</c>. One running node is enough.</param>
+    /// <param name="options">Timeouts and TLS settings, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the attempt to connect.</param>
+    /// <returns>The connected client.</returns>
+    /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
+    /// <exception cref="NotDoneException">No node answered within
+    /// <see cref="RecoverKvClientOptions.ConnectTimeout"/>.</exception>
     public static Task<RecoverKvClient> ConnectAsync(
         IEnumerable<string> contactPoints, RecoverKvClientOptions? options = null,
         CancellationToken cancellationToken = default)
@@ -42,97 +43,169 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         return FindClusterAsync(ContactPoint.ParseAll(contactPoints), options, cancellationToken);
     }
 
-    /// <summary>Stores a value.</summary>
+    /// <summary>Stores a value and returns the previous version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Previous"/> has the version that was
+    /// replaced.</returns>
     public Task<WriteResult> PutAsync(
         Key key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         WriteWithPreviousAsync([new(OperationKind.Put, key, value)], cancellationToken);
 
-    /// <summary>Stores a value.</summary>
+    /// <summary>Stores a value and optionally returns the previous version.</summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The value to store.</param>
-    /// <param name="returnPrevious">Whether the result shall have the version that was replaced; it costs the nodes to
-    /// look it up, and the network to carry it.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
     public Task<WriteResult> PutAsync(
         Key key, ReadOnlyMemory<byte> value, bool returnPrevious, CancellationToken cancellationToken = default) =>
         WriteAllAsync([new(OperationKind.Put, key, value)], returnPrevious, cancellationToken);
 
-    /// <summary>Stores the UTF-8 form of a string.</summary>
+    /// <summary>Stores a string and returns the previous version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store, encoded as UTF-8.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Previous"/> has the version that was
+    /// replaced.</returns>
     public Task<WriteResult> PutAsync(Key key, string value, CancellationToken cancellationToken = default) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
 
-    /// <summary>Stores the UTF-8 form of a string; the result has the version that was replaced, if that is asked
-    /// for.</summary>
+    /// <summary>Stores a string and optionally returns the previous version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store, encoded as UTF-8.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
     public Task<WriteResult> PutAsync(
         Key key, string value, bool returnPrevious, CancellationToken cancellationToken = default) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), returnPrevious, cancellationToken);
 
-    /// <summary>Stores a value if the key is absent.</summary>
+    /// <summary>Stores a value if the key does not exist.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was stored. In
+    /// either case, <see cref="WriteResult.Previous"/> has the version that the key had.</returns>
     public Task<WriteResult> PutIfAbsentAsync(
         Key key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         CompareAndSetAsync(key, value, 0, cancellationToken);
 
-    /// <summary>Stores the UTF-8 form of a string if the key is absent.</summary>
+    /// <summary>Stores a string if the key does not exist.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store, encoded as UTF-8.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was stored. In
+    /// either case, <see cref="WriteResult.Previous"/> has the version that the key had.</returns>
     public Task<WriteResult> PutIfAbsentAsync(Key key, string value, CancellationToken cancellationToken = default) =>
         CompareAndSetAsync(key, value, 0, cancellationToken);
 
-    /// <summary>Stores a value if the key is absent.</summary>
+    /// <summary>Stores a value if the key does not exist, and optionally returns the existing version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was
+    /// stored.</returns>
     public Task<WriteResult> PutIfAbsentAsync(
         Key key, ReadOnlyMemory<byte> value, bool returnPrevious, CancellationToken cancellationToken = default) =>
         CompareAndSetAsync(key, value, 0, returnPrevious, cancellationToken);
 
-    /// <summary>Stores a string as UTF-8 if the key is absent.</summary>
+    /// <summary>Stores a string if the key does not exist, and optionally returns the existing version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store, encoded as UTF-8.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was
+    /// stored.</returns>
     public Task<WriteResult> PutIfAbsentAsync(
         Key key, string value, bool returnPrevious, CancellationToken cancellationToken = default) =>
         CompareAndSetAsync(key, value, 0, returnPrevious, cancellationToken);
 
-    /// <summary>Removes a key; no effect if it is absent.</summary>
+    /// <summary>Deletes a key and returns its last version. Deleting an absent key has no effect.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Previous"/> has the deleted version, or null if the key
+    /// was absent.</returns>
     public Task<WriteResult> DeleteAsync(Key key, CancellationToken cancellationToken = default) =>
         WriteWithPreviousAsync([new(OperationKind.Delete, key, default)], cancellationToken);
 
-    /// <summary>Removes a key; the result has the version that was removed (null: it was absent), if that is asked
-    /// for.</summary>
+    /// <summary>Deletes a key and optionally returns its last version. Deleting an absent key has no effect.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
     public Task<WriteResult> DeleteAsync(
         Key key, bool returnPrevious, CancellationToken cancellationToken = default) =>
         WriteAllAsync([new(OperationKind.Delete, key, default)], returnPrevious, cancellationToken);
 
-    /// <summary>
-    /// Stores a value if the key still has the version that was seen.
-    /// </summary>
+    /// <summary>Stores a value if the key still has the expected version.</summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The value to store.</param>
-    /// <param name="expectedUid">The uid of the version that the key must have; 0: it must be absent.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns><see cref="WriteResult.Applied"/> says whether it had.</returns>
+    /// <param name="expectedUid">The uid of the version that the key must have, or 0 if the key must be absent.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was stored. In
+    /// either case, <see cref="WriteResult.Previous"/> has the version that the key had.</returns>
     public Task<WriteResult> CompareAndSetAsync(
         Key key, ReadOnlyMemory<byte> value, long expectedUid, CancellationToken cancellationToken = default) =>
         WriteWithPreviousAsync([new(OperationKind.Put, key, value, expectedUid)], cancellationToken);
 
     /// <summary>
-    /// Stores a value if the key still has the version that was seen (0: is absent); the result has the version that it
-    /// had, whether or not it was that one, if that is asked for.
+    /// Stores a value if the key still has the expected version. Optionally returns the version that the key had,
+    /// whether or not it was the expected one.
     /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="expectedUid">The uid of the version that the key must have, or 0 if the key must be absent.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was
+    /// stored.</returns>
     public Task<WriteResult> CompareAndSetAsync(
         Key key, ReadOnlyMemory<byte> value, long expectedUid, bool returnPrevious,
         CancellationToken cancellationToken = default) =>
         WriteAllAsync([new(OperationKind.Put, key, value, expectedUid)], returnPrevious, cancellationToken);
 
-    /// <summary>As above, of the UTF-8 form of a string.</summary>
+    /// <summary>
+    /// Stores a string if the key still has the expected version. Optionally returns the version that the key had,
+    /// whether or not it was the expected one.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store, encoded as UTF-8.</param>
+    /// <param name="expectedUid">The uid of the version that the key must have, or 0 if the key must be absent.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was
+    /// stored.</returns>
     public Task<WriteResult> CompareAndSetAsync(
         Key key, string value, long expectedUid, bool returnPrevious, CancellationToken cancellationToken = default) =>
         CompareAndSetAsync(key, Encoding.UTF8.GetBytes(value), expectedUid, returnPrevious, cancellationToken);
 
-    /// <summary>Stores the UTF-8 form of a string if the key still has the version that was seen (0: is
-    /// absent).</summary>
+    /// <summary>Stores a string if the key still has the expected version.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value to store, encoded as UTF-8.</param>
+    /// <param name="expectedUid">The uid of the version that the key must have, or 0 if the key must be absent.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Applied"/> tells whether the value was stored. In
+    /// either case, <see cref="WriteResult.Previous"/> has the version that the key had.</returns>
     public Task<WriteResult> CompareAndSetAsync(
         Key key, string value, long expectedUid, CancellationToken cancellationToken = default) =>
         CompareAndSetAsync(key, Encoding.UTF8.GetBytes(value), expectedUid, cancellationToken);
 
     /// <summary>
-    /// Several operations as one atomic write: all of them at one point of the order of writes, or, if a condition does
-    /// not hold, none. At most <see cref="ClientLimits.Operations"/> operations, and as many bytes as half of the
-    /// nodes' <c>recoverkv.frame-size</c>.
+    /// Applies several operations as one atomic write. Either all of them take effect at the same point in the order of
+    /// writes or, if a condition fails, none does.
     /// </summary>
+    /// <param name="operations">At most <see cref="ClientLimits.Operations"/> operations. Together they may take up to
+    /// half of the nodes' <c>recoverkv.frame-size</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The result of the write. <see cref="WriteResult.Previous"/> has the version that each key had before
+    /// it.</returns>
     public Task<WriteResult> WriteAsync(
         IReadOnlyList<WriteOperation> operations, CancellationToken cancellationToken = default)
     {
@@ -141,9 +214,14 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Several operations as one atomic write; the result has the version that each key had before it, if that is asked
-    /// for.
+    /// Applies several operations as one atomic write. Either all of them take effect at the same point in the order of
+    /// writes or, if a condition fails, none does. Optionally returns the version that each key had before the write.
     /// </summary>
+    /// <param name="operations">At most <see cref="ClientLimits.Operations"/> operations. Together they may take up to
+    /// half of the nodes' <c>recoverkv.frame-size</c>.</param>
+    /// <param name="returnPrevious">Whether to fill <see cref="WriteResult.Previous"/>. False saves the nodes a look-up
+    /// and the network the transfer of the previous value.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
     public Task<WriteResult> WriteAsync(
         IReadOnlyList<WriteOperation> operations, bool returnPrevious, CancellationToken cancellationToken = default)
     {
@@ -162,16 +240,22 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     }
 
     /// <summary>Reads a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="consistency">The consistency level of the read.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The result of the read. Its <see cref="GetResult.Version"/> is null if the key does not
+    /// exist.</returns>
     public Task<GetResult> GetAsync(
         Key key, ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellationToken = default) =>
         ReadAsync([key], consistency, static answer => Result(answer, 0), cancellationToken);
 
-    /// <summary>
-    /// Reads several keys at one point of the order of writes: a snapshot. At most
-    /// <see cref="ClientLimits.KeysOfRead"/> keys, whose values together must fit into one message.
-    /// </summary>
-    /// <returns>For each key, in the same order.</returns>
+    /// <summary>Reads several keys as a consistent snapshot, at one point in the order of writes.</summary>
+    /// <param name="keys">At most <see cref="ClientLimits.KeysOfRead"/> keys. Their values together must fit into one
+    /// message.</param>
+    /// <param name="consistency">The consistency level of the read.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>One result for each key, in the same order.</returns>
     public Task<IReadOnlyList<GetResult>> GetManyAsync(
         IReadOnlyList<Key> keys, ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellationToken = default)
@@ -182,16 +266,19 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         return ReadAsync([.. keys], consistency, Results, cancellationToken);
     }
 
-    /// <summary>
-    /// The keys of a range with their versions, in the order of their bytes or the other way round. They come in pages,
-    /// each of one point of the order of writes. A key that is there during the whole scan comes exactly once; one that
-    /// is written or deleted meanwhile may come with either state.
-    /// </summary>
-    /// <param name="options">All keys, ascending, linearizable, if left out.</param>
-    /// <param name="cancellationToken">Ends the scan.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The consistency is not for scans, or the limit or revision is
-    /// negative.</exception>
-    /// <exception cref="ArgumentException">A node is named for another than a stale scan.</exception>
+    /// <summary>Enumerates the keys of a range with their versions, in ascending or descending byte order.</summary>
+    /// <param name="options">The range, direction and consistency level. By default, all keys are read in ascending
+    /// order with linearizable consistency.</param>
+    /// <param name="cancellationToken">Cancels the scan.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The consistency level is <see cref="ReadConsistency.Available"/>,
+    /// or the limit or the revision is negative.</exception>
+    /// <exception cref="ArgumentException"><see cref="ScanOptions.Node"/> is set for a scan that is not
+    /// stale.</exception>
+    /// <remarks>
+    /// The scan reads page by page, and each page shows one point in the order of writes. A key that exists during the
+    /// whole scan is returned exactly once. A key that is written or deleted during the scan may be seen in either
+    /// state.
+    /// </remarks>
     public IAsyncEnumerable<ScanItem> ScanAsync(
         ScanOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -201,11 +288,20 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         if (options.Limit is { } limit) ArgumentOutOfRangeException.ThrowIfNegative(limit, nameof(options));
         ArgumentOutOfRangeException.ThrowIfNegative(options.Revision, nameof(options));
         if (options.Node is not null && options.Consistency != ReadConsistency.Stale)
-            throw new ArgumentException("Only a stale scan is of one node.", nameof(options));
+            throw new ArgumentException("ScanOptions.Node requires ReadConsistency.Stale.", nameof(options));
         return new Scan(NewPages(options.Node), options).ItemsAsync(cancellationToken);
     }
 
-    /// <summary>Enumerates all keys with the given consistency.</summary>
+    /// <summary>Enumerates all keys with their versions, in ascending byte order.</summary>
+    /// <param name="consistency">The consistency level of each page.</param>
+    /// <param name="cancellationToken">Cancels the scan.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The consistency level is
+    /// <see cref="ReadConsistency.Available"/>.</exception>
+    /// <remarks>
+    /// The scan reads page by page, and each page shows one point in the order of writes. A key that exists during the
+    /// whole scan is returned exactly once. A key that is written or deleted during the scan may be seen in either
+    /// state.
+    /// </remarks>
     // Without the lower priority, ScanAsync(default) and ScanAsync(new() { ... }) would be ambiguous.
     [OverloadResolutionPriority(-1)]
     public IAsyncEnumerable<ScanItem> ScanAsync(
@@ -216,17 +312,22 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         return ScanAsync(new ScanOptions { Consistency = consistency }, cancellationToken);
     }
 
-    /// <summary>The state of every configured node, as they say themselves; those that are silent are DEAD.</summary>
+    /// <summary>
+    /// Gets the status that each configured node reports. A node that does not respond is listed as
+    /// <see cref="NodeMode.Dead"/>.
+    /// </summary>
     public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         Admin.StatusAsync(cancellationToken);
 
-    /// <summary>Makes a node write a checkpoint of all that it has by now, so that its next start replays little (R10).
-    /// Nodes do so by themselves, too.</summary>
-    /// <param name="node">Its id.</param>
-    /// <param name="cancellationToken">Ends the wait, not the checkpoint.</param>
-    /// <returns>The checkpoint, in words.</returns>
-    /// <exception cref="NotDoneException">The node cannot write one, or did not within 30 times the
-    /// deadline.</exception>
+    /// <summary>
+    /// Makes a node write a checkpoint (snapshot) of its current state, so that its next start replays little of the
+    /// journal. Nodes also write checkpoints automatically.
+    /// </summary>
+    /// <param name="node">The id of the node.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the checkpoint.</param>
+    /// <returns>A human-readable description of the checkpoint.</returns>
+    /// <exception cref="NotDoneException">The node cannot write a checkpoint, or did not finish within 30 times
+    /// <see cref="RecoverKvClientOptions.Deadline"/>.</exception>
     public Task<string> CheckpointAsync(string node, CancellationToken cancellationToken = default) =>
         Admin.CheckpointAsync(node, cancellationToken);
 
@@ -239,22 +340,23 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         Admin.BackupPartAsync(node, at, after, cancellation);
 
     /// <summary>
-    /// Stops a node. For tests: refused unless <c>recoverkv.chaos = on</c> there.
+    /// Stops a node. Intended for tests: the node refuses unless it runs with <c>recoverkv.chaos = on</c>.
     /// </summary>
-    /// <param name="node">Its id.</param>
-    /// <param name="clean">True: it leaves in good order. False: its process ends at once, as by kill -9; the call
-    /// ends when the node answers no more, or is seen to run anew.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <param name="node">The id of the node.</param>
+    /// <param name="clean">If true, the node shuts down gracefully. If false, its process exits at once, as with
+    /// <c>kill -9</c>, and the call completes when the node no longer responds or has restarted.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task StopNodeAsync(string node, bool clean = true, CancellationToken cancellationToken = default) =>
         Admin.StopAsync(node, clean, cancellationToken);
 
     /// <summary>
-    /// Cuts a node from the others. For tests: refused unless <c>recoverkv.chaos = on</c> there.
+    /// Partitions a node from other nodes. Intended for tests: the node refuses unless it runs with <c>recoverkv.chaos
+    /// = on</c>.
     /// </summary>
-    /// <param name="node">Its id.</param>
-    /// <param name="reachable">The nodes that it may still talk to; null restores every link.</param>
-    /// <param name="healingOnly">Limits the healing of gaps only.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <param name="node">The id of the node.</param>
+    /// <param name="reachable">The nodes that it can still reach, or null to restore all links.</param>
+    /// <param name="healingOnly">If true, only the repair of gaps is restricted, and all other messages pass.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task PartitionAsync(
         string node, IReadOnlyList<string>? reachable, bool healingOnly = false,
         CancellationToken cancellationToken = default) =>

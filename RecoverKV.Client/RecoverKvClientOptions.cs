@@ -2,17 +2,23 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client;
 
-/// <summary>Options of a <see cref="RecoverKvClient"/>.</summary>
+/// <summary>Options for a <see cref="RecoverKvClient"/>.</summary>
 public sealed record RecoverKvClientOptions
 {
-    /// <summary>Every call ends within this time, with an answer or an error.</summary>
+    /// <summary>
+    /// The time within which each call completes, with a result or an exception. The default is 10 seconds.
+    /// </summary>
     public TimeSpan Deadline { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long <see cref="RecoverKvClient.ConnectAsync"/> looks for a node that answers.</summary>
+    /// <summary>
+    /// How long <see cref="RecoverKvClient.ConnectAsync"/> waits for a node to respond. The default is 10 seconds.
+    /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Null: connections are not encrypted, which nodes take with <c>recoverkv.tls.mode = off</c>
-    /// only.</summary>
+    /// <summary>
+    /// The TLS settings, or null for unencrypted connections. Nodes accept unencrypted connections only with
+    /// <c>recoverkv.tls.mode = off</c>.
+    /// </summary>
     public TlsOptions? Tls { get; init; }
 
     /// <summary>Goes with orders to stop and cut nodes, which do them even with <c>recoverkv.chaos = off</c> if it is
@@ -46,6 +52,6 @@ public sealed record RecoverKvClientOptions
     private static void Check(TimeSpan value, string name)
     {
         if (value <= TimeSpan.Zero || value > TimeSpan.FromDays(1))
-            throw new ArgumentException($"{name} is {value}; it must be more than zero and at most a day.");
+            throw new ArgumentException($"{name} is {value}; it must be greater than zero and at most one day.");
     }
 }

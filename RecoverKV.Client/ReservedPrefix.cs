@@ -33,5 +33,5 @@ internal static class ReservedPrefix
     };
 
     private static InvalidRequestException Reserved() =>
-        new("The key begins with a NUL and \"grpc-\": such keys are reserved for the gRPC endpoint.");
+        new("Keys that start with a NUL byte followed by \"grpc-\" are reserved for the gRPC endpoint.");
 }

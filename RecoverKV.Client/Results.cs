@@ -5,28 +5,35 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
 
-/// <summary>A key was read: its version, or null if it is absent.</summary>
-/// <param name="Version">Value and uid of the write that stored it; null: absent.</param>
-/// <param name="Age">Zero for a linearizable read; for a stale one how old the state may be, null if unknown.</param>
+/// <summary>The result of reading a key.</summary>
+/// <param name="Version">The value and the uid of the write that stored it, or null if the key does not exist.</param>
+/// <param name="Age">Zero for a linearizable read. For a stale read, an upper bound on the age of the data, or null if
+/// that is unknown.</param>
 public readonly record struct GetResult(Contracts.Version? Version, TimeSpan? Age)
 {
-    /// <summary>Whether newer writes may have been acknowledged before the read began.</summary>
+    /// <summary>Whether the result may miss writes that were acknowledged before the read began.</summary>
     public bool IsStale => Age != TimeSpan.Zero;
 
-    /// <summary>The value read as UTF-8; null if the key is absent.</summary>
+    /// <summary>The value decoded as UTF-8, or null if the key does not exist.</summary>
     public string? Text => Version is null ? null : Encoding.UTF8.GetString(Version.Value.Span);
 }
 
-/// <summary>A write was committed.</summary>
-/// <param name="Applied">False if a condition did not hold: nothing was changed.</param>
-/// <param name="Uid">Its place in the order of writes.</param>
-/// <param name="Previous">If that was asked for, for each operation the version before the write, null if the key was
-/// absent; else empty.</param>
-/// <param name="PreviousOmitted">The versions before the write were asked for and are not known: together they do not
-/// fit one message, or they have more than 4 KiB and the answer had to be given a second time, as the first was lost.
-/// At least one of the keys was there.</param>
-/// <param name="Revision">The revision that it made, or that it found if it changed nothing; 0 from nodes of builds
-/// that did not tell.</param>
+/// <summary>The result of a committed write.</summary>
+/// <param name="Applied">False if a condition failed, in which case nothing was changed.</param>
+/// <param name="Uid">The position of the write in the order of all writes.</param>
+/// <param name="Previous">For each operation, the version that its key had before the write, or null if the key was
+/// absent. The list is empty if the call turned previous versions off or if <paramref name="PreviousOmitted"/> is
+/// true.</param>
+/// <param name="PreviousOmitted">True if the previous versions were requested but are not available. Either they do not
+/// fit into one message together, or they exceed 4 KiB and the write was retried after its first response was lost.
+/// Unless the write has hundreds of operations or used <see cref="PutOptions"/>, this implies that at least one of the
+/// keys existed.</param>
+/// <param name="Revision">The revision that the write created, or the current revision if it changed nothing. It is 0
+/// if the node is too old to report revisions.</param>
+/// <remarks>
+/// Write methods without a <c>returnPrevious</c> or <see cref="PutOptions"/> parameter always request the previous
+/// versions. If a response omits them, these methods try to read them from the key history before they return.
+/// </remarks>
 [method: JsonConstructor]
 public sealed record WriteResult(
     bool Applied, long Uid, IReadOnlyList<Contracts.Version?> Previous, bool PreviousOmitted = false,
@@ -47,8 +54,8 @@ public sealed record WriteResult(
     internal TransactionOutcome? Transaction { get; init; }
 }
 
-/// <summary>The state of the cluster as far as it could be reached.</summary>
-/// <param name="Nodes">Every configured node; those that did not answer are DEAD.</param>
+/// <summary>The status of the cluster, as far as its nodes could be reached.</summary>
+/// <param name="Nodes">All configured nodes. Those that did not respond are <see cref="NodeMode.Dead"/>.</param>
 public sealed record ClusterStatus(IReadOnlyList<NodeStatus> Nodes);
 
 /// <summary>

@@ -2,30 +2,35 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
 
-/// <summary>Which keys a scan reads, and how.</summary>
+/// <summary>Options for a scan.</summary>
 public sealed record ScanOptions
 {
-    /// <summary>The keys to read; all of them by default.</summary>
+    /// <summary>The keys to read. The default is all keys.</summary>
     public KeyRange Range { get; init; }
 
-    /// <summary>Whether the last key comes first.</summary>
+    /// <summary>Whether to scan in descending order.</summary>
     public bool Reverse { get; init; }
 
-    /// <summary>No more items than this; null for no such bound.</summary>
+    /// <summary>The maximum number of items, or null for no limit.</summary>
     public long? Limit { get; init; }
 
-    /// <summary>Goes on behind this key, in the direction of the scan: the last one that an earlier scan
-    /// gave.</summary>
+    /// <summary>
+    /// Resumes the scan after this key, in the direction of the scan. Pass the last key that an earlier scan returned.
+    /// </summary>
     public Key? After { get; init; }
 
-    /// <summary>The keys as they were in this revision, all pages alike, while history has it; 0: as they are when
-    /// their page is read.</summary>
+    /// <summary>
+    /// The revision at which all pages are read. It must not have been compacted. With 0, the default, each page shows
+    /// the keys as they are when it is read.
+    /// </summary>
     public long Revision { get; init; }
 
-    /// <summary>What each page promises; <see cref="ReadConsistency.Available"/> is not for scans.</summary>
+    /// <summary>The consistency level of each page. <see cref="ReadConsistency.Available"/> is not allowed.</summary>
     public ReadConsistency Consistency { get; init; }
 
-    /// <summary>With <see cref="ReadConsistency.Stale"/>: only this node is asked, for what it has. Null:
-    /// any.</summary>
+    /// <summary>
+    /// The id of the only node to read from, or null for any node. Setting it requires
+    /// <see cref="ReadConsistency.Stale"/>.
+    /// </summary>
     public string? Node { get; init; }
 }

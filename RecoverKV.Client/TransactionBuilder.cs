@@ -3,11 +3,13 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Client;
 
 /// <summary>
-/// A transaction as one says it: if all conditions hold, then these operations, else those. All of it is one write at
-/// one point of the order of writes, and makes one revision. Not thread-safe.
+/// Builds a transaction: if all conditions hold, one list of operations runs, and otherwise the other. The transaction
+/// is one atomic write and creates at most one revision. This class is not thread-safe.
 /// </summary>
-/// <remarks>No branch may change a key twice. How many conditions and operations there may be is configured at the
-/// nodes (<c>recoverkv.limits.transaction</c>, 128 by default).</remarks>
+/// <remarks>
+/// A branch must not change the same key twice. The nodes limit the number of conditions and operations
+/// (<c>recoverkv.limits.transaction</c>, 128 by default).
+/// </remarks>
 public sealed class TransactionBuilder
 {
     private readonly RecoverKvClient _client;
@@ -17,32 +19,42 @@ public sealed class TransactionBuilder
 
     internal TransactionBuilder(RecoverKvClient client) => _client = client;
 
-    /// <summary>Adds conditions; without any the transaction succeeds.</summary>
+    /// <summary>Adds conditions. A transaction without conditions always succeeds.</summary>
     public TransactionBuilder If(params IEnumerable<Condition> conditions)
     {
         _conditions.AddRange(conditions);
         return this;
     }
 
-    /// <summary>Adds to what is done if all conditions hold: see <see cref="Operation"/>.</summary>
+    /// <summary>Adds operations that run if all conditions hold. Create them with <see cref="Operation"/>.</summary>
     public TransactionBuilder Then(params IEnumerable<TransactionOperation> operations)
     {
         _then.AddRange(operations);
         return this;
     }
 
-    /// <summary>Adds to what is done if a condition does not hold.</summary>
+    /// <summary>Adds operations that run if any condition fails. Create them with <see cref="Operation"/>.</summary>
     public TransactionBuilder Else(params IEnumerable<TransactionOperation> operations)
     {
         _else.AddRange(operations);
         return this;
     }
 
-    /// <summary>What was said so far, for <see cref="Operation.Nested"/>, or to be done later.</summary>
+    /// <summary>
+    /// Returns the transaction built so far, to pass to <see cref="Operation.Nested"/> or to run later with
+    /// <see cref="RecoverKvClient.TransactAsync"/>.
+    /// </summary>
     public Transaction Build() => new([.. _conditions], [.. _then], [.. _else]);
 
-    /// <summary>Does it; each call does it once more.</summary>
-    /// <inheritdoc cref="RecoverKvClient.TransactAsync"/>
+    /// <summary>Runs the transaction as one atomic write. Each call runs it again.</summary>
+    /// <returns>The result of the transaction. <see cref="TransactionResult.Succeeded"/> tells which branch
+    /// ran.</returns>
+    /// <exception cref="LeaseUnknownException">A put names a lease that does not exist.</exception>
+    /// <exception cref="KeyUnknownException">A put keeps the value or the lease of a key that does not
+    /// exist.</exception>
+    /// <exception cref="CompactedException">The transaction reads at a revision that has been compacted.</exception>
+    /// <exception cref="RevisionUnknownException">The transaction reads at a revision that does not exist
+    /// yet.</exception>
     public Task<TransactionResult> CommitAsync(CancellationToken cancellationToken = default) =>
         _client.TransactAsync(Build(), cancellationToken);
 }

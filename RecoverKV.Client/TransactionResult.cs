@@ -2,28 +2,33 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
 
-/// <summary>How a transaction went. Immutable.</summary>
+/// <summary>The result of a transaction. It is immutable.</summary>
 /// <param name="Succeeded">Whether all conditions held.</param>
-/// <param name="Revision">The revision that it made, or that it found if it changed nothing.</param>
-/// <param name="Uid">Its place in the order of writes.</param>
-/// <param name="Outcomes">For each operation that was done, in their order.</param>
-/// <param name="IsOmitted">The transaction was done, and its outcomes are not known any more: the answer had to be
-/// given a second time, as the first was lost, and history does not reach back to the transaction.</param>
+/// <param name="Revision">The revision that the transaction created, or the current revision if it changed
+/// nothing.</param>
+/// <param name="Uid">The position of the transaction in the order of all writes.</param>
+/// <param name="Outcomes">One outcome for each operation that ran, in order.</param>
+/// <param name="IsOmitted">True if the transaction was committed but its outcomes are no longer available: it was
+/// retried after its first response was lost, and the key history has been compacted past it.</param>
 public sealed record TransactionResult(
     bool Succeeded, long Revision, long Uid, IReadOnlyList<OperationOutcome> Outcomes, bool IsOmitted = false)
 {
-    /// <summary>The first key that an operation read, or the version that it replaced or removed, if that was asked
-    /// for; null if there was none.</summary>
-    /// <param name="operation">Its place among those that were done, from 0.</param>
-    /// <exception cref="InvalidOperationException">The outcomes are not known any more, or this one had no room in the
-    /// answer (<see cref="OperationOutcome.More"/>): read it alone.</exception>
+    /// <summary>
+    /// Returns the first key that an operation read or, if previous versions were requested, the first version that it
+    /// replaced or deleted.
+    /// </summary>
+    /// <param name="operation">The zero-based index of the operation in the branch that ran.</param>
+    /// <returns>The key and its value, or null if there was none.</returns>
+    /// <exception cref="InvalidOperationException">The outcomes are no longer available (<see cref="IsOmitted"/>), or
+    /// this one did not fit into the response (<see cref="OperationOutcome.More"/>). Read the key
+    /// separately.</exception>
     public KeyValue? First(int operation) => IsOmitted
-        ? throw new InvalidOperationException("What the transaction read is not known any more: see IsOmitted.")
+        ? throw new InvalidOperationException("The outcomes of the transaction are no longer available; see IsOmitted.")
         : Outcomes[operation] switch
         {
             { Items: [var first, ..] } => first,
             { More: true } => throw new InvalidOperationException(
-                "What the transaction read had no room in its answer: see OperationOutcome.More."),
+                "The outcome of the operation did not fit into the response; see OperationOutcome.More."),
             _ => null,
         };
 }

@@ -2,26 +2,28 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
 
-/// <summary>What a watch tells of.</summary>
+/// <summary>The kind of a <see cref="WatchEvent"/>.</summary>
 public enum WatchEventKind
 {
     /// <summary>A value was stored.</summary>
     Put = 0,
 
-    /// <summary>A key was removed, or has ended with its lease.</summary>
+    /// <summary>A key was deleted, explicitly or with its lease.</summary>
     Delete = 1,
 
-    /// <summary>Nothing else has changed up to this revision.</summary>
+    /// <summary>A progress notification: there are no further changes up to this revision.</summary>
     Progress = 2,
 }
 
-/// <summary>Something that a watch tells.</summary>
+/// <summary>An event that a watch reports.</summary>
 /// <param name="Kind">What happened.</param>
-/// <param name="Item">The key as it is after it: of a deletion without a value, and with version 0. Without a key if it
-/// is progress.</param>
-/// <param name="Previous">The version before, if that was asked for, there was one, and history has it.</param>
-/// <param name="Revision">When it happened. One write makes one revision, whatever it changes.</param>
-/// <param name="IsLast">Nothing else of this revision, or an earlier one, follows: a watch from the next one on misses
-/// and repeats nothing.</param>
+/// <param name="Item">The key after the change. For a deletion, the value is empty and the version is 0. For a progress
+/// notification, the key is empty.</param>
+/// <param name="Previous">The previous version, if it was requested, existed and has not been compacted. Otherwise
+/// null.</param>
+/// <param name="Revision">The revision of the change. One write creates one revision, however many keys it
+/// changes.</param>
+/// <param name="IsLast">True if no more events of this or an earlier revision follow. A watch that starts at the next
+/// revision then misses nothing and repeats nothing.</param>
 public readonly record struct WatchEvent(
     WatchEventKind Kind, KeyValue Item, KeyValue? Previous, long Revision, bool IsLast);

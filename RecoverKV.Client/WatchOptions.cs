@@ -1,21 +1,26 @@
 namespace RecoverKV.Client;
 
-/// <summary>What a watch tells.</summary>
+/// <summary>Options for a watch.</summary>
 public sealed record WatchOptions
 {
-    /// <summary>The first revision to tell of, while history has it; 0: what comes from now on.</summary>
+    /// <summary>
+    /// The first revision to report. It must not have been compacted. With 0, the default, the watch reports changes
+    /// from now on.
+    /// </summary>
     public long FromRevision { get; init; }
 
-    /// <summary>Whether events shall have the version before.</summary>
+    /// <summary>Whether events include the previous version of the key.</summary>
     public bool Previous { get; init; }
 
-    /// <summary>Only deletions.</summary>
+    /// <summary>Whether to leave out puts and report only deletions.</summary>
     public bool WithoutPuts { get; init; }
 
-    /// <summary>Only puts.</summary>
+    /// <summary>Whether to leave out deletions and report only puts.</summary>
     public bool WithoutDeletes { get; init; }
 
-    /// <summary>Whether there are events of <see cref="WatchEventKind.Progress"/>, too. The first one then comes as
-    /// soon as the watch has begun, before any other event: whatever is written from then on is told.</summary>
+    /// <summary>
+    /// Whether to report <see cref="WatchEventKind.Progress"/> events as well. The first one arrives as soon as the
+    /// watch is established, before any other event. Every write after that is reported.
+    /// </summary>
     public bool Progress { get; init; }
 }

@@ -54,7 +54,7 @@ internal sealed class Administration(
         }
 
         var before = await AskStatusAsync(route, StatusPatience, cancellation).ConfigureAwait(false)
-            ?? throw new NotDoneException($"Node {node} does not answer.");
+            ?? throw new NotDoneException($"Node {node} did not respond.");
         // Sent once: a second copy would end the process that comes after this one.
         var refusal = await asks.AskAsync<AdminReply>(
             route, id => new StopNode(id, false, secret), DeathPatience, cancellation).ConfigureAwait(false);
@@ -63,7 +63,7 @@ internal sealed class Administration(
         while (await AskStatusAsync(route, DeathPatience, cancellation).ConfigureAwait(false) is { } after
             && after.ProcessId == before.ProcessId)
         {
-            if (clock() >= end) throw new NotDoneException($"Node {node} still runs.");
+            if (clock() >= end) throw new NotDoneException($"Node {node} is still running.");
             await Task.Delay(Timing.Poll, cancellation).ConfigureAwait(false);
         }
     }
@@ -92,7 +92,7 @@ internal sealed class Administration(
 
                 if (answer is { IsCompleted: true } && await answer.ConfigureAwait(false) is { } reply)
                     return reply.Done ? reply.Text ?? "" : throw Refused(node, reply);
-                if (clock() >= heardBy) throw new NotDoneException($"Node {node} does not answer.");
+                if (clock() >= heardBy) throw new NotDoneException($"Node {node} did not respond.");
             }
         }
         finally
@@ -100,7 +100,7 @@ internal sealed class Administration(
             await waiting.CancelAsync().ConfigureAwait(false);
         }
 
-        throw new NotDoneException($"Node {node} has written no checkpoint yet.");
+        throw new NotDoneException($"Node {node} did not finish the checkpoint in time.");
     }
 
     /// <summary>A part of a node's checkpoint; null if the node does not answer within the deadline.</summary>
@@ -139,7 +139,7 @@ internal sealed class Administration(
             if (reply is not null) throw Refused(node.Node, reply);
         }
 
-        throw new NotDoneException($"Node {node.Node} does not answer.");
+        throw new NotDoneException($"Node {node.Node} did not respond.");
     }
 
     private Task<NodeStatus?> AskStatusAsync(NodeRoute node, CancellationToken cancellation) =>
@@ -151,5 +151,5 @@ internal sealed class Administration(
     private long End() => clock() + (long)deadline.TotalMilliseconds;
 
     private static NotDoneException Refused(string node, AdminReply reply) =>
-        new($"Node {node} refuses: {reply.Text ?? "it gives no reason"}") { Refused = true };
+        new($"Node {node} refused the request: {reply.Text ?? "no reason given"}") { Refused = true };
 }

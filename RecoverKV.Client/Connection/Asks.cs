@@ -53,7 +53,7 @@ internal sealed class Asks(Action<NodeRoute, IClientMessage> send)
         {
             if (question.Node != from || question.Manifest != manifest) continue;
             question.End.TrySetException(
-                new NotDoneException($"Node {from.Node} does not know this request ({manifest})."));
+                new NotDoneException($"Node {from.Node} does not support this request ({manifest})."));
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class Asks(Action<NodeRoute, IClientMessage> send)
     {
         _closed = true;
         foreach (var question in _open.Values)
-            question.End.TrySetException(new NotDoneException($"The request was not done: {reason}"));
+            question.End.TrySetException(new NotDoneException($"The request failed: {reason}"));
     }
 
     private sealed record Question(NodeRoute Node, string Manifest, TaskCompletionSource<IClientMessage> End);

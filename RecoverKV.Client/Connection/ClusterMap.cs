@@ -80,7 +80,7 @@ internal sealed class ClusterMap
     /// <summary>The node with this id.</summary>
     /// <exception cref="InvalidRequestException">There is none.</exception>
     internal NodeRoute Named(string node) => Find(node) ?? throw new InvalidRequestException(
-        $"There is no node '{node}'; there are {string.Join(", ", _table?.Nodes.Select(n => n.Node) ?? [])}.");
+        $"Unknown node '{node}'; the nodes are {string.Join(", ", _table?.Nodes.Select(n => n.Node) ?? [])}.");
 
     /// <summary>Asks for a view soon. Callers repeat this for as long as what they know does not serve them.</summary>
     internal void WantView() => _wanted = true;
@@ -90,7 +90,7 @@ internal sealed class ClusterMap
     /// the one that has the fewest, in turn. Not <paramref name="last"/> if there is another.</summary>
     internal NodeRoute PickReader(ReadConsistency consistency, NodeRoute? last = null, int waiting = 0)
     {
-        var table = _table ?? throw new InvalidOperationException("Calls begin after the first view.");
+        var table = _table ?? throw new InvalidOperationException("The client has no cluster view yet.");
         var nodes = table.Readers(consistency);
         var now = _clock();
         var turn = Interlocked.Increment(ref _turn) & int.MaxValue;
@@ -164,10 +164,10 @@ internal sealed class ClusterMap
     {
         var strangers = Array.FindAll(table.Nodes, n => n.IsStranger);
         if (2 * strangers.Length <= table.Nodes.Length) return null;
-        var before = table.View.Cluster == Guid.Empty ? "without an id" : table.View.Cluster.ToString();
+        var before = table.View.Cluster == Guid.Empty ? "a cluster without an id" : table.View.Cluster.ToString();
         var where = string.Join(", ", strangers.Select(n => $"{n.Host}:{n.Port}"));
-        return $"the store at {where} is another one than this client was connected to "
-            + $"(store {before}, now {strangers[0].Store}): connect anew.";
+        return $"the nodes at {where} now belong to a different cluster "
+            + $"(was {before}, now {strangers[0].Store}); connect again with a new client.";
     }
 
     private static NodeRoute Route(NodeAddress address, RouteTable? known)

@@ -117,5 +117,5 @@ internal static class ClientCodec
         return Decode(Encoding.ASCII.GetString(frame, 1, length), frame.AsMemory(1 + length));
     }
 
-    private static ArgumentException NoMessage(object o) => new($"{o.GetType().Name} is no client message.");
+    private static ArgumentException NoMessage(object o) => new($"{o.GetType().Name} is not a client message.");
 }

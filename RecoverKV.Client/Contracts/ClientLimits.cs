@@ -1,58 +1,69 @@
+using System.ComponentModel;
+
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>
-/// Sizes that hold between any client and any node; DESIGN.md has all of them in a table. A message beyond the frame of
-/// its receiver ends the connection, so both sides keep theirs below it by construction: nodes tell theirs in
-/// <see cref="ClusterView"/>, clients take any that a node may have. Decoders refuse longer lists: a small frame must
-/// not become a large heap.
-/// </summary>
+/// <summary>The size limits that apply between every client and every node.</summary>
+/// <remarks>
+/// A message that exceeds the receiver's frame size closes the connection, so both sides keep their messages below it.
+/// Nodes tell clients their frame size, and clients accept any frame size that a node can have. Decoders reject lists
+/// that exceed these limits, so that a small frame cannot cause a large allocation.
+/// </remarks>
 public static class ClientLimits
 {
-    /// <summary>The smallest frame that a node may have (<c>recoverkv.frame-size</c>).</summary>
+    /// <summary>The smallest frame size that a node can have (<c>recoverkv.frame-size</c>), in bytes.</summary>
     public const int FrameBytesLeast = 64 * 1024;
 
-    /// <summary>The longest time to live of a lease, in milliseconds: some hundred years, as etcd's.</summary>
+    /// <summary>The maximum time to live of a lease, in milliseconds. It is about 285 years, as in etcd.</summary>
     public const long TimeToLive = 9_000_000_000_000;
 
-    /// <summary>The largest frame that a node may have, and the largest that a client takes.</summary>
+    /// <summary>The largest frame size that a node can have and that a client accepts, in bytes.</summary>
     public const int FrameBytesMost = 64 * 1024 * 1024;
 
-    /// <summary>The frame of nodes that do not say which they have: the default.</summary>
+    /// <summary>The default frame size in bytes. Clients assume it for nodes that do not report theirs.</summary>
     public const int FrameBytes = 4 * 1024 * 1024;
 
-    /// <summary>What of a frame no message takes: it is for what is around it, such as addresses between
-    /// nodes.</summary>
+    /// <summary>
+    /// The bytes of each frame that are reserved for the envelope of a message, such as node addresses.
+    /// </summary>
     public const int FrameOverhead = 16 * 1024;
 
     /// <summary>A message size, in bytes, that always fits into a frame of the default size.</summary>
     public const int MessageBytes = FrameBytes - 64 * 1024;
 
-    /// <summary>The longest write of nodes that do not say which they take, all operations together.</summary>
+    /// <summary>
+    /// The default maximum size of a write with all its operations, in bytes. Clients assume it for nodes that do not
+    /// report their limit.
+    /// </summary>
     public const int WriteBytes = 2 * 1024 * 1024;
 
-    /// <summary>The most operations of one write.</summary>
+    /// <summary>The maximum number of operations in one write.</summary>
     public const int Operations = 1024;
 
-    /// <summary>The most keys of one read.</summary>
+    /// <summary>The maximum number of keys in one read.</summary>
     public const int KeysOfRead = 1024;
 
-    /// <summary>The most requests, reads or answers in one message.</summary>
+    /// <summary>The maximum number of requests or responses in one message.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public const int BatchItems = 4096;
 
-    /// <summary>The most keys in one message of reads.</summary>
+    /// <summary>The maximum number of keys in one batch of reads.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public const int KeysOfBatch = 64 * 1024;
 
-    /// <summary>The most operations in one message of writes.</summary>
+    /// <summary>The maximum number of operations in one batch of writes.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public const int OperationsOfBatch = 64 * 1024;
 
-    /// <summary>The most items of a page of a scan that a client takes; nodes send fewer.</summary>
+    /// <summary>The maximum number of items that a client accepts in one page of a scan. Nodes send fewer.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public const int ScanItems = 16 * 1024;
 
-    /// <summary>The most nodes of a cluster.</summary>
+    /// <summary>The maximum number of nodes in a cluster.</summary>
     public const int Nodes = 256;
 
-    /// <summary>Adds to a list that is being decoded, unless it is at its limit.</summary>
-    /// <exception cref="FormatException">It is at its limit.</exception>
+    /// <summary>Adds an item to a list that is being decoded.</summary>
+    /// <exception cref="FormatException">The list already has <paramref name="limit"/> items.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static void Add<T>(List<T> list, T item, int limit)
     {
         if (list.Count == limit) throw TooMany(limit);

@@ -1,11 +1,14 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>Any message between a client and a gateway. The set is closed: see <c>ClientCodec</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientMessage;
 
 /// <summary>Asks a gateway for its <see cref="ClusterView"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterViewRequest(long Id) : IClientMessage;
 
 /// <summary>A node as clients reach it.</summary>
@@ -13,6 +16,7 @@ public sealed record ClusterViewRequest(long Id) : IClientMessage;
 /// <param name="Host">Host of its configured address.</param>
 /// <param name="Port">Port of its configured address.</param>
 /// <param name="InSync">Whether the view counts it as in-sync: worth asking for linearizable reads.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeAddress(string Node, string Host, int Port, bool InSync);
 
 /// <summary>Who leads and who is where, as the answering node knows it. A greater epoch is newer.</summary>
@@ -22,59 +26,63 @@ public sealed record NodeAddress(string Node, string Host, int Port, bool InSync
 /// <param name="Nodes">Every configured node.</param>
 /// <param name="MaxKeyBytes">The longest key that the nodes take.</param>
 /// <param name="MaxValueBytes">The longest value that the nodes take.</param>
-/// <param name="Cluster">R12: the id of the node's store; empty until somebody has led it, and in stores of builds that
-/// did not know it.</param>
+/// <param name="Cluster">The id of the node's cluster. It is empty before the first view, and in clusters created by a
+/// release without cluster ids.</param>
 /// <param name="MaxWriteBytes">The longest write in its wire form, all operations together; 0 from builds that did not
 /// say it, where it is <see cref="ClientLimits.WriteBytes"/>.</param>
 /// <param name="FrameBytes">The largest frame that the nodes take: a message and what is around it
 /// (<see cref="ClientLimits.FrameOverhead"/>); 0 from builds that did not say it, where it is
 /// <see cref="ClientLimits.FrameBytes"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterView(
     long Id, long Epoch, string? Sequencer, IReadOnlyList<NodeAddress> Nodes, int MaxKeyBytes, int MaxValueBytes,
     Guid Cluster = default, int MaxWriteBytes = 0, int FrameBytes = 0) : IClientMessage;
 
-/// <summary>What a replica may do now (DESIGN.md, Words). DEAD is never said by a node itself.</summary>
+/// <summary>The state of a node, which determines what it can serve.</summary>
 public enum NodeMode
 {
-    /// <summary>Not reachable or not running.</summary>
+    /// <summary>The node is not running or cannot be reached. A node never reports this about itself.</summary>
     Dead = 0,
 
-    /// <summary>Running, not in-sync, or taking no part (R11, R12).</summary>
+    /// <summary>The node is running, but it is not in-sync or does not take part in the cluster.</summary>
     Zombie = 1,
 
-    /// <summary>In-sync, no sequencer or lease right now.</summary>
+    /// <summary>The node is in-sync, but currently has no sequencer (leader) or no read lease.</summary>
     Ready = 2,
 
-    /// <summary>In-sync with a lease.</summary>
+    /// <summary>The node is in-sync and holds a read lease.</summary>
     Alive = 3,
 }
 
 /// <summary>Asks a node for its <see cref="NodeStatus"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeStatusRequest(long Id) : IClientMessage;
 
-/// <summary>The state of one node, as it says itself.</summary>
-/// <param name="Id">The id of the request.</param>
-/// <param name="Node">Node id.</param>
-/// <param name="Host">Host of its configured address.</param>
-/// <param name="Port">Port of its configured address.</param>
-/// <param name="ProcessId">Its operating system process.</param>
-/// <param name="Mode">What it may do now.</param>
-/// <param name="Epoch">Epoch of its accepted view.</param>
-/// <param name="IsSequencer">Whether it leads now.</param>
-/// <param name="Sequencer">Who leads its view; null if none does now, as far as it knows.</param>
-/// <param name="Uid">It has every uid up to this one.</param>
-/// <param name="CommittedUid">Every write up to this one is committed, as far as it knows.</param>
-/// <param name="Gap">How many uids up to the highest that it knows to be committed it lacks.</param>
-/// <param name="Keys">How many keys its state has.</param>
-/// <param name="Reason">Why it is out of service, if it is and it knows.</param>
-/// <param name="AppliedUid">The uid up to which its state in memory has come.</param>
-/// <param name="Digest">A digest of its keys and values, their uids included: replicas at the same
-/// <paramref name="AppliedUid"/> have the same one. It finds accidents, not forgeries.</param>
-/// <param name="IsAlone">It reaches no peer and answers reads of <see cref="ReadConsistency.Available"/> with what it
-/// has (<c>recoverkv.on-partition = available</c>).</param>
-/// <param name="Cluster">R12: the id of its store; empty before the first view, and in stores of builds that did not
-/// know it.</param>
-/// <param name="Revision">The revision of its state: how many writes have changed something, and 1.</param>
+/// <summary>The status that a node reports about itself.</summary>
+/// <param name="Id">The id of the request that this status answers.</param>
+/// <param name="Node">The id of the node.</param>
+/// <param name="Host">The host of the node's configured address.</param>
+/// <param name="Port">The port of the node's configured address.</param>
+/// <param name="ProcessId">The id of the node's operating system process.</param>
+/// <param name="Mode">The state of the node.</param>
+/// <param name="Epoch">The epoch (term) of the view that the node has accepted.</param>
+/// <param name="IsSequencer">Whether the node is currently the sequencer (leader).</param>
+/// <param name="Sequencer">The id of the sequencer of the node's view, or null if the node knows of no current
+/// sequencer.</param>
+/// <param name="Uid">The uid up to which the node has every write.</param>
+/// <param name="CommittedUid">The uid up to which the node knows every write to be committed.</param>
+/// <param name="Gap">The number of uids that the node lacks, up to the highest one that it knows to be
+/// committed.</param>
+/// <param name="Keys">The number of keys in the node's state.</param>
+/// <param name="Reason">Why the node is out of service, if it is and the reason is known.</param>
+/// <param name="AppliedUid">The uid up to which the node has applied writes to its in-memory state.</param>
+/// <param name="Digest">A digest of the node's keys, values and their uids. Replicas with the same
+/// <paramref name="AppliedUid"/> have the same digest. It detects accidental differences, not tampering.</param>
+/// <param name="IsAlone">Whether the node cannot reach any peer and serves <see cref="ReadConsistency.Available"/>
+/// reads from its local data (<c>recoverkv.on-partition = available</c>).</param>
+/// <param name="Cluster">The id of the node's cluster. It is empty before the first view, and in clusters created by a
+/// release without cluster ids.</param>
+/// <param name="Revision">The revision of the node's state: 1 plus the number of writes that changed something.</param>
 [method: JsonConstructor]
 public sealed record NodeStatus(
     long Id, string Node, string Host, int Port, int ProcessId, NodeMode Mode, long Epoch, bool IsSequencer,
@@ -111,6 +119,7 @@ public sealed record NodeStatus(
 /// <param name="Clean">True: it leaves in good order. False: the process ends at once, as by kill -9,
 /// unanswered.</param>
 /// <param name="Secret">The <c>recoverkv.chaos-secret</c> of the node; null: none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StopNode(long Id, bool Clean, string? Secret = null) : IClientMessage;
 
 /// <summary>
@@ -124,17 +133,20 @@ public sealed record StopNode(long Id, bool Clean, string? Secret = null) : ICli
 /// True: only the healing of gaps is limited to the reachable nodes. False: every message between nodes is.
 /// </param>
 /// <param name="Secret">The <c>recoverkv.chaos-secret</c> of the node; null: none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionNode(
     long Id, bool Cut, IReadOnlyList<string> Reachable, bool HealingOnly, string? Secret = null) : IClientMessage;
 
-/// <summary>Asks a node for a checkpoint of what it has by now (R10). Answered when it is on the disk.</summary>
+/// <summary>Asks a node for a checkpoint of its current state. Answered when it is on the disk.</summary>
 /// <param name="Id">Chosen by the client; the answer carries it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CheckpointNode(long Id) : IClientMessage;
 
-/// <summary>Asks a node for a part of its checkpoint (R10), for a backup.</summary>
+/// <summary>Asks a node for a part of its checkpoint, for a backup.</summary>
 /// <param name="Id">Chosen by the client; the answer carries it.</param>
 /// <param name="At">The uid of the checkpoint; -1 for the one that there is.</param>
 /// <param name="After">Where the part before ended, as its answer says; empty for the first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After) : IClientMessage;
 
 /// <summary>The answer to <see cref="BackupRequest"/>.</summary>
@@ -144,6 +156,7 @@ public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After)
 /// begins.</param>
 /// <param name="Cluster">Whose it is.</param>
 /// <param name="FrameSize">The largest message of that store, in bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0)
     : IClientMessage;
 
@@ -152,13 +165,16 @@ public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Gui
 /// <param name="Id">The id of the request.</param>
 /// <param name="Done">Whether it was done, or is under way.</param>
 /// <param name="Text">Why not, or what was done, in one line.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage;
 
 /// <summary>
 /// What <c>ClientCodec</c> makes of a message whose manifest this version does not know, so that the receiver can say
 /// so instead of losing it silently.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UnknownMessage(string Manifest) : IClientMessage;
 
 /// <summary>The answer of a gateway to an <see cref="UnknownMessage"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Unsupported(string Manifest) : IClientMessage;

@@ -18,7 +18,7 @@ internal static class CommandCodec
         RevokeLease => OperationKind.RevokeLease,
         Compact => OperationKind.Compact,
         EndLeases => OperationKind.EndLeases,
-        _ => throw new ArgumentException($"{command.GetType().Name} is no command.", nameof(command)),
+        _ => throw new ArgumentException($"{command.GetType().Name} is not a command.", nameof(command)),
     };
 
     internal static ReadOnlyMemory<byte> Encode(Command command)
@@ -141,7 +141,7 @@ internal static class CommandCodec
 
     private static Transaction ReadTransaction(ReadOnlyMemory<byte> encoded, int depth, ref int elements)
     {
-        if (depth == 0) throw new FormatException($"Transactions are nested {Depth} deep at most.");
+        if (depth == 0) throw new FormatException($"Transactions can be nested at most {Depth} levels deep.");
         var conditions = new List<Condition>();
         var then = new List<TransactionOperation>();
         var otherwise = new List<TransactionOperation>();
@@ -149,7 +149,7 @@ internal static class CommandCodec
         while (reader.Next() is var field and not 0)
         {
             if (++elements > Elements)
-                throw new FormatException($"A transaction has {Elements} conditions and operations at most.");
+                throw new FormatException($"A transaction can have at most {Elements} conditions and operations.");
             switch (field)
             {
                 case 1: conditions.Add(ReadCondition(reader.Bytes())); break;
@@ -205,7 +205,7 @@ internal static class CommandCodec
             }
         }
 
-        return operation ?? throw new FormatException("An operation of a transaction is of unknown kind.");
+        return operation ?? throw new FormatException("The transaction contains an unknown kind of operation.");
     }
 
     private static TransactionOperation.Put ReadPut(ReadOnlyMemory<byte> encoded)
@@ -262,7 +262,7 @@ internal static class CommandCodec
                 continue;
             }
 
-            if (++elements > Elements) throw new FormatException($"At most {Elements} leases end together.");
+            if (++elements > Elements) throw new FormatException($"At most {Elements} leases can expire in one write.");
             long lease = 0, granted = 0;
             var inner = new WireReader(reader.Bytes());
             while (inner.Next() is var number and not 0)
@@ -304,7 +304,7 @@ internal static class CommandCodec
     /// <summary>Of answers.</summary>
     internal static TransactionOutcome ReadOutcome(ReadOnlyMemory<byte> encoded, int depth = Depth)
     {
-        if (depth == 0) throw new FormatException($"Transactions are nested {Depth} deep at most.");
+        if (depth == 0) throw new FormatException($"Transactions can be nested at most {Depth} levels deep.");
         bool succeeded = false, omitted = false, changed = false;
         var outcomes = new List<OperationOutcome>();
         var reader = new WireReader(encoded);

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>What is asked of leases.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LeaseQuestion
 {
     /// <summary>Keep them alive: each has its whole time again.</summary>
@@ -17,17 +20,18 @@ public enum LeaseQuestion
 /// <param name="Id">Chosen by the client; the answer carries it.</param>
 /// <param name="Question">What is asked.</param>
 /// <param name="Leases">Their ids.</param>
-/// <param name="Cluster">R12: the store that it is for; empty while the client knows no id of it.</param>
+/// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseRequest(
     long Id, LeaseQuestion Question, IReadOnlyList<long> Leases, Guid Cluster = default) : IClientMessage;
 
-/// <summary>A lease as the sequencer knows it.</summary>
-/// <param name="Lease">Its id.</param>
-/// <param name="TimeToLive">For how long it lives without being kept alive, in milliseconds; 0: there is no such
-/// lease.</param>
-/// <param name="Left">How long it still has, in milliseconds.</param>
-/// <param name="Keys">Its keys, if they were asked for, in their order.</param>
-/// <param name="MoreKeys">It has more of them than fit the answer.</param>
+/// <summary>The state of a lease, as known to the sequencer (leader).</summary>
+/// <param name="Lease">The id of the lease.</param>
+/// <param name="TimeToLive">How long the lease lasts without being renewed, in milliseconds. It is 0 if the lease does
+/// not exist.</param>
+/// <param name="Left">The time until the lease expires, in milliseconds.</param>
+/// <param name="Keys">The keys attached to the lease, in key order, if they were requested.</param>
+/// <param name="MoreKeys">Whether the lease has more keys than fit into the response.</param>
 public sealed record LeaseState(
     long Lease, long TimeToLive, long Left, IReadOnlyList<Key> Keys, bool MoreKeys = false);
 
@@ -36,5 +40,6 @@ public sealed record LeaseState(
 /// <param name="Status"><see cref="ReadStatus.NotAlive"/>: this node does not lead, or not surely.</param>
 /// <param name="Leases">For each that was asked for, in their order; of a list those that there are.</param>
 /// <param name="View">Where to go instead, or whose store it is.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseReply(
     long Id, ReadStatus Status, IReadOnlyList<LeaseState> Leases, ClusterView? View = null) : IClientMessage;

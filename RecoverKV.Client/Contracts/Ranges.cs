@@ -1,61 +1,61 @@
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>By what the keys of a range are sorted.</summary>
+/// <summary>The field by which the results of a range query are sorted.</summary>
 public enum SortTarget
 {
-    /// <summary>Their bytes.</summary>
+    /// <summary>The bytes of the key.</summary>
     Key = 0,
 
-    /// <summary>How often they were put.</summary>
+    /// <summary>The number of puts since the key was created.</summary>
     Version = 1,
 
-    /// <summary>The revision in which they came to be.</summary>
+    /// <summary>The revision at which the key was created.</summary>
     CreateRevision = 2,
 
-    /// <summary>The revision in which they were put last.</summary>
+    /// <summary>The revision at which the key was last put.</summary>
     ModRevision = 3,
 
-    /// <summary>The bytes of their values.</summary>
+    /// <summary>The bytes of the value.</summary>
     Value = 4,
 }
 
-/// <summary>What is read of a range of keys. All keys, as they are now, by default.</summary>
+/// <summary>A query for a range of keys. By default, it reads all keys at the current revision.</summary>
 public sealed record RangeQuery
 {
     private static readonly Comparer<ReadOnlyMemory<byte>> s_byBytes =
         Comparer<ReadOnlyMemory<byte>>.Create(static (a, b) => a.Span.SequenceCompareTo(b.Span));
 
-    /// <summary>The keys; <see cref="KeyRange.Only"/> for one.</summary>
+    /// <summary>The keys to read. Use <see cref="KeyRange.Only"/> for a single key.</summary>
     public KeyRange Range { get; init; }
 
-    /// <summary>At most so many; 0: no such bound.</summary>
+    /// <summary>The maximum number of keys to return, or 0 for no limit.</summary>
     public long Limit { get; init; }
 
-    /// <summary>As they were in this revision, while history has it; 0: as they are now.</summary>
+    /// <summary>The revision to read at, or 0 for the current one. It must not have been compacted.</summary>
     public long Revision { get; init; }
 
-    /// <summary>By what they are sorted; of equal ones the lower key comes first.</summary>
+    /// <summary>The field to sort by. Ties are returned in ascending key order.</summary>
     public SortTarget SortBy { get; init; }
 
-    /// <summary>Whether the last one comes first.</summary>
+    /// <summary>Whether to sort in descending order.</summary>
     public bool Descending { get; init; }
 
-    /// <summary>Without their values.</summary>
+    /// <summary>Whether to return the keys without their values.</summary>
     public bool KeysOnly { get; init; }
 
-    /// <summary>Only how many there are.</summary>
+    /// <summary>Whether to return only the number of keys.</summary>
     public bool CountOnly { get; init; }
 
-    /// <summary>Only keys that were put last in this revision or later; 0: no such bound.</summary>
+    /// <summary>Returns only keys that were last put at or after this revision. 0 means no bound.</summary>
     public long MinModRevision { get; init; }
 
-    /// <summary>Only keys that were put last in this revision or before; 0: no such bound.</summary>
+    /// <summary>Returns only keys that were last put at or before this revision. 0 means no bound.</summary>
     public long MaxModRevision { get; init; }
 
-    /// <summary>Only keys that came to be in this revision or later; 0: no such bound.</summary>
+    /// <summary>Returns only keys that were created at or after this revision. 0 means no bound.</summary>
     public long MinCreateRevision { get; init; }
 
-    /// <summary>Only keys that came to be in this revision or before; 0: no such bound.</summary>
+    /// <summary>Returns only keys that were created at or before this revision. 0 means no bound.</summary>
     public long MaxCreateRevision { get; init; }
 
     /// <summary>Whether a key is within the bounds of revisions.</summary>

@@ -1,33 +1,44 @@
+using System.ComponentModel;
+
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>What a read promises (R5).</summary>
+/// <summary>The consistency level of a read.</summary>
 public enum ReadConsistency
 {
-    /// <summary>Sees every write that was acknowledged, and every value that was read, before it began.</summary>
+    /// <summary>
+    /// The read reflects every write that was acknowledged, and every value that was read, before it began.
+    /// </summary>
     Linearizable = 0,
 
-    /// <summary>Sees what the node has applied, however old; the answer bounds its age.</summary>
+    /// <summary>
+    /// The read returns what one node has applied, however old that is. The result has an upper bound on its age.
+    /// </summary>
     Stale = 1,
 
-    /// <summary>Linearizable if the node may answer so. Else, where <c>recoverkv.on-partition = available</c>, a node
-    /// that reaches no peer answers with what it has; such an answer is marked by an age that is not zero. Not for
-    /// scans.</summary>
+    /// <summary>
+    /// The read is linearizable if the node can serve it that way. Otherwise, with <c>recoverkv.on-partition =
+    /// available</c>, a node that cannot reach any peer returns its local data and marks the result with a non-zero
+    /// age. This level is not allowed for scans and ranges.
+    /// </summary>
     Available = 2,
 }
 
 /// <summary>One read of one or several keys, which are all read at the same point of the order of writes.</summary>
 /// <param name="Id">Chosen by the client, unique among its open requests; the answer carries it.</param>
 /// <param name="Keys">At least one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Read(long Id, Key[] Keys);
 
 /// <summary>Reads that a client gathered into one message.</summary>
 /// <param name="Consistency">What each of them promises.</param>
 /// <param name="Reads">At least one; together below the frame size.</param>
-/// <param name="Cluster">R12: the store that they are for; empty while the client knows no id of it.</param>
+/// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadBatch(ReadConsistency Consistency, IReadOnlyList<Read> Reads, Guid Cluster = default)
     : IClientMessage;
 
 /// <summary>How a read ended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReadStatus
 {
     /// <summary>Answered.</summary>
@@ -45,7 +56,7 @@ public enum ReadStatus
     /// <summary>A scan's cursor is none of this build's; the scan must start over.</summary>
     CursorLost = 4,
 
-    /// <summary>R12: the request is for another store than that of this node, as the accompanying view says.</summary>
+    /// <summary>The request is for a different cluster than the one that the accompanying view names.</summary>
     OtherStore = 5,
 
     /// <summary>History does not reach back to the revision asked for.</summary>
@@ -64,6 +75,7 @@ public enum ReadStatus
 /// word of the sequencer; -1 if it has had none since it started.
 /// </param>
 /// <param name="Text">What is wrong with the request, if <see cref="ReadStatus.Invalid"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadAnswer(
     long Id, ReadStatus Status, Version?[] Versions, long AgeMilliseconds = 0, string? Text = null);
 
@@ -71,6 +83,7 @@ public sealed record ReadAnswer(
 /// <param name="Answers">At least one.</param>
 /// <param name="View">Where to go instead, when an answer says <see cref="ReadStatus.NotAlive"/>, and whose store it
 /// is, when one says <see cref="ReadStatus.OtherStore"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterView? View = null) : IClientMessage;
 
 /// <summary>
@@ -82,20 +95,22 @@ public sealed record ReadReplies(IReadOnlyList<ReadAnswer> Answers, ClusterView?
 /// <param name="Consistency">What each page promises.</param>
 /// <param name="Cursor">Empty for the first page, then what the page before gave. Good on every node.</param>
 /// <param name="MaxItems">No more items than this; the node may send fewer.</param>
-/// <param name="Cluster">R12: the store that it is for; empty while the client knows no id of it.</param>
+/// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
 /// <param name="Range">Which keys; the same for each page.</param>
 /// <param name="Reverse">Whether the last key comes first; the same for each page.</param>
 /// <param name="Query">What else is asked: a revision, bounds of revisions, only keys, only their number. Its range,
 /// limit and order are not for scans; the same for each page.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScanRequest(
     long Id, ReadConsistency Consistency, ReadOnlyMemory<byte> Cursor, int MaxItems, Guid Cluster = default,
     KeyRange Range = default, bool Reverse = false, RangeQuery? Query = null)
     : IClientMessage;
 
-/// <summary>One key and its version.</summary>
+/// <summary>A key and its version, as returned by a scan.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Version">Its value, and the uid of the write that stored it.</param>
-/// <param name="Numbers">Its revisions, and the rest; zeros from builds that did not tell.</param>
+/// <param name="Version">The value and the uid of the write that stored it.</param>
+/// <param name="Numbers">The revisions, version counter and lease of the key. All are 0 if the node is too old to
+/// report them.</param>
 public readonly record struct ScanItem(Key Key, Version Version, KeyNumbers Numbers = default)
 {
     /// <summary>Creates an item whose <see cref="Numbers"/> are all zero.</summary>
@@ -119,6 +134,7 @@ public readonly record struct ScanItem(Key Key, Version Version, KeyNumbers Numb
 /// <see cref="ReadStatus.Compacted"/> the first that history has.</param>
 /// <param name="Count">How many keys there are in the part of the range that this page went through, if only that was
 /// asked.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScanReply(
     long Id, ReadStatus Status, IReadOnlyList<ScanItem> Items, ReadOnlyMemory<byte> Next, ClusterView? View = null,
     string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage;

@@ -1,71 +1,81 @@
+using System.ComponentModel;
+
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>What a condition looks at.</summary>
+/// <summary>The field of a key that a <see cref="Condition"/> compares.</summary>
 public enum ConditionTarget
 {
-    /// <summary>How often the key was put since it came to be; 0: it is absent.</summary>
+    /// <summary>The number of puts since the key was created, or 0 if the key is absent.</summary>
     Version = 0,
 
-    /// <summary>The revision in which it came to be; 0: it is absent.</summary>
+    /// <summary>The revision at which the key was created, or 0 if the key is absent.</summary>
     CreateRevision = 1,
 
-    /// <summary>The revision in which it was put last; 0: it is absent.</summary>
+    /// <summary>The revision at which the key was last put, or 0 if the key is absent.</summary>
     ModRevision = 2,
 
-    /// <summary>Its value. An absent key has none: every such condition fails.</summary>
+    /// <summary>The value. An absent key has no value, so every comparison with it fails.</summary>
     Value = 3,
 
-    /// <summary>Its lease; 0: none.</summary>
+    /// <summary>The id of the key's lease, or 0 if it has none.</summary>
     Lease = 4,
 }
 
-/// <summary>How a condition compares what it finds with what it names.</summary>
+/// <summary>How a <see cref="Condition"/> compares the field of a key with its operand.</summary>
 public enum Comparison
 {
-    /// <summary>Equal.</summary>
+    /// <summary>The field equals the operand.</summary>
     Equal = 0,
 
-    /// <summary>What is found is greater.</summary>
+    /// <summary>The field is greater than the operand.</summary>
     Greater = 1,
 
-    /// <summary>What is found is less.</summary>
+    /// <summary>The field is less than the operand.</summary>
     Less = 2,
 
-    /// <summary>Not equal.</summary>
+    /// <summary>The field does not equal the operand.</summary>
     NotEqual = 3,
 }
 
-/// <summary>A condition of a transaction: it must hold for every key that is there in the range, or, if none is, for an
-/// absent one.</summary>
-/// <param name="Range">The keys.</param>
-/// <param name="Target">What of them.</param>
-/// <param name="Comparison">How it is compared.</param>
-/// <param name="Number">With what, unless it is a value.</param>
-/// <param name="Value">With what, if it is a value: byte by byte.</param>
+/// <summary>
+/// A condition of a transaction. It must hold for every existing key in the range. If the range has no keys, it is
+/// evaluated for an absent key.
+/// </summary>
+/// <param name="Range">The keys to check.</param>
+/// <param name="Target">The field to compare.</param>
+/// <param name="Comparison">The comparison operator.</param>
+/// <param name="Number">The operand for every target except <see cref="ConditionTarget.Value"/>.</param>
+/// <param name="Value">The operand for <see cref="ConditionTarget.Value"/>. Values are compared byte by byte.</param>
 public sealed record Condition(
     KeyRange Range, ConditionTarget Target, Comparison Comparison, long Number = 0,
     ReadOnlyMemory<byte> Value = default)
 {
-    /// <summary>The key is there.</summary>
+    /// <summary>Creates a condition that holds if the key exists.</summary>
     public static Condition Exists(Key key) =>
         new(KeyRange.Only(key), ConditionTarget.Version, Comparison.Greater);
 
-    /// <summary>The key is absent.</summary>
+    /// <summary>Creates a condition that holds if the key does not exist.</summary>
     public static Condition Absent(Key key) => new(KeyRange.Only(key), ConditionTarget.Version, Comparison.Equal);
 
-    /// <summary>The key has this value.</summary>
+    /// <summary>Creates a condition that holds if the key has the given value.</summary>
     public static Condition ValueIs(Key key, ReadOnlyMemory<byte> value) =>
         new(KeyRange.Only(key), ConditionTarget.Value, Comparison.Equal, 0, value);
 
-    /// <summary>The key has the UTF-8 form of this value.</summary>
+    /// <summary>Creates a condition that holds if the key's value is the given string, encoded as UTF-8.</summary>
     public static Condition ValueIs(Key key, string value) => ValueIs(key, System.Text.Encoding.UTF8.GetBytes(value));
 
-    /// <summary>The key has not been put or deleted since this revision of it was read.</summary>
+    /// <summary>
+    /// Creates a condition that holds if the key has not been put or deleted since it was read with the given
+    /// <see cref="KeyValue.ModRevision"/>.
+    /// </summary>
     public static Condition Unchanged(Key key, long modRevision) =>
         new(KeyRange.Only(key), ConditionTarget.ModRevision, Comparison.Equal, modRevision);
 }
 
-/// <summary>What a write does as a whole, where it is no list of operations on keys. The set is closed.</summary>
+/// <summary>
+/// The base class of writes that are not a plain list of operations, such as <see cref="Transaction"/>. Applications
+/// cannot derive from it.
+/// </summary>
 public abstract record Command
 {
     private protected Command()
@@ -73,16 +83,25 @@ public abstract record Command
     }
 }
 
-/// <summary>Conditions, and what is done if all of them hold, or else. It is one write, and one revision. Reads in it
-/// see the writes before them; which way a nested transaction goes is decided before any write.</summary>
-/// <param name="Conditions">None: they hold.</param>
-/// <param name="Then">What is done if all hold.</param>
-/// <param name="Else">What is done if not.</param>
+/// <summary>
+/// A transaction: conditions, the operations to run if all of them hold, and the operations to run otherwise. It is one
+/// atomic write and creates at most one revision.
+/// </summary>
+/// <param name="Conditions">The conditions. An empty list always holds.</param>
+/// <param name="Then">The operations that run if all conditions hold.</param>
+/// <param name="Else">The operations that run if any condition fails.</param>
+/// <remarks>
+/// A read sees the writes that precede it in the transaction. The conditions of nested transactions are evaluated
+/// before any write.
+/// </remarks>
 public sealed record Transaction(
     IReadOnlyList<Condition> Conditions, IReadOnlyList<TransactionOperation> Then,
     IReadOnlyList<TransactionOperation> Else) : Command;
 
-/// <summary>Something that a transaction does. The set is closed.</summary>
+/// <summary>
+/// An operation of a transaction. Create one with <see cref="Operation"/> or use one of the nested types. Applications
+/// cannot derive from this class.
+/// </summary>
 public abstract record TransactionOperation
 {
     private protected TransactionOperation()
@@ -91,61 +110,67 @@ public abstract record TransactionOperation
 
     /// <summary>Stores a value.</summary>
     /// <param name="Key">The key.</param>
-    /// <param name="Value">The value; empty with <paramref name="KeepValue"/>.</param>
-    /// <param name="Lease">The lease that it ends with; 0: none.</param>
-    /// <param name="TimeToLive">The key ends by itself after so many milliseconds; 0: it does not.</param>
-    /// <param name="ReturnPrevious">Whether the outcome shall have the version before.</param>
-    /// <param name="KeepValue">The value stays; the key must be there.</param>
-    /// <param name="KeepLease">The lease stays; the key must be there.</param>
+    /// <param name="Value">The value. It must be empty if <paramref name="KeepValue"/> is true.</param>
+    /// <param name="Lease">The id of the lease to attach the key to, or 0 for none.</param>
+    /// <param name="TimeToLive">The time in milliseconds after which the key expires, or 0 for no expiry.</param>
+    /// <param name="ReturnPrevious">Whether the outcome includes the previous version.</param>
+    /// <param name="KeepValue">Whether the key keeps its current value. The key must exist.</param>
+    /// <param name="KeepLease">Whether the key keeps its current lease. The key must exist.</param>
     public sealed record Put(
         Key Key, ReadOnlyMemory<byte> Value, long Lease = 0, long TimeToLive = 0, bool ReturnPrevious = false,
         bool KeepValue = false, bool KeepLease = false) : TransactionOperation;
 
-    /// <summary>Removes all keys of a range.</summary>
-    /// <param name="Range">The keys.</param>
-    /// <param name="ReturnPrevious">Whether the outcome shall have what was removed.</param>
+    /// <summary>Deletes all keys in a range.</summary>
+    /// <param name="Range">The keys to delete.</param>
+    /// <param name="ReturnPrevious">Whether the outcome includes the deleted keys and values.</param>
     public sealed record Delete(KeyRange Range, bool ReturnPrevious = false) : TransactionOperation;
 
-    /// <summary>Reads a range.</summary>
+    /// <summary>Reads a range of keys.</summary>
+    /// <param name="Query">The keys to read, and the filters, order and limit.</param>
     public sealed record Read(RangeQuery Query) : TransactionOperation;
 
-    /// <summary>A transaction within.</summary>
+    /// <summary>Runs a nested transaction.</summary>
+    /// <param name="Transaction">The transaction to run.</param>
     public sealed record Nested(Transaction Transaction) : TransactionOperation;
 }
 
 /// <summary>Makes a lease.</summary>
 /// <param name="Lease">Its id, which no other one may have; 0: the uid of this write.</param>
 /// <param name="TimeToLive">For how long it lives without being kept alive, in milliseconds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrantLease(long Lease, long TimeToLive) : Command;
 
 /// <summary>Ends a lease, and deletes its keys.</summary>
 /// <param name="Lease">Its id.</param>
 /// <param name="Granted">The uid of its grant, as an id may be used again; 0: whichever has the id.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RevokeLease(long Lease, long Granted = 0) : Command;
 
 /// <summary>History below this revision is given up: what there was in it, and since, can still be read.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Compact(long Revision) : Command;
 
 /// <summary>The sequencer says that these leases were not kept alive. No client can.</summary>
 /// <param name="Leases">Each with the uid of its grant, as an id may be used again.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndLeases(IReadOnlyList<(long Lease, long Granted)> Leases) : Command;
 
-/// <summary>What an operation of a transaction did, or read.</summary>
-/// <param name="Items">Of a read the keys in their order; of a put or deletion the versions before it, if they were
-/// asked for.</param>
-/// <param name="Count">Of a read all keys of the range, whatever its other bounds; of a deletion how many there
-/// were.</param>
-/// <param name="More">There are more than <paramref name="Items"/> has: by the limit of a read, or as the answer is no
-/// larger than a message.</param>
-/// <param name="Transaction">Of a nested transaction.</param>
+/// <summary>The outcome of one operation of a transaction.</summary>
+/// <param name="Items">For a read, the keys in the requested order. For a put or a deletion, the previous versions, if
+/// they were requested.</param>
+/// <param name="Count">For a read, the number of keys in the range, regardless of the limit and the revision filters.
+/// For a deletion, the number of deleted keys.</param>
+/// <param name="More">Whether <paramref name="Items"/> is incomplete, because of the limit of a read or because the
+/// response must fit into one message.</param>
+/// <param name="Transaction">The outcome of a nested transaction, or null for other operations.</param>
 public sealed record OperationOutcome(
     IReadOnlyList<KeyValue> Items, long Count = 0, bool More = false, TransactionOutcome? Transaction = null);
 
-/// <summary>How a transaction went.</summary>
+/// <summary>The outcome of a transaction, such as a nested one.</summary>
 /// <param name="Succeeded">Whether all conditions held.</param>
-/// <param name="Outcomes">For each operation that was done, in their order.</param>
-/// <param name="IsOmitted">The outcomes are not known any more: the answer had to be given a second time, as the first
-/// was lost, and history does not reach back to the transaction.</param>
-/// <param name="Changed">Whether it made a revision.</param>
+/// <param name="Outcomes">One outcome for each operation that ran, in order.</param>
+/// <param name="IsOmitted">True if the transaction was committed but its outcomes are no longer available: it was
+/// retried after its first response was lost, and the key history has been compacted past it.</param>
+/// <param name="Changed">Whether the transaction created a revision.</param>
 public sealed record TransactionOutcome(
     bool Succeeded, IReadOnlyList<OperationOutcome> Outcomes, bool IsOmitted = false, bool Changed = false);

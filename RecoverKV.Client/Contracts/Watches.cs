@@ -1,6 +1,8 @@
+using System.ComponentModel;
+
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>R14: asks to be told of each change of a range. Changes come over the connection that asked, as
+/// <summary>Requests every change of a range. Changes arrive on the connection of the request, as
 /// <see cref="WatchReplies"/>, until <see cref="CancelWatch"/> or the connection's end.</summary>
 /// <param name="Id">Chosen by the client, above 0, unique on its connection.</param>
 /// <param name="Range">Which keys.</param>
@@ -8,15 +10,18 @@ namespace RecoverKV.Client.Contracts;
 /// <param name="Previous">Whether changes shall have the version before.</param>
 /// <param name="WithoutPuts">Only deletions.</param>
 /// <param name="WithoutDeletes">Only puts.</param>
-/// <param name="Cluster">R12: the store that it is for; empty while the client knows no id of it.</param>
+/// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchRequest(
     long Id, KeyRange Range, long From = 0, bool Previous = false, bool WithoutPuts = false,
     bool WithoutDeletes = false, Guid Cluster = default) : IClientMessage;
 
 /// <summary>Ends a watch. Changes that are on their way may still come.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CancelWatch(long Id) : IClientMessage;
 
 /// <summary>How a watch goes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WatchStatus
 {
     /// <summary>It goes on.</summary>
@@ -35,7 +40,7 @@ public enum WatchStatus
     /// <summary>There is none: too many watch here. Try again after a while, or elsewhere.</summary>
     Busy = 4,
 
-    /// <summary>R12: there is none: it is for another store.</summary>
+    /// <summary>The watch was not started: it is for a different cluster.</summary>
     OtherStore = 5,
 }
 
@@ -43,6 +48,7 @@ public enum WatchStatus
 /// <param name="Item">The key as it is after it: of a deletion without a value, with version 0, and its revision as
 /// <see cref="KeyValue.ModRevision"/>.</param>
 /// <param name="Previous">The version before, if that was asked for and there was one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = null);
 
 /// <summary>What a node tells of one watch.</summary>
@@ -52,10 +58,12 @@ public readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = nu
 /// <param name="Revision">All changes up to this revision have been told. Those above it in <paramref name="Changes"/>
 /// are not all of their revision yet.</param>
 /// <param name="Text">What is wrong, if <see cref="WatchStatus.Invalid"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchAnswer(
     long Id, WatchStatus Status, IReadOnlyList<WatchChange> Changes, long Revision, string? Text = null);
 
 /// <summary>What a node tells one client of its watches.</summary>
 /// <param name="Answers">At least one.</param>
 /// <param name="View">Where to go instead, or whose store it is.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchReplies(IReadOnlyList<WatchAnswer> Answers, ClusterView? View = null) : IClientMessage;

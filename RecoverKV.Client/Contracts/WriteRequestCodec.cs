@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of <see cref="WriteRequest"/> (message <c>WriteRequest</c> of recoverkv.proto): made once
 /// by the client, then carried unchanged through appends and journals. Stateless.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class WriteRequestCodec
 {
     /// <summary>Makes a request together with its wire form.</summary>
@@ -71,10 +74,10 @@ public static class WriteRequestCodec
                 case 4:
                     var operation = DecodeOperation(reader.Bytes());
                     needsNewBuild |= operation.Kind > OperationKind.Check;
-                    if (command is not null) throw new FormatException("The write is malformed: a command is alone.");
+                    if (command is not null) throw new FormatException("A command must be a write's only operation.");
                     if (operation.Kind >= OperationKind.Transaction)
                     {
-                        if (elements > 0) throw new FormatException("The write is malformed: a command is alone.");
+                        if (elements > 0) throw new FormatException("A command must be a write's only operation.");
                         command = CommandCodec.Decode(operation.Kind, operation.Value, out elements);
                         break;
                     }

@@ -1,59 +1,67 @@
+using System.ComponentModel;
+
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>What one operation of a write does to its key.</summary>
+/// <summary>What a <see cref="WriteOperation"/> does to its key.</summary>
 public enum OperationKind
 {
     /// <summary>Stores the value.</summary>
     Put = 0,
 
-    /// <summary>Removes the key; no effect if it is absent.</summary>
+    /// <summary>Deletes the key. Deleting an absent key has no effect.</summary>
     Delete = 1,
 
-    /// <summary>Changes nothing; only its condition counts.</summary>
+    /// <summary>Changes nothing and only checks the condition of the operation.</summary>
     Check = 2,
 
-    /// <summary>Adds its value to the key's, both decimal numbers of 64 bits; an absent key counts as 0. Where there is
-    /// no number, or the sum is none, it is a condition that does not hold.</summary>
+    /// <summary>
+    /// Adds the operation's value to the key's value. Both are decimal 64-bit integers, and an absent key counts as 0.
+    /// If either is not such a number or the sum overflows, the write fails as if a condition had failed.
+    /// </summary>
     Increment = 3,
 
     // From here on a write has this operation alone, without a key: its value is a command. (An older build refuses
     // these, where it would pass over an unknown field.)
 
     /// <summary>A <see cref="Contracts.Transaction"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Transaction = 4,
 
     /// <summary>A <see cref="Contracts.GrantLease"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     GrantLease = 5,
 
     /// <summary>A <see cref="Contracts.RevokeLease"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     RevokeLease = 6,
 
     /// <summary>A <see cref="Contracts.Compact"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Compact = 7,
 
     /// <summary>A <see cref="Contracts.EndLeases"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     EndLeases = 8,
 }
 
 /// <summary>One operation of an atomic write.</summary>
-/// <param name="Kind">What it does.</param>
-/// <param name="Key">Its key.</param>
-/// <param name="Value">The value to store or to add; else empty.</param>
-/// <param name="ExpectedUid">
-/// The condition: the uid of the version that the key must have now, 0 if it must be absent, null for no condition.
-/// If the condition of any operation fails, the whole write changes nothing.
-/// </param>
+/// <param name="Kind">What the operation does.</param>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value to store or to add. It must be empty for a deletion or a check.</param>
+/// <param name="ExpectedUid">The condition: the uid of the version that the key must have, 0 if the key must be absent,
+/// or null for no condition. If the condition of any operation fails, the whole write changes nothing.</param>
 public readonly record struct WriteOperation(
     OperationKind Kind, Key Key, ReadOnlyMemory<byte> Value, long? ExpectedUid = null);
 
 /// <summary>
-/// A write as it is numbered, journalled and applied (R3, R9). <see cref="Encoded"/> is its wire form, which every
+/// A write as it is numbered, journalled and applied. <see cref="Encoded"/> is its wire form, which every
 /// node passes on unchanged.
 /// </summary>
 /// <remarks>
 /// <see cref="Session"/> is the uid of the entry that opened the session; 0 opens a new one, and
 /// <see cref="Number"/> is then a random value that lets the answer find its request.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WriteRequest
 {
     /// <summary>The session, or 0 to open one.</summary>
@@ -87,10 +95,12 @@ public sealed class WriteRequest
 
 /// <summary>Requests that a client gathered into one message, in the order of their calls.</summary>
 /// <param name="Requests">At least one; together below the frame size.</param>
-/// <param name="Cluster">R12: the store that they are for; empty while the client knows no id of it.</param>
+/// <param name="Cluster">The id of the target cluster; empty while the client does not know it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WriteBatch(IReadOnlyList<WriteRequest> Requests, Guid Cluster = default) : IClientMessage;
 
 /// <summary>How a write ended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WriteStatus
 {
     /// <summary>Committed: on the disk of every in-sync replica.</summary>
@@ -118,8 +128,8 @@ public enum WriteStatus
     /// <summary>Not taken: the request breaks a limit, as <see cref="WriteAnswer.Text"/> says.</summary>
     Invalid = 6,
 
-    /// <summary>R12: not taken: the batch is for another store than that of this node, as the accompanying view says.
-    /// </summary>
+    /// <summary>Refused: the batch is for a different cluster than the one that the accompanying view
+    /// names.</summary>
     OtherStore = 7,
 
     /// <summary>Not taken: it would add data, and a replica that must have it has no room, as
@@ -145,7 +155,9 @@ public enum WriteStatus
     KeyUnknown = 13,
 }
 
-/// <summary>A version of a key: its value, and the uid of the write that stored it.</summary>
+/// <summary>A version of a key.</summary>
+/// <param name="Value">The value.</param>
+/// <param name="Uid">The uid of the write that stored the value: its position in the order of all writes.</param>
 public sealed record Version(ReadOnlyMemory<byte> Value, long Uid);
 
 /// <summary>The answer to one request.</summary>
@@ -167,6 +179,7 @@ public sealed record Version(ReadOnlyMemory<byte> Value, long Uid);
 /// <param name="Revision">The revision that the write made, or that it found if it changed nothing; 0 if it did not
 /// commit, and from builds that did not tell.</param>
 /// <param name="Transaction">How the transaction went, if it was one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WriteAnswer(
     long Session, long Number, WriteStatus Status, long Uid, Version?[] Previous, string? Text = null,
     bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null);
@@ -175,4 +188,5 @@ public sealed record WriteAnswer(
 /// <param name="Answers">At least one.</param>
 /// <param name="View">Where to go instead, when an answer says <see cref="WriteStatus.NotSequencer"/>, and whose store
 /// it is, when one says <see cref="WriteStatus.OtherStore"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WriteReplies(IReadOnlyList<WriteAnswer> Answers, ClusterView? View = null) : IClientMessage;

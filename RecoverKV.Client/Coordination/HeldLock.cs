@@ -3,16 +3,16 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Client.Coordination;
 
 /// <summary>
-/// A lock that is had, until this is disposed, or its lease ends: see
-/// <see cref="RecoverKvClient.LockAsync"/>. Thread-safe.
+/// A distributed lock that this client holds until the object is disposed or its lease is lost. See
+/// <see cref="RecoverKvClient.LockAsync"/>. This class is thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>Nobody else has the lock before the lease has ended, and <see cref="Lost"/> is cancelled before that, by the
-/// clock of this process. But no process sees what happens while it stands still, for a garbage collection or with its
-/// whole machine: it may go on for a moment in the belief that it has a lock that is another one's by then.</para>
-/// <para>What must be safe from that has to look itself. In this store, write by a transaction with the condition
-/// <see cref="IsOwner"/>. Elsewhere, hand <see cref="Token"/> on with each change, and refuse those with a
-/// lower one than was seen before.</para>
+/// <para>No other client acquires the lock before the lease has ended, and <see cref="Lost"/> is cancelled before that,
+/// by the clock of this process. However, a process that is paused, by garbage collection or with its whole machine,
+/// notices nothing. When it resumes, it may briefly act as the holder although another client has the lock.</para>
+/// <para>To be safe from this, the protected resource must check the holder itself. For keys in this cluster, write in
+/// a transaction with the condition <see cref="IsOwner"/>. For other systems, send <see cref="Token"/> with each
+/// change, and reject a change whose token is lower than one seen before.</para>
 /// </remarks>
 public sealed class HeldLock : IAsyncDisposable
 {
@@ -20,20 +20,25 @@ public sealed class HeldLock : IAsyncDisposable
 
     internal HeldLock(Place place) => _place = place;
 
-    /// <summary>The fencing token: who has the lock later has a higher one.</summary>
+    /// <summary>The fencing token. Every later holder of the lock has a higher one.</summary>
     public long Token => _place.Token;
 
-    /// <summary>Cancelled when the lock may be another one's soon, and when this is disposed.</summary>
+    /// <summary>
+    /// A token that is cancelled when another client may soon acquire the lock, and when this object is disposed.
+    /// </summary>
     public CancellationToken Lost => _place.Lease.Lost;
 
-    /// <summary>The key that stands for it in the store: there as long as the lock is this one's.</summary>
+    /// <summary>The key that represents this holder. It exists for as long as this client holds the lock.</summary>
     public string Key => _place.Key;
 
-    /// <summary>The condition that the lock is this one's still, for a transaction that must not be done
-    /// otherwise.</summary>
+    /// <summary>
+    /// A condition that is true while this client holds the lock. Add it to a transaction that must not run otherwise.
+    /// </summary>
     public Condition IsOwner => _place.IsOwner;
 
-    /// <summary>Gives the lock to who waits next. Failures are not told: then it is free once its time to live is
-    /// over.</summary>
+    /// <summary>
+    /// Releases the lock to the next waiter. A failure is not reported; the lock is then released when its lease
+    /// expires.
+    /// </summary>
     public ValueTask DisposeAsync() => _place.LeaveAsync();
 }

@@ -4,10 +4,14 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Client.Coordination;
 
 /// <summary>
-/// The leadership of an election, until this is disposed, or its lease ends: see
-/// <see cref="RecoverKvClient.CampaignAsync(string, string, LockOptions, CancellationToken)"/>. What holds and does not
-/// hold while a process stands still is as with <see cref="HeldLock"/>. Thread-safe.
+/// The leadership of an election, which this client holds until the object is disposed or its lease is lost. See
+/// <see cref="RecoverKvClient.CampaignAsync(string, string, LockOptions, CancellationToken)"/>. This class is
+/// thread-safe.
 /// </summary>
+/// <remarks>
+/// A paused process may briefly act as the leader after another client has taken over. <see cref="HeldLock"/> explains
+/// how to guard against this with a fencing token.
+/// </remarks>
 public sealed class Leadership : IAsyncDisposable
 {
     private readonly RecoverKvClient _client;
@@ -15,33 +19,40 @@ public sealed class Leadership : IAsyncDisposable
 
     internal Leadership(RecoverKvClient client, Place place) => (_client, _place) = (client, place);
 
-    /// <summary>The fencing token: who leads later has a higher one.</summary>
+    /// <summary>The fencing token. Every later leader has a higher one.</summary>
     public long Token => _place.Token;
 
-    /// <summary>Cancelled when another one may lead soon, and when this is disposed.</summary>
+    /// <summary>
+    /// A token that is cancelled when another client may soon become the leader, and when this object is disposed.
+    /// </summary>
     public CancellationToken Lost => _place.Lease.Lost;
 
-    /// <summary>The key that stands for it in the store: there as long as the leadership is this one's.</summary>
+    /// <summary>The key that represents this leader. It exists for as long as this client is the leader.</summary>
     public string Key => _place.Key;
 
-    /// <summary>The condition that the leadership is this one's still, for a transaction that must not be done
-    /// otherwise.</summary>
+    /// <summary>
+    /// A condition that is true while this client is the leader. Add it to a transaction that must not run otherwise.
+    /// </summary>
     public Condition IsOwner => _place.IsOwner;
 
-    /// <summary>Tells a new value to all who observe the election.</summary>
-    /// <exception cref="LeaseUnknownException">The leadership has ended.</exception>
+    /// <summary>Announces a new value to all observers of the election.</summary>
+    /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>
     public async Task ProclaimAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
         var result = await _client.Transaction().If(IsOwner).Then(Operation.Put(Key, value, _place.Lease.Id))
             .CommitAsync(cancellationToken).ConfigureAwait(false);
-        if (!result.Succeeded) throw new LeaseUnknownException("Nothing was proclaimed: the leadership has ended.");
+        if (!result.Succeeded)
+            throw new LeaseUnknownException("The value was not proclaimed: this client is no longer the leader.");
     }
 
-    /// <summary>Tells the UTF-8 form of a string; else as above.</summary>
+    /// <summary>Announces a new string value, encoded as UTF-8, to all observers of the election.</summary>
+    /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>
     public Task ProclaimAsync(string value, CancellationToken cancellationToken = default) =>
         ProclaimAsync(Encoding.UTF8.GetBytes(value), cancellationToken);
 
-    /// <summary>Resigns: who waits next leads. Failures are not told: then that is so once the time to live is
-    /// over.</summary>
+    /// <summary>
+    /// Resigns, so that the next candidate becomes the leader. A failure is not reported; the next candidate then takes
+    /// over when the lease expires.
+    /// </summary>
     public ValueTask DisposeAsync() => _place.LeaveAsync();
 }

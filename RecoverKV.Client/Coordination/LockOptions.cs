@@ -1,15 +1,19 @@
 namespace RecoverKV.Client.Coordination;
 
-/// <summary>How a lock, or the leadership of an election, is waited for and kept.</summary>
+/// <summary>Options for acquiring and holding a lock or the leadership of an election.</summary>
 public sealed record LockOptions
 {
-    /// <summary>How soon others get their turn after this process has died. What is shorter than some seconds may also
-    /// be lost while another node takes over.</summary>
+    /// <summary>
+    /// The time to live of the underlying lease: how soon another client takes over after this process has died. The
+    /// default is 10 seconds. A lease of less than a few seconds can also be lost during a failover.
+    /// </summary>
     public TimeSpan TimeToLive { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long to wait while others have it; zero: not at all, null or
-    /// <see cref="Timeout.InfiniteTimeSpan"/>: for ever.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is below zero.</exception>
+    /// <summary>
+    /// How long to wait while another client is the holder. Zero means not to wait. Null, the default, and
+    /// <see cref="Timeout.InfiniteTimeSpan"/> mean to wait indefinitely.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public TimeSpan? Wait
     {
         get;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client.Coordination;
@@ -36,7 +37,7 @@ internal sealed class Place
 
     /// <summary>Queues up, and returns when it is this one's turn. Otherwise its key is gone in the end.</summary>
     internal static async Task<Place> TakeAsync(
-        RecoverKvClient client, string name, ReadOnlyMemory<byte> value, LockOptions options,
+        RecoverKvClient client, string name, ReadOnlyMemory<byte> value, LockOptions options, bool isElection,
         CancellationToken cancellation)
     {
         var lease = await client.GrantLeaseAsync(options.TimeToLive, cancellationToken: cancellation)
@@ -49,10 +50,10 @@ internal sealed class Place
                 .Then(Operation.Put(key, value, lease.Id))
                 .CommitAsync(cancellation).ConfigureAwait(false);
             if (!made.Succeeded)
-                throw new NotDoneException("There is a key already where the place in the queue would be.");
+                throw new NotDoneException($"Cannot join the queue: the key \"{key}\" already exists.");
             var place = new Place(client, name, lease, made.Revision);
             _ = place.LoseWithKeyAsync();
-            await place.TurnAsync(options.Wait, cancellation).ConfigureAwait(false);
+            await place.TurnAsync(options.Wait, isElection, cancellation).ConfigureAwait(false);
             return lease.Lost.IsCancellationRequested ? throw place.Ended() : place;
         }
         catch
@@ -149,7 +150,7 @@ internal sealed class Place
         }
     }
 
-    private async Task TurnAsync(TimeSpan? wait, CancellationToken cancellation)
+    private async Task TurnAsync(TimeSpan? wait, bool isElection, CancellationToken cancellation)
     {
         var before = await BeforeAsync(cancellation).ConfigureAwait(false);
         if (before is null) return;
@@ -165,9 +166,13 @@ internal sealed class Place
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw Lease.Lost.IsCancellationRequested ? Ended() : new TakenException("Another one has it still.");
+            throw Lease.Lost.IsCancellationRequested ? Ended() : Taken(wait.GetValueOrDefault(), isElection);
         }
     }
+
+    private TakenException Taken(TimeSpan waited, bool isElection) => new(
+        string.Create(CultureInfo.InvariantCulture, $"Timed out after {waited.TotalSeconds:0.###} s: ")
+        + (isElection ? $"election \"{_name}\" has another leader." : $"lock \"{_name}\" is held by another client."));
 
     /// <summary>Who is next before this one, and in which revision; null: it is this one's turn.</summary>
     private async Task<(Key Key, long Revision)?> BeforeAsync(CancellationToken cancellation)
@@ -185,6 +190,6 @@ internal sealed class Place
     }
 
     private RecoverKvException Ended() => _client.IsDisposed
-        ? new NotDoneException("It was not waited for to the end: the client was closed.")
-        : new LeaseUnknownException("The lease ended, or the key was deleted, while it waited.");
+        ? new NotDoneException($"Stopped waiting for \"{_name}\": the client was closed.")
+        : new LeaseUnknownException($"Stopped waiting for \"{_name}\": the lease expired or the key was deleted.");
 }

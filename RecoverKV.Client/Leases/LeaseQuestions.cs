@@ -17,11 +17,11 @@ internal sealed class LeaseQuestions(ClusterMap map, Asks asks, Func<long> clock
         for (var refusals = 1; ; refusals++)
         {
             asks.ThrowIfClosed();
-            if (map.Replaced is { } why) throw new NotDoneException($"The request was not done: {why}");
+            if (map.Replaced is { } why) throw new NotDoneException($"The request failed: {why}");
             var asked = clock();
             var left = TimeSpan.FromMilliseconds(end - asked);
             if (left <= TimeSpan.Zero)
-                throw new NotDoneException("The request was not done: no node that leads answered it in time.");
+                throw new NotDoneException("The request failed: the sequencer did not respond in time.");
             if (map.Table is { Sequencer: { IsThere: true } node } table)
             {
                 var patience = Patience * (1 << Math.Min(refusals - 1, 3));

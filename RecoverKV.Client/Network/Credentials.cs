@@ -77,7 +77,7 @@ internal sealed class Credentials
         {
             throw new BadCredentialsException(
                 CredentialsFile.Certificate, texts.Certificate.Path,
-                $"a certificate is wanted ({e.Message.TrimEnd('.')})", e);
+                $"expected a valid certificate ({e.Message.TrimEnd('.')})", e);
         }
     }
 
@@ -175,7 +175,7 @@ internal sealed class Credentials
             // Its names are damaged, or the host is none that a certificate could have.
         }
 
-        return $"its certificate ({Name(certificate)}) is not of the host {host}";
+        return $"its certificate ({Name(certificate)}) is not valid for the host {host}";
     }
 
     private string? WhyNot(X509Certificate2 certificate, X509Certificate2Collection? between, Oid use)
@@ -191,10 +191,10 @@ internal sealed class Credentials
         if (isGood) return null;
         var status = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, s) => all | s.Status);
         var what = status.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-            ? $"it is not for the use of a {(use == Oids.Server ? "server" : "client")}"
+            ? $"it is not valid for {(use == Oids.Server ? "server" : "client")} authentication"
             : (status & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0
-                ? "it is of no authority that is known here"
-                : chain.ChainStatus.Select(s => s.StatusInformation.Trim()).FirstOrDefault() ?? "it is not believed";
+                ? "it is not signed by a trusted CA"
+                : chain.ChainStatus.Select(s => s.StatusInformation.Trim()).FirstOrDefault() ?? "it is not trusted";
         return $"its certificate ({Name(certificate)}): {what}";
     }
 
@@ -204,7 +204,7 @@ internal sealed class Credentials
         Stream stream, Oid use, Func<SslStream, RemoteCertificateValidationCallback, Task> handshake)
     {
         X509Certificate2? shown = null;
-        var objection = "it shows no certificate";
+        var objection = "it presented no certificate";
         var secure = new SslStream(stream);
         try
         {
@@ -219,7 +219,7 @@ internal sealed class Credentials
             var cause = e;
             while (cause.InnerException is { } inner) cause = inner;
             throw new IOException(
-                $"TLS cannot be spoken with it: {ForeignText.Clean(cause.Message.TrimEnd('.'), 200)}");
+                $"the TLS handshake failed: {ForeignText.Clean(cause.Message.TrimEnd('.'), 200)}");
         }
 
         bool Check(object _, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
@@ -251,9 +251,9 @@ internal sealed class Credentials
     {
         var now = DateTime.UtcNow;
         return now > certificate.NotAfter.ToUniversalTime()
-            ? $"it has expired on {certificate.NotAfter.ToUniversalTime():u}"
+            ? $"it expired on {certificate.NotAfter.ToUniversalTime():u}"
             : now < certificate.NotBefore.ToUniversalTime()
-                ? $"it is good from {certificate.NotBefore.ToUniversalTime():u} on only"
+                ? $"it is not valid before {certificate.NotBefore.ToUniversalTime():u}"
             : null;
     }
 
@@ -267,18 +267,18 @@ internal sealed class Credentials
         catch (CryptographicException e)
         {
             throw new BadCredentialsException(
-                kind, file.Path, $"a certificate in PEM is wanted ({e.Message.TrimEnd('.')})", e);
+                kind, file.Path, $"expected a certificate in PEM format ({e.Message.TrimEnd('.')})", e);
         }
 
         return found.Count > 0 ? found
-            : throw new BadCredentialsException(kind, file.Path, "a certificate in PEM is wanted");
+            : throw new BadCredentialsException(kind, file.Path, "expected a certificate in PEM format");
     }
 
     private static X509Certificate2 WithKey(TextFile certificate, TextFile key)
     {
         if (key.Text.Contains("ENCRYPTED", StringComparison.Ordinal))
             throw new BadCredentialsException(
-                CredentialsFile.Key, key.Path, "a private key without a password is wanted");
+                CredentialsFile.Key, key.Path, "expected an unencrypted private key");
         try
         {
             return X509Certificate2.CreateFromPem(certificate.Text, key.Text);
@@ -287,7 +287,7 @@ internal sealed class Credentials
         {
             throw new BadCredentialsException(
                 CredentialsFile.Key, key.Path,
-                $"the private key, in PEM, of the certificate in {certificate.Path} is wanted", e);
+                $"expected the private key, in PEM format, of the certificate in {certificate.Path}", e);
         }
     }
 
@@ -308,7 +308,7 @@ internal sealed class Credentials
             if (string.IsNullOrEmpty(certificate) != string.IsNullOrEmpty(key))
             {
                 var missing = string.IsNullOrEmpty(key) ? CredentialsFile.Key : CredentialsFile.Certificate;
-                throw new BadCredentialsException(missing, "", "a certificate and its key are wanted, or neither");
+                throw new BadCredentialsException(missing, "", "expected both a certificate and its key, or neither");
             }
 
             var trusted = Read(authority, CredentialsFile.Authority);
@@ -324,13 +324,14 @@ internal sealed class Credentials
             {
                 using var file = new FileStream(
                     path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-                if (file.Length > MostBytes) throw new IOException("it is too large");
+                if (file.Length > MostBytes) throw new IOException("the file is too large");
                 using var reader = new StreamReader(file);
                 return new TextFile(path, reader.ReadToEnd());
             }
             catch (Exception e)
             {
-                throw new BadCredentialsException(kind, path, $"a file in PEM is wanted ({e.Message.TrimEnd('.')})", e);
+                throw new BadCredentialsException(
+                    kind, path, $"expected a readable PEM file ({e.Message.TrimEnd('.')})", e);
             }
         }
     }

@@ -45,7 +45,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     }
 
     /// <summary>Where the next bytes go; never empty.</summary>
-    /// <exception cref="InvalidDataException">Too many frames are only half there.</exception>
+    /// <exception cref="InvalidDataException">Too much memory is held by partially received frames.</exception>
     internal Memory<byte> Room()
     {
         var length = _end - _start;
@@ -77,7 +77,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     {
         if (_budget is null) return;
         if (bytes > _taken && !_budget.TryTake(bytes - _taken))
-            throw new InvalidDataException("Too many frames are only half there.");
+            throw new InvalidDataException("Too much memory is held by partially received frames.");
         if (bytes < _taken) _budget.Return(_taken - bytes);
         _taken = bytes;
     }
@@ -97,7 +97,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         var came = _buffer.AsSpan(_start, _end - _start);
         if (came.Length < Frame.Header) return false;
         var length = BinaryPrimitives.ReadInt32LittleEndian(came);
-        if (length < 0 || length > Longest) throw new InvalidDataException($"A frame of {length} bytes was announced.");
+        if (length < 0 || length > Longest) throw new InvalidDataException($"Invalid frame length: {length} bytes.");
         if (came.Length - Frame.Header < length) return false;
         frame = came.Slice(Frame.Header, length).ToArray();
         _start += Frame.Header + length;

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 
 namespace RecoverKV.Client.Network;
 
 /// <summary>Hosts as they stand in addresses: a name, an IPv4 address, or an IPv6 address in brackets.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Hosts
 {
     /// <summary>The one way to write this host, as Akka takes a message only under the very address of the node; null

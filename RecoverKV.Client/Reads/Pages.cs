@@ -26,12 +26,12 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
         var unknown = 0;
         for (var refusals = 1; ; refusals++)
         {
-            if (map.Replaced is { } why) throw new NotDoneException($"The scan was not done: {why}");
+            if (map.Replaced is { } why) throw new NotDoneException($"The scan failed: {why}");
             var left = TimeSpan.FromMilliseconds(end - clock());
             if (left <= TimeSpan.Zero)
                 throw new NotDoneException(
-                    $"The scan was not done: {(only is null ? "no node" : $"node {only} has not")} "
-                    + "answered it in time.");
+                    $"The scan failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
+                    + "in time.");
             var patience = Patience * (1 << Math.Min(refusals - 1, 3));
             if (left > patience) left = patience;
             var asked = clock();
@@ -46,16 +46,17 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
                     return page;
                 case ReadStatus.Invalid:
                     throw new InvalidRequestException(
-                        $"Node {node.Node} refuses the scan: {page.Text ?? "its request breaks a limit"}.");
+                        $"Node {node.Node} refused the scan: {page.Text ?? "the request exceeds a limit"}.");
                 case ReadStatus.CursorLost:
-                    throw NotDone($"node {node.Node} cannot go on where another one was");
+                    throw NotDone($"node {node.Node} cannot continue from another node's cursor");
                 case ReadStatus.Compacted:
                     throw new CompactedException(
-                        $"The scan was not done: history begins with revision {page.Revision} now.", page.Revision);
+                        $"The scan failed: the revision has been compacted; the oldest available is {page.Revision}.",
+                        page.Revision);
                 // Of a later page there is that revision: this node lags behind the one that gave the first.
                 case ReadStatus.RevisionUnknown when request.Cursor.IsEmpty
                     && (request.Consistency == ReadConsistency.Linearizable || ++unknown >= map.Table.Nodes.Length):
-                    throw new RevisionUnknownException("The scan was not done: there is no such revision yet.");
+                    throw new RevisionUnknownException("The scan failed: the revision does not exist yet.");
                 case null:
                     if (node.LastHeard < asked) node.Suspect();
                     break;
@@ -77,12 +78,12 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
     private void Check(ScanReply page, ScanRequest request)
     {
         if (request.Query is not null && page.Revision == 0)
-            throw NotDone("a node knows no revisions: it must be updated");
+            throw NotDone("a node does not support revisions and must be upgraded");
         foreach (var item in page.Items)
         {
             if (!request.Range.Contains(item.Key)
                 || _last is { } last && (request.Reverse ? item.Key >= last : item.Key <= last))
-                throw NotDone("a node knows no ranges: it must be updated");
+                throw NotDone("a node does not support ranges and must be upgraded");
             _last = item.Key;
         }
 
@@ -90,5 +91,5 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
         _last = _last?.Detach();
     }
 
-    private static NotDoneException NotDone(string why) => new($"The scan was not done: {why}; start it over.");
+    private static NotDoneException NotDone(string why) => new($"The scan failed: {why}; restart the scan.");
 }

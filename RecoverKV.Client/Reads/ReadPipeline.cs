@@ -42,7 +42,7 @@ internal sealed class ReadPipeline
         {
             if (_closed is { } closed)
             {
-                read.Fail(new NotDoneException($"The read was not done: {closed}"));
+                read.Fail(new NotDoneException($"The read failed: {closed}"));
                 return false;
             }
 
@@ -142,7 +142,7 @@ internal sealed class ReadPipeline
         }
 
         foreach (var read in ended)
-            read.Fail(new NotDoneException($"The read was not done: {why ?? "no node answered it in time."}"));
+            read.Fail(new NotDoneException($"The read failed: {why ?? "no node responded in time."}"));
         Send();
     }
 
@@ -157,15 +157,15 @@ internal sealed class ReadPipeline
             _open.Clear();
         }
 
-        foreach (var read in open) read.Fail(new NotDoneException($"The read was not done: {reason}"));
+        foreach (var read in open) read.Fail(new NotDoneException($"The read failed: {reason}"));
     }
 
     private static void End(PendingRead read, ReadAnswer answer)
     {
         if (answer.Status == ReadStatus.Invalid)
-            read.Fail(new InvalidRequestException(answer.Text ?? "The request breaks a limit of the store."));
+            read.Fail(new InvalidRequestException(answer.Text ?? "The request exceeds a limit of the cluster."));
         else if (answer.Versions.Length != read.Keys.Length)
-            read.Fail(new NotDoneException("The read was not done: the node's answer does not fit it."));
+            read.Fail(new NotDoneException("The read failed: the node's response does not match the request."));
         else
             read.End(answer);
     }

@@ -40,7 +40,7 @@ internal sealed partial class WatchKeeper
         {
             if (from is null || !_tellers.TryGetValue(from, out var teller)) return;
             foreach (var watch in teller.Watches.ToList())
-                End(watch, new NotDoneException($"Node {from.Node} knows no watches: it must be updated."));
+                End(watch, new NotDoneException($"Node {from.Node} does not support watches and must be upgraded."));
         }
     }
 
@@ -66,10 +66,11 @@ internal sealed partial class WatchKeeper
                 break;
             case WatchStatus.Compacted:
                 End(watch, new CompactedException(
-                    $"The watch has ended: history begins with revision {answer.Revision} now.", answer.Revision));
+                    $"The watch ended: its revision has been compacted; the oldest available is {answer.Revision}.",
+                    answer.Revision));
                 break;
             case WatchStatus.Invalid:
-                End(watch, new InvalidRequestException(answer.Text ?? "The watch breaks a limit of the store."));
+                End(watch, new InvalidRequestException(answer.Text ?? "The watch exceeds a limit of the cluster."));
                 break;
             default:
                 if (answer.Status == WatchStatus.NotAlive) watch.Node!.NotAlive(_clock());

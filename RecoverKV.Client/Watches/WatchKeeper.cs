@@ -161,7 +161,7 @@ internal sealed partial class WatchKeeper
 
     private void EndAll(string reason)
     {
-        foreach (var watch in _open) End(watch, new NotDoneException($"The watch has ended: {reason}"));
+        foreach (var watch in _open) End(watch, new NotDoneException($"The watch ended: {reason}"));
     }
 
     // If its node is only slow, it should not go on for nobody.
@@ -189,7 +189,7 @@ internal sealed partial class WatchKeeper
     private void Begin(OpenWatch watch, long now)
     {
         _beginning.Add(watch);
-        var table = _map.Table ?? throw new InvalidOperationException("Calls begin after the first view.");
+        var table = _map.Table ?? throw new InvalidOperationException("The client has no cluster view yet.");
         if (InTurn(table, watch.Left, now) is not { } node)
         {
             _map.WantView();

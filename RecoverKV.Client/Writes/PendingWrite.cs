@@ -145,6 +145,6 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
 
     /// <summary>Ends the call without an answer, by what is known of its copies.</summary>
     internal void GiveUp(string reason) => Fail(MaybeTaken
-        ? new OutcomeUnknownException($"It is unknown whether the write was done: {reason}")
-        : new NotDoneException($"The write was not done: {reason}"));
+        ? new OutcomeUnknownException($"The outcome of the write is unknown: {reason}")
+        : new NotDoneException($"The write was not applied: {reason}"));
 }

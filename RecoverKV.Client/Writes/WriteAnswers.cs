@@ -99,7 +99,8 @@ internal sealed partial class WritePipeline
         {
             // Nothing can be written; say it rather than ask for ever.
             while (_waiting.Take() is { } write)
-                write.Fail(new NotDoneException($"The write was not done: no session could be opened. {answer.Text}"));
+                write.Fail(new NotDoneException(
+                    $"The write was not applied: no session could be opened. {answer.Text}"));
             return true;
         }
 
@@ -123,7 +124,7 @@ internal sealed partial class WritePipeline
                 break;
             case WriteStatus.Invalid when answer.Uid == 0 && !write.IsSureOfCopies:
                 // Limits differ from node to node while they are changed: another one may have taken an earlier copy.
-                write.GiveUp($"it was sent again, and refused then: {answer.Text}");
+                write.GiveUp($"its retry was refused: {answer.Text}");
                 break;
             default:
                 write.Fail(Failure(answer));
@@ -133,20 +134,20 @@ internal sealed partial class WritePipeline
 
     private static RecoverKvException Failure(WriteAnswer answer) => answer.Status switch
     {
-        WriteStatus.Full => new StoreFullException($"The write was not done: {answer.Text ?? "the store is full"}."),
+        WriteStatus.Full => new StoreFullException($"The write was not applied: {answer.Text ?? "the store is full"}."),
         WriteStatus.Invalid =>
-            new InvalidRequestException(answer.Text ?? "The transaction looks at more than 100,000 keys."),
+            new InvalidRequestException(answer.Text ?? "The transaction accesses more than 100,000 keys."),
         WriteStatus.LeaseUnknown => new LeaseUnknownException(
-            "The write was not done: there is no such lease, or not any more."),
+            "The write was not applied: the lease does not exist or has expired."),
         WriteStatus.LeaseExists => new LeaseExistsException(
-            "The lease was not made: there is one with this id already."),
+            "The lease was not granted: a lease with this id already exists."),
         WriteStatus.Compacted => new CompactedException(
-            "The write was not done: that part of history was given up already."),
+            "The write was not applied: the revision has been compacted."),
         WriteStatus.RevisionUnknown => new RevisionUnknownException(
-            "The write was not done: there is no such revision yet."),
+            "The write was not applied: the revision does not exist yet."),
         WriteStatus.KeyUnknown => new KeyUnknownException(
-            "The write was not done: it keeps the value or the lease of a key that is absent."),
-        _ => new OutcomeUnknownException("It is unknown whether the write was done: its answer is gone."),
+            "The write was not applied: it keeps the value or the lease of a key that does not exist."),
+        _ => new OutcomeUnknownException("The outcome of the write is unknown: its response is no longer available."),
     };
 
     /// <summary>
@@ -164,6 +165,6 @@ internal sealed partial class WritePipeline
 
         Release(write);
         write.Fail(new OutcomeUnknownException(
-            "It is unknown whether the write was done: the cluster forgot the session while it was sent again."));
+            "The outcome of the write is unknown: the client's session was evicted during a retry."));
     }
 }

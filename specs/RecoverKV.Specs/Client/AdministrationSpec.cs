@@ -171,6 +171,6 @@ public sealed class AdministrationSpec
 
         var e = await Assert.ThrowsAsync<NotDoneException>(() => client.PartitionAsync("n1", null));
 
-        Assert.Contains("does not know this request", e.Message, StringComparison.Ordinal);
+        Assert.Contains("does not support this request", e.Message, StringComparison.Ordinal);
     }
 }

@@ -103,7 +103,7 @@ public sealed class ClusterMapSpec
 
         var refused = PipelineHarness.Failed<NotDoneException>(sent[0]);
         Assert.EndsWith(
-            $"is another one than this client was connected to (store {own}, now {other}): connect anew.",
+            $"now belong to a different cluster (was {own}, now {other}); connect again with a new client.",
             refused.Message, StringComparison.Ordinal);
         foreach (var write in sent.Skip(1)) PipelineHarness.Failed<OutcomeUnknownException>(write);
         PipelineHarness.Failed<NotDoneException>(waiting);

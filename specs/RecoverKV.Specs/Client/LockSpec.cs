@@ -9,6 +9,22 @@ public sealed class LockSpec
     private static readonly LockOptions s_atOnce = new() { Wait = TimeSpan.Zero };
 
     [Fact]
+    public async Task A_timeout_names_the_lock_or_the_election_and_the_wait()
+    {
+        await using var cluster = new FakeCluster();
+        await using var client = await cluster.ConnectAsync();
+        await using var held = await client.LockAsync("nightly");
+        await using var leadership = await client.CampaignAsync("primary", "a");
+        var brief = new LockOptions { Wait = TimeSpan.FromMilliseconds(50) };
+
+        var ofLock = await Assert.ThrowsAsync<TakenException>(() => client.LockAsync("nightly", brief));
+        var ofElection = await Assert.ThrowsAsync<TakenException>(() => client.CampaignAsync("primary", "b", s_atOnce));
+
+        Assert.Equal("Timed out after 0.05 s: lock \"nightly\" is held by another client.", ofLock.Message);
+        Assert.Equal("Timed out after 0 s: election \"primary\" has another leader.", ofElection.Message);
+    }
+
+    [Fact]
     public async Task A_lock_is_had_by_one_after_the_other_in_the_order_of_their_coming()
     {
         await using var cluster = new FakeCluster(3);

@@ -137,6 +137,6 @@ public sealed class RangeSpec
 
         var e = await Assert.ThrowsAsync<NotDoneException>(() => client.RangeAsync(new RangeQuery()));
 
-        Assert.Contains("knows no revisions", e.Message, StringComparison.Ordinal);
+        Assert.Contains("does not support revisions", e.Message, StringComparison.Ordinal);
     }
 }

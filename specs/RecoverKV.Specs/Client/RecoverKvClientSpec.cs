@@ -195,7 +195,7 @@ public sealed class RecoverKvClientSpec
             new Func<Task>[] { () => client.PutAsync("k", "v2"), () => client.GetAsync("k"), ScanAsync })
         {
             var e = await Assert.ThrowsAsync<NotDoneException>(call);
-            Assert.Contains("connect anew", e.Message, StringComparison.Ordinal);
+            Assert.Contains("connect again with a new client", e.Message, StringComparison.Ordinal);
         }
 
         await using var anew = await cluster.ConnectAsync();

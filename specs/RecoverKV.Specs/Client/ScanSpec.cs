@@ -148,7 +148,7 @@ public sealed class ScanSpec
         });
 
         Assert.Equal(512, seen);
-        Assert.EndsWith("start it over.", e.Message, StringComparison.Ordinal);
+        Assert.EndsWith("restart the scan.", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public sealed class ScanSpec
         foreach (var options in new[] { new ScanOptions(), new ScanOptions { Range = KeyRange.Prefix("a") } })
         {
             var e = await Assert.ThrowsAsync<NotDoneException>(() => AllAsync(client, options));
-            Assert.Contains("a node knows no ranges", e.Message, StringComparison.Ordinal);
+            Assert.Contains("a node does not support ranges", e.Message, StringComparison.Ordinal);
         }
     }
 

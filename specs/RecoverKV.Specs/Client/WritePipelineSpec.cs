@@ -189,7 +189,7 @@ public sealed class WritePipelineSpec
         _h.Map.Offer(PipelineHarness.View(2, null), _h.Map.Find("a"));
         _h.Pass(PipelineHarness.Deadline);
         Assert.Equal(
-            "The write was not done: the disk is full.", PipelineHarness.Failed<NotDoneException>(write).Message);
+            "The write was not applied: the disk is full.", PipelineHarness.Failed<NotDoneException>(write).Message);
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public sealed class WritePipelineSpec
         var write = _h.Put("k");
         _h.Writes.Receive(new WriteReplies([Full(7, 2)]), _h.Map.Find("a"));
         Assert.Equal(
-            "The write was not done: the disk of a is full.",
+            "The write was not applied: the disk of a is full.",
             PipelineHarness.Failed<StoreFullException>(write).Message);
         _h.Pass(PipelineHarness.Deadline);
         Assert.Single(_h.Requests);
@@ -463,7 +463,7 @@ public sealed class WritePipelineSpec
         _h.Pass(PipelineHarness.Deadline);
 
         var e = PipelineHarness.Failed<NotDoneException>(write);
-        Assert.Contains("no node leads", e.Message, StringComparison.Ordinal);
+        Assert.Contains("has no sequencer", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,0 +1,85 @@
+using System.ComponentModel;
+using System.Reflection;
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Specs.Client;
+
+/// <summary>IntelliSense shows the types that applications use, and hides the wire types that are public only for
+/// compatibility.</summary>
+public sealed class VisibleApiSpec
+{
+    private const BindingFlags Declared =
+        BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
+
+    private static readonly Assembly Library = typeof(RecoverKvClient).Assembly;
+    private static readonly Type[] PublicTypes = Library.GetExportedTypes();
+
+    [Fact]
+    public void No_visible_member_exposes_a_hidden_type() => Assert.Empty(
+        from type in PublicTypes
+        where !IsHidden(type)
+        from exposed in ExposedBy(type)
+        where IsHidden(exposed)
+        select $"{type.Name} exposes {exposed.Name}");
+
+    [Fact]
+    public void Exactly_the_types_that_applications_cannot_reach_are_hidden()
+    {
+        var reached = new HashSet<Type>();
+        var next = new Stack<Type>([
+            typeof(RecoverKvClient), typeof(Operation), typeof(ClientLimits),
+            .. PublicTypes.Where(t => t.IsAssignableTo(typeof(RecoverKvException))),
+        ]);
+        while (next.TryPop(out var type))
+        {
+            if (!reached.Add(type)) continue;
+            foreach (var exposed in ExposedBy(type)) next.Push(exposed);
+        }
+
+        Assert.Equal(Names(PublicTypes.Except(reached)), Names(PublicTypes.Where(IsHidden)));
+    }
+
+    [Fact]
+    public void The_public_documentation_cites_no_protocol_rules()
+    {
+        var publicNames = PublicTypes.SelectMany(type =>
+        {
+            var name = type.FullName!.Replace('+', '.');
+            return type.GetMembers(Declared).Select(m => $"{name}.{m.Name.Replace('.', '#')}").Append(name);
+        }).ToHashSet();
+        var documented = XDocument.Load(Path.ChangeExtension(Library.Location, "xml")).Descendants("member")
+            .Select(m => (Name: m.Attribute("name")!.Value[2..].Split('(', '`')[0], Text: m.Value))
+            .Where(m => publicNames.Contains(m.Name)).ToList();
+
+        Assert.Contains(documented, m => m.Name == "RecoverKV.Client.RecoverKvClient.PutAsync");
+        Assert.Empty(from m in documented where Regex.IsMatch(m.Text, @"\bR\d+\b|DESIGN") select m.Name);
+    }
+
+    private static string[] Names(IEnumerable<Type> types) =>
+        [.. types.Select(t => t.FullName!).Order(StringComparer.Ordinal)];
+
+    private static bool IsHidden(MemberInfo member) =>
+        member.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)?.State == EditorBrowsableState.Never;
+
+    /// <summary>The library's types among the base class, the nested types and the signatures of the visible
+    /// members.</summary>
+    private static IEnumerable<Type> ExposedBy(Type type) => type.GetMembers(Declared).Where(m => !IsHidden(m))
+        .SelectMany(SignatureOf).Append(type.BaseType ?? typeof(object)).SelectMany(Parts)
+        .Where(t => t.Assembly == Library && !t.IsGenericParameter).Distinct();
+
+    private static IEnumerable<Type> SignatureOf(MemberInfo member) => member switch
+    {
+        MethodInfo method => [method.ReturnType, .. method.GetParameters().Select(p => p.ParameterType)],
+        ConstructorInfo constructor => constructor.GetParameters().Select(p => p.ParameterType),
+        FieldInfo field => [field.FieldType],
+        Type nested => [nested],
+        // Properties and events are covered by their accessors.
+        _ => [],
+    };
+
+    private static IEnumerable<Type> Parts(Type type) =>
+        type.HasElementType ? Parts(type.GetElementType()!) : [type, .. type.GenericTypeArguments.SelectMany(Parts)];
+}
