@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using RecoverKV.Chaos.Coordination;
 using RecoverKV.Chaos.Faults;
+using RecoverKV.Simulation;
 using RecoverKV.Simulation.Linearizability;
 
 namespace RecoverKV.Chaos;
@@ -26,70 +27,72 @@ internal static class ChaosReport
 
             ```sh
             dotnet run --project specs/RecoverKV.Chaos -c Release -- {command} \
-              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results specs/RESULTS.md
+              --minutes {options.Time.TotalMinutes:0.##} --seed {options.Seed} --results {ResultsPage.Location}
             ```
 
-            Real processes of `recoverkv node` and of clients on one machine of {Environment.ProcessorCount} cores. The
-            network: {result.Network}.
+            One machine with {Environment.ProcessorCount} cores. Network: {result.Network}.
 
 
             """);
         void Row(params string[] cells) => text.Append("| ").AppendJoin(" | ", cells).Append(" |\n");
         string Number(long n) => n.ToString("N0", CultureInfo.InvariantCulture);
         long Count(Outcome outcome) => result.History.Count(h => h.Outcome == outcome);
-        Row("what", "figure");
+        Row("Item", "Result");
         text.Append("|---|---|\n");
-        Row("date", result.Began.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
-        Row("outcome", result.Violations.Count == 0 ? "**no violation**" : $"**{result.Violations.Count} violations**");
-        Row("time", string.Create(
-            CultureInfo.InvariantCulture, $"{result.Took.TotalMinutes:F1} minutes, start and checks included"));
+        Row("Date", result.Began.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
+        Row("Build", ResultsPage.Build);
+        Row("Outcome", result.Violations.Count == 0 ? "**no violation**" : $"**{result.Violations.Count} violations**");
+        Row("Duration", string.Create(
+            CultureInfo.InvariantCulture, $"{result.Took.TotalMinutes:F1} minutes, including start-up and checks"));
         Row(
-            "operations",
-            $"{Number(result.History.Count)} by {options.Clients} client processes of {options.Workers} workers");
+            "Operations",
+            $"{Number(result.History.Count)} by {options.Clients} × {options.Workers} client workers");
         Row(
-            "of these: writes acknowledged, conditions that failed, reads",
+            "Acknowledged writes, failed conditions, reads",
             $"{Number(result.History.Count(h => h.Uid != 0 && h.Outcome == Outcome.Applied))}, "
             + $"{Number(Count(Outcome.Refused))}, "
             + $"{Number(result.History.Count(h => h.Uid == 0 && h.Outcome == Outcome.Applied))}");
-        Row("writes of unknown outcome", Number(Count(Outcome.Unknown)));
+        Row("Writes with unknown outcome", Number(Count(Outcome.Unknown)));
         Row(
-            "linearizable",
+            "Linearizability",
             result.Decided
-                ? "an order was found for every part"
-                : "not every part was decided by the search; the uids hold");
-        Row("replicas compared at the same uid", Number(result.Compared));
-        Row("faults", Number(result.Faults.Count));
-        Row("starts of nodes", Number(result.Starts));
-        Row("checkpoints, and states taken from a peer", $"{Number(result.Checkpoints)}, {Number(result.Transfers)}");
-        Row("damaged folders that a node refused, moved away", Number(result.FoldersMoved));
+                ? "the search found an order for the whole history"
+                : "the search gave up on part of the history; only the uid checks cover that part");
+        Row("Digest comparisons between replicas", Number(result.Compared));
+        Row("Faults injected", Number(result.Faults.Count));
+        Row("Node starts", Number(result.Starts));
+        Row("Checkpoints, state transfers", $"{Number(result.Checkpoints)}, {Number(result.Transfers)}");
+        Row("Damaged data directories that a node refused and the test removed", Number(result.FoldersMoved));
         if (result.Coordination is { } coordination) RowsOf(options, coordination, Row);
         foreach (var violation in result.Violations)
-            Row("violation", violation.Split('\n')[0].Replace("|", "\\|", StringComparison.Ordinal));
+            Row("Violation", violation.Split('\n')[0].Replace("|", "\\|", StringComparison.Ordinal));
 
-        text.Append("\nHow long each fault stopped service, in seconds: the longest time without any success, "
-            + "until all was well again.\n\n");
-        Row(
-            "fault", "times", "writes: median", "p99", "max",
-            "reads: median", "p99", "max", "well again after: median", "max");
-        text.Append("|---|---|---|---|---|---|---|---|---|---|\n");
+        text.Append(ResultsPage.Folded("Outage and recovery time by fault, in seconds", Outages(result)));
+        var absent = Enum.GetValues<FaultKind>().Except(result.Kinds).ToList();
+        if (absent.Count > 0 && !options.IsOfLocks)
+            text.Append("\nFaults not injected: ").AppendJoin("; ", absent.Select(k => k.Describe())).Append(".\n");
+        return text.ToString();
+    }
+
+    private static string Outages(ChaosResult result)
+    {
+        var table = new StringBuilder(
+            "| Fault | Count | Writes: median | max | Reads: median | max | Recovery: median | max |\n"
+            + "|---|---|---|---|---|---|---|---|\n");
         var stops = ServiceStops.Of(result.Faults, result.History).ToList();
-        var groups = stops.GroupBy(s => s.Fault.Kinds.Count > 1 ? "two of these at once" : s.Fault.Kinds[0].Describe())
+        var groups = stops.GroupBy(s => s.Fault.Kinds.Count > 1 ? "two faults at once" : s.Fault.Kinds[0].Describe())
             .OrderBy(g => g.First().Fault.Kinds.Count).ThenBy(g => g.First().Fault.Kinds[0]);
         foreach (var group in groups)
         {
             double[] writes = [.. group.Select(s => s.Writes).Order()], reads = [.. group.Select(s => s.Reads).Order()];
             double[] well = [.. group.Select(s => (s.Fault.Well - s.Fault.Healed) / 1e9).Order()];
-            Row(
-            [
-                group.Key, Number(group.Count()), At(writes, 0.5), At(writes, 0.99), At(writes, 1),
-                At(reads, 0.5), At(reads, 0.99), At(reads, 1), At(well, 0.5), At(well, 1)
-            ]);
+            table.Append(CultureInfo.InvariantCulture, $"| {group.Key} | {group.Count():N0} |");
+            foreach (var seconds in new[] { writes, reads, well })
+                table.Append(CultureInfo.InvariantCulture, $" {At(seconds, 0.5)} | {At(seconds, 1)} |");
+            table.Append('\n');
         }
 
-        var absent = Enum.GetValues<FaultKind>().Except(result.Kinds).ToList();
-        if (absent.Count > 0 && !options.IsOfLocks)
-            text.Append("\nNot done: ").AppendJoin("; ", absent.Select(k => k.Describe())).Append(".\n");
-        return text.ToString();
+        return table.ToString();
     }
 
     private static void RowsOf(ChaosOptions options, CoordinationResult result, Action<string[]> row)
@@ -97,17 +100,17 @@ internal static class ChaosReport
         string Seconds(long nanoseconds) => string.Create(CultureInfo.InvariantCulture, $"{nanoseconds / 1e9:F1} s");
         row(
         [
-            $"changes told to {Companions.Watchers} watchers, histories cut meanwhile",
+            $"Events delivered to {Companions.Watchers} watchers, watches overtaken by compaction",
             string.Create(CultureInfo.InvariantCulture, $"{result.Events:N0}, {result.Compacted}"),
         ]);
         row(
         [
-            "leases, the latest end after the time to live",
+            "Client leases, longest delay of an expiry",
             string.Create(CultureInfo.InvariantCulture, $"{result.Leases:N0}, {Seconds(result.Latest)}"),
         ]);
         row(
         [
-            $"a lock of {options.Contenders} processes: how often had, processes killed, longest time free",
+            $"Lock with {options.Contenders} contenders: acquisitions, contenders killed, longest time free",
             string.Create(
                 CultureInfo.InvariantCulture, $"{result.Locks:N0}, {result.Killed}, {Seconds(result.LongestFree)}"),
         ]);

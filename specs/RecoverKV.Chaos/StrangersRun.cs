@@ -8,13 +8,14 @@ using System.Text;
 using RecoverKV.Chaos.Cluster;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Simulation;
 
 namespace RecoverKV.Chaos;
 
 /// <summary>
-/// <c>recoverkv up</c> with few file descriptors, a client at work, and strangers at every port: many that say nothing,
-/// and many that send noise, each anew when it is closed. Meanwhile a node is killed. Nobody but the strangers may
-/// notice.
+/// A connection flood. It starts <c>recoverkv up</c> with a low limit on open files and keeps a client writing. Every
+/// port receives many idle connections and many that send random bytes; each is reopened when it is closed. Meanwhile a
+/// node is killed. The client must not see a failure.
 /// </summary>
 internal sealed class StrangersRun(int idle, int noisy, int files, bool tls, TextWriter output)
 {
@@ -108,25 +109,24 @@ internal sealed class StrangersRun(int idle, int noisy, int files, bool tls, Tex
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"""
-            ## Strangers{(tls ? ", TLS" : "")}
+            ## Connection flood{(tls ? ", TLS" : "")}
 
             ```sh
             dotnet run --project specs/RecoverKV.Chaos -c Release -- strangers --idle {idle} \
-              --noisy {noisy} --files {files}{(tls ? " --tls" : "")} --results specs/RESULTS.md
+              --noisy {noisy} --files {files}{(tls ? " --tls" : "")} --results {ResultsPage.Location}
             ```
 
-            `recoverkv up`, each of its processes with {files} file descriptors; {idle:N0} connections that say nothing
-            and {noisy:N0} that send noise at each of two ports, then at each of the two others (one of them the gRPC
-            endpoint's), made anew when they are closed, for {Hold.TotalSeconds} s each; 16 callers put; a node that
-            strangers are at is killed.
+            Each process may open {files} files. Each port receives {idle:N0} idle connections and {noisy:N0}
+            connections that send random bytes, for {Hold.TotalSeconds} s.
 
-            | what | figure |
+            | Item | Result |
             |---|---|
-            | date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | connections made, and closed by the other side | {_connected:N0}, {_closed:N0} |
-            | puts acknowledged, failed, the longest in seconds | {_puts:N0}, {Failed}, {_longest / 1000.0:F1} |
-            | the killed nodes were ALIVE again after | {Back} |
-            | most memory above that before, of any process | {_growth:N0} MB |
+            | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
+            | Build | {ResultsPage.Build} |
+            | Connections opened, connections closed | {_connected:N0}, {_closed:N0} |
+            | Puts acknowledged, puts failed, slowest put (s) | {_puts:N0}, {Failed}, {_longest / 1000.0:F1} |
+            | Time until each killed node was ALIVE again | {Back} |
+            | Largest memory growth of any process | {_growth:N0} MB |
 
             """);
         return text.ToString();
@@ -254,5 +254,5 @@ internal sealed class StrangersRun(int idle, int noisy, int files, bool tls, Tex
 
     private string Failed => $"{_failed:N0}" + (_failure is null ? "" : $" ({_failure})");
 
-    private string Back => string.Join(", ", _back.Select(b => b is { } seconds ? $"{seconds:F1} s" : "not at all"));
+    private string Back => string.Join(", ", _back.Select(b => b is { } seconds ? $"{seconds:F1} s" : "never"));
 }

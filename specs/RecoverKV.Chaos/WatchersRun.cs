@@ -5,13 +5,14 @@ using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Network;
+using RecoverKV.Simulation;
 
 namespace RecoverKV.Chaos;
 
 /// <summary>
-/// Watchers under full load. One of them stands still for a while: that may cost the nodes no memory, and it must go on
-/// without a gap, or be told that history was faster. Then the sequencer is killed, several times: all watches must go
-/// on in time, and leases last.
+/// Watchers under full load. One of them is stopped for a while. The memory of the nodes must not grow, and the watcher
+/// must then resume without a gap or learn that its revision was compacted. Then the sequencer is killed several times:
+/// every watch must resume in time, and no client lease may expire early.
 /// </summary>
 /// <param name="stop">How long the watcher stands still.</param>
 /// <param name="output">Gets what happens.</param>
@@ -138,31 +139,31 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
         double written)
     {
         var wentOn = caughtUp is { } time
-            ? $"{(result.Compacted == 0 ? "without a gap" : "told that history was faster")}, {time.TotalSeconds:F1} s"
-            : "not at all";
+            ? $"{(result.Compacted == 0 ? "without a gap" : "revision compacted")}, {time.TotalSeconds:F1} s"
+            : "never";
         return string.Create(CultureInfo.InvariantCulture, $"""
             ## Watchers
 
             ```sh
-            dotnet run --project specs/RecoverKV.Chaos -c Release -- watchers --stop {stop.TotalSeconds:0} \
-              --results specs/RESULTS.md
+            dotnet run --project specs/RecoverKV.Chaos -c Release -- watchers --stop {stop.TotalSeconds:0}
             ```
 
-            Three nodes under all the load that a machine of {Environment.ProcessorCount} cores has beside them, and
-            {Companions.Watchers} processes that watch all of it. One gets SIGSTOP for {stop.TotalSeconds:0} s. Then the
-            sequencer is killed {Kills} times with kill -9, while others hold leases.
+            Three nodes under full load on one machine with {Environment.ProcessorCount} cores, and
+            {Companions.Watchers} processes that watch every key. One watcher is stopped with SIGSTOP for
+            {stop.TotalSeconds:0} s. Then the sequencer is killed {Kills} times with kill -9 while clients hold leases.
 
-            | what | figure |
+            | Item | Result |
             |---|---|
-            | date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | outcome | {(_violations.Count == 0 ? "**no violation**" : $"**{_violations.Count} violations**")} |
-            | writes a second while one watcher stood still | {written:N0} |
-            | most memory of a node: all watch, one stands still | {memory} |
-            | it went on; until it was where the others had been | {wentOn} |
-            | longest silence of any watch after each kill | {Seconds(silences)} |
-            | for so long no write was acknowledged | {Seconds(stops)} |
-            | changes told, each once and in order | {result.Events:N0} |
-            | leases held; the latest end after the time to live | {result.Leases:N0}, {result.Latest / 1e9:F1} s |
+            | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
+            | Build | {ResultsPage.Build} |
+            | Outcome | {(_violations.Count == 0 ? "**no violation**" : $"**{_violations.Count} violations**")} |
+            | Writes per second while the watcher was stopped | {written:N0} |
+            | Peak memory of a node: before the stop, during the stop | {memory} |
+            | How the watcher resumed, time to catch up | {wentOn} |
+            | Longest pause of any watch after each kill | {Seconds(silences)} |
+            | Write outage after each kill | {Seconds(stops)} |
+            | Events delivered | {result.Events:N0} |
+            | Client leases, longest delay of an expiry | {result.Leases:N0}, {result.Latest / 1e9:F1} s |
 
             """);
     }

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text;
+using RecoverKV.Simulation;
 
 namespace RecoverKV.Differential;
 
-/// <summary>What a comparison came to, in words.</summary>
+/// <summary>Formats the result of a comparison for the console and for the results page.</summary>
 internal static class Report
 {
     public const string Section = "comparison with etcd";
@@ -17,25 +18,24 @@ internal static class Report
     {
         var page = new StringBuilder(string.Create(CultureInfo.InvariantCulture,
             $"""
-            ## Comparison with etcd
+            ## Differential test against etcd
 
             ```sh
-            {Command} --operations {operations} --seed {seed} --results specs/RESULTS.md
+            {Command} \
+              --operations {operations} --seed {seed} --results {ResultsPage.Location}
             ```
 
-            Random requests to an etcd and to RecoverKV's state machine: puts, deletions, reads, transactions, leases,
-            compactions, watches. All answers and all that watches are told must be equal, but for what
-            `KnownDifferences.cs` names.
-
-            | what | figure |
+            | Item | Result |
             |---|---|
-            | date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | outcome | **{(difference is null ? "equal" : "different")}** |
-            | time | {Rate(tally, elapsed)} |
+            | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
+            | Build | {ResultsPage.Build} |
+            | Outcome | **{(difference is null ? "no difference" : "a difference was found")}** |
+            | Duration | {Rate(tally, elapsed)} |
 
             """));
-        foreach (var (name, count) in tally.Counts)
-            page.Append(CultureInfo.InvariantCulture, $"| {name} | {count:N0} |\n");
+        var counts = tally.Counts.Select(
+            c => string.Create(CultureInfo.InvariantCulture, $"| {c.Name} | {c.Count:N0} |\n"));
+        page.Append(ResultsPage.Folded("Counts", "| Item | Count |\n|---|---|\n" + string.Concat(counts)));
         return difference is null ? page.ToString() : $"{page}\n```\n{difference}\n```\n";
     }
 }

@@ -1,15 +1,16 @@
 using System.Globalization;
-using System.Text;
+using RecoverKV.Simulation;
 
 namespace RecoverKV.Fuzz;
 
-/// <summary>What was found, in words.</summary>
+/// <summary>Formats the results of a run for the console and for the results page.</summary>
 internal static class Report
 {
     public static string Line(Tally tally) => string.Create(CultureInfo.InvariantCulture,
         $"{(tally.Found is null ? "ok   " : "FOUND")} {tally.Target.Name}: {tally.Inputs:N0} inputs, "
-        + $"{tally.Taken:N0} taken, "
-        + $"at most {tally.MostPerByte:N0} bytes a byte, {tally.Longest.TotalMilliseconds:N0} ms");
+        + $"{tally.Taken:N0} accepted, "
+        + $"at most {tally.MostPerByte:N1} bytes allocated per input byte (limit {tally.Target.PerByte:N0}), "
+        + $"slowest {tally.Longest.TotalMilliseconds:N0} ms");
 
     public static string Found(Tally tally)
     {
@@ -17,43 +18,33 @@ internal static class Report
         return $"{tally.Target.Name}: an input of {input.Length} bytes: {problem}\n{Text(input)}";
     }
 
-    /// <summary>Base64, as a spec takes it; of a long one the beginning.</summary>
+    /// <summary>The input in Base64, ready to paste into a spec. A long input is cut short.</summary>
     public static string Text(byte[] input) => input.Length <= 64 * 1024
         ? Convert.ToBase64String(input)
         : Convert.ToBase64String(input.AsSpan(0, 1024)) + "...";
 
     public static string Page(IReadOnlyList<Tally> tallies, double minutes, ulong seed)
     {
-        var found = tallies.Where(t => t.Found is not null).ToList();
-        var page = new StringBuilder(string.Create(CultureInfo.InvariantCulture,
+        var found = tallies.Where(t => t.Found is not null).Select(t => t.Target.Name).ToList();
+        return string.Create(CultureInfo.InvariantCulture,
             $"""
             ## Fuzzing
 
             ```sh
             dotnet run --project specs/RecoverKV.Fuzz -c Release -- \
-              --minutes {minutes} --seed {seed} --results specs/RESULTS.md
+              --minutes {minutes} --seed {seed} --results {ResultsPage.Location}
             ```
 
-            Valid encodings with bytes changed, cut out, doubled, put in, with extreme numbers and lengths, up to 1 MiB,
-            for every decoder that bytes from outside reach. An input may be taken or refused. It may not end in another
-            exception, end or hang the process, or allocate more than a fixed amount and a multiple of its length.
-
-            | what | figure |
+            | Item | Result |
             |---|---|
-            | date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
-            | outcome | **{string.Join(", ", found.Select(t => t.Target.Name).DefaultIfEmpty("nothing found"))}** |
+            | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
+            | Build | {ResultsPage.Build} |
+            | Outcome | **{(found.Count == 0 ? "no failure" : "failures in " + string.Join(", ", found))}** |
+            | Decoders | {tallies.Count:N0} |
+            | Inputs | {tallies.Sum(t => t.Inputs):N0} |
+            | Inputs that were accepted | {tallies.Sum(t => t.Taken):N0} |
+            | Slowest input | {tallies.Select(t => t.Longest).DefaultIfEmpty().Max().TotalMilliseconds:N0} ms |
 
-            | decoder | inputs | of these taken | bytes allocated for a byte, at most | allowed | longest, ms |
-            |---|---|---|---|---|---|
-
-            """));
-        foreach (var t in tallies)
-        {
-            page.Append(CultureInfo.InvariantCulture,
-                $"| {t.Target.Name} | {t.Inputs:N0} | {t.Taken:N0} | {t.MostPerByte:N1} | {t.Target.PerByte:N0} | "
-                + $"{t.Longest.TotalMilliseconds:N0} |\n");
-        }
-
-        return page.ToString();
+            """);
     }
 }

@@ -5,56 +5,57 @@ using RecoverKV.Simulation.Linearizability;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>What the program is asked to do. Exit codes: 0 all properties hold, 1 they do not, 2 it was asked
-/// wrongly.</summary>
+/// <summary>The command line of the simulator. Exit codes: 0 if all properties hold, 1 if one is violated, 2 for a
+/// usage error.</summary>
 internal sealed class CommandLine(TextWriter output, TextWriter error)
 {
     private sealed class WrongException(string text) : Exception(text);
 
-    private readonly Option<string?> _seeds = new("--seeds") { Description = "Which seeds to run: FROM..TO, or one." };
+    private readonly Option<string?> _seeds = new("--seeds") { Description = "The seeds to run: FROM..TO, or one." };
 
     private readonly Option<string?> _trace = new("--trace") { Description = "Print every event of this seed." };
 
     private readonly Option<bool> _mutations = new("--mutations")
     {
-        Description = "Put each known mistake back, alone, "
-            + $"and look for the lowest seed up to {MutationSearch.LastSeed} that meets it.",
+        Description = "Inject each bug on its own, "
+            + $"and search for the lowest seed up to {MutationSearch.LastSeed} that finds it.",
     };
 
     private readonly Option<string?> _bug = new("--bug")
     {
-        Description = "Put known mistakes back: " + string.Join(", ", Enum.GetNames<Mutations>()[1..]),
+        Description = "Inject these bugs: " + string.Join(", ", Enum.GetNames<Mutations>()[1..]),
     };
 
     private readonly Option<string?> _faults = new("--faults")
     {
-        Description = "These faults, whatever the seed draws: " + string.Join(", ", Enum.GetNames<Faults>()),
+        Description = "Enable these faults instead of those that the seed selects: "
+            + string.Join(", ", Enum.GetNames<Faults>()),
     };
 
     private readonly Option<string?> _build = new("--build")
     {
-        Description = "With --trace: the build that reported the seed; another one may not repeat it.",
+        Description = "With --trace: the build id that reported the seed; another build may not reproduce it.",
     };
 
     private readonly Option<string?> _picture = new("--picture")
     {
-        Description = "With --trace: where to draw a history that is not linearizable, as SVG.",
+        Description = "With --trace: the SVG file in which to draw a history that is not linearizable.",
     };
 
     private readonly Option<string?> _failures = new("--failures")
     {
-        Description = "With --seeds: stop after this many failures; 1."
+        Description = "With --seeds: stop after this many failures. Default: 1."
     };
 
     private readonly Option<string?> _threads = new("--threads")
     {
         Description =
-            "With --seeds or --mutations: how many simulations run at once; 2, or 1 where there is one processor only.",
+            "With --seeds or --mutations: the number of parallel simulations. Default: 2, or 1 on a single CPU.",
     };
 
     private readonly Option<string?> _results = new("--results")
     {
-        Description = "With --seeds or --mutations: the page whose section gets the results.",
+        Description = "With --seeds or --mutations: the Markdown file in which to write the results.",
     };
 
     public int Run(string[] arguments)
@@ -88,18 +89,18 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         Option[] modes = [_seeds, _trace, _mutations];
         var mode = modes.Where(m => IsGiven(options, m)).ToList() is [var one]
             ? one
-            : throw new WrongException("one of --seeds FROM..TO, --trace SEED and --mutations is needed");
+            : throw new WrongException("expected exactly one of --seeds FROM..TO, --trace SEED and --mutations");
         Option[] fitting = mode == _seeds ? [_bug, _faults, _failures, _threads, _results]
             : mode == _trace ? [_bug, _faults, _build, _picture]
             : [_threads, _results];
         Option[] others = [_bug, _faults, _build, _picture, _failures, _threads, _results];
         if (others.Except(fitting).FirstOrDefault(o => IsGiven(options, o)) is { } unfit)
-            throw new WrongException($"{unfit.Name} does not go with {mode.Name}");
+            throw new WrongException($"{unfit.Name} cannot be combined with {mode.Name}");
 
-        // The page's command would not repeat them.
+        // The command shown on the page would not reproduce such a run.
         if (IsGiven(options, _results)
             && new Option[] { _bug, _faults }.FirstOrDefault(o => IsGiven(options, o)) is { } unlike)
-            throw new WrongException($"--results does not go with {unlike.Name}");
+            throw new WrongException($"--results cannot be combined with {unlike.Name}");
 
         if (mode == _mutations)
             return MutationReport.Run(Threads(options), output, Page(options, MutationReport.Section)) ? 0 : 1;
@@ -111,9 +112,9 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     private int Trace(ParseResult options, SeedRunner runner)
     {
         var text = options.GetValue(_trace);
-        if (!TryNumber(text, out var seed)) throw new WrongException($"--trace {text}: a seed is a whole number");
+        if (!TryNumber(text, out var seed)) throw new WrongException($"--trace {text}: expected a whole number");
         if (options.GetValue(_build) is { } build && build != BuildId.Value)
-            error.WriteLine($"seed {seed} is of build {build}; this is build {BuildId.Value}, which may not repeat it");
+            error.WriteLine($"seed {seed} is from build {build}; this build ({BuildId.Value}) may not reproduce it");
         var violation = runner.Trace(seed, output);
         if (violation?.Verdict is { } verdict && options.GetValue(_picture) is { } file)
             File.WriteAllText(file, Picture.Of(verdict));
@@ -126,7 +127,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         var parts = (text ?? "").Split("..");
         if (parts.Length > 2 || !TryNumber(parts[0], out var first)
             || !TryNumber(parts[^1], out var last) || first > last)
-            throw new WrongException($"--seeds {text}: FROM..TO is needed, or one seed, in whole numbers");
+            throw new WrongException($"--seeds {text}: expected FROM..TO or one seed, as whole numbers");
         var threads = Threads(options);
         var page = Page(options, RunReport.Section);
         return runner.Run(first, last, threads, Count(options, _failures, 1), output,
@@ -149,17 +150,17 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         if (options.GetValue(option) is not { } text) return otherwise;
         return TryNumber(text, out var number) && number is >= 1 and <= int.MaxValue
             ? (int)number
-            : throw new WrongException($"{option.Name} {text}: a whole number from 1 on is needed");
+            : throw new WrongException($"{option.Name} {text}: expected a whole number of at least 1");
     }
 
     private static T? Names<T>(ParseResult options, Option<string?> option)
         where T : struct, Enum
     {
         if (options.GetValue(option) is not { } text) return null;
-        // Numbers would pass, too, whether they mean anything or not.
+        // Enum.TryParse would also accept any number, even one that names no value.
         return !text.Any(char.IsAsciiDigit) && Enum.TryParse<T>(text, ignoreCase: true, out var value)
             ? value
-            : throw new WrongException($"{option.Name} {text}: what there is: {string.Join(", ", Enum.GetNames<T>())}");
+            : throw new WrongException($"{option.Name} {text}: expected {string.Join(", ", Enum.GetNames<T>())}");
     }
 
     private static bool TryNumber(string? text, out ulong number) =>

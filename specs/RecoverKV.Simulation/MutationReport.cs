@@ -4,8 +4,8 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>Searches for every known mistake; says what found it, on the screen, as lines of MutationSpec and as a
-/// section of <see cref="ResultsPage"/>.</summary>
+/// <summary>Searches for every injected bug and reports the seed that finds it: on the console, as lines of
+/// MutationSpec, and as a section of <see cref="ResultsPage"/>.</summary>
 internal static class MutationReport
 {
     public const string Section = "mutations";
@@ -15,7 +15,7 @@ internal static class MutationReport
 
     public const string Command = "dotnet run --project specs/RecoverKV.Simulation -c Release -- --mutations";
 
-    /// <returns>Whether every mistake was found, by a seed that holds without it.</returns>
+    /// <returns>Whether every bug was found, each by a seed that passes without the bug.</returns>
     public static bool Run(int threads, TextWriter output, Action<string>? write)
     {
         var all = new List<(Mutations Mistake, FoundMistake? Found)>();
@@ -37,30 +37,32 @@ internal static class MutationReport
 
     internal static string Text(IReadOnlyList<(Mutations Mistake, FoundMistake? Found)> all, int threads)
     {
-        var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"""
-            ## Known mistakes, put back
-
-            ```sh
-            {Command} --results specs/RESULTS.md
-            ```
-
-            {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC, build `{BuildId.Value}`, seeds 1 to {MutationSearch.LastSeed}
-            on {threads} threads: **{all.Count(m => m.Found is { WithoutIt: null })} of {all.Count} found**
-
-            | mistake | lowest seed | property that fails | found after |
-            |---|---|---|---|
-
-            """);
+        var table = new StringBuilder("| Bug | Lowest seed | Violated property | Found after |\n|---|---|---|---|\n");
         foreach (var (mistake, found) in all)
         {
-            text.Append(
+            table.Append(
                 CultureInfo.InvariantCulture,
                 $"| {mistake} | {found?.Seed.ToString(CultureInfo.InvariantCulture) ?? "none"} ");
-            text.Append(found is null ? "| | |\n" : $"| {What(found)} | {Seconds(found)} |\n");
+            table.Append(found is null ? "| | |\n" : $"| {What(found)} | {Seconds(found)} |\n");
         }
 
-        return text.ToString();
+        return string.Create(CultureInfo.InvariantCulture, $"""
+            ## Injected bugs
+
+            ```sh
+            {Command} \
+              --results {ResultsPage.Location}
+            ```
+
+            | Item | Result |
+            |---|---|
+            | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
+            | Build | {ResultsPage.Build} |
+            | Simulator build id | `{BuildId.Value}` |
+            | Seeds | 1 to {MutationSearch.LastSeed:N0}, on {threads} threads |
+            | Outcome | **{all.Count(m => m.Found is { WithoutIt: null })} of {all.Count} found** |
+            {ResultsPage.Folded("The seed that finds each bug", table.ToString())}
+            """);
     }
 
     private static string Line(Mutations mistake, FoundMistake? found) => found is null

@@ -1,18 +1,32 @@
+using System.Reflection;
+
 namespace RecoverKV.Simulation;
 
-/// <summary>The page of the repository that has the last results of the long runs. Each command owns a section of it,
-/// between two marks, and replaces that one only.</summary>
+/// <summary>The page of the manual that holds the latest results of the long test runs. Each command owns one section,
+/// between two marks, and replaces only that section.</summary>
 public static class ResultsPage
 {
+    /// <summary>The path of the page, relative to the root of the repository.</summary>
+    public const string Location = "docs/internals/results.md";
+
     private const string Heading =
         """
-        # Results of the long runs
+        # Results of the long test runs
 
-        Each section is written by the command that it names, after its run; nothing here is edited by hand.
+        Each section is written by the command that it shows.
 
         """;
 
-    /// <summary>Replaces a section of the page, or adds it; makes the page if it is not there.</summary>
+    /// <summary>The commit that this program was built from, as Markdown; "unknown" for a build outside a Git
+    /// checkout.</summary>
+    public static string Build { get; } = BuildOf(
+        typeof(ResultsPage).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion);
+
+    /// <summary>Wraps a long table so that GitHub shows only its summary until the reader opens it.</summary>
+    public static string Folded(string summary, string table) =>
+        $"\n<details>\n<summary>{summary}</summary>\n\n{table.TrimEnd()}\n\n</details>\n";
+
+    /// <summary>Replaces a section of the page, or adds it. Creates the page if it does not exist.</summary>
     /// <param name="file">The page.</param>
     /// <param name="section">The section's name, unique within the page.</param>
     /// <param name="text">Markdown.</param>
@@ -23,15 +37,19 @@ public static class ResultsPage
         File.WriteAllText(file, Replace(page, section, text));
     }
 
-    /// <summary>Whether <see cref="Write"/> will be able to: a long run should not find out at its end.</summary>
-    /// <exception cref="InvalidDataException">The section has a beginning and no end, or the folder is not
-    /// there.</exception>
+    /// <summary>Checks that <see cref="Write"/> will succeed, so that a long run does not fail at its end.</summary>
+    /// <exception cref="InvalidDataException">The section has a beginning and no end, or the directory does not
+    /// exist.</exception>
     public static void Check(string file, string section)
     {
         if (Path.GetDirectoryName(Path.GetFullPath(file)) is { } folder && !Directory.Exists(folder))
-            throw new InvalidDataException($"{file}: there is no folder {folder}");
+            throw new InvalidDataException($"{file}: the directory {folder} does not exist");
         if (File.Exists(file)) Replace(File.ReadAllText(file), section, "");
     }
+
+    // The SDK appends the commit to the version: 0.2.0+0123456789abcdef...
+    internal static string BuildOf(string? version) =>
+        version?.Split('+') is [_, { Length: >= 7 } commit] ? $"commit `{commit[..7]}`" : "unknown";
 
     internal static string Replace(string page, string section, string text)
     {

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>What a run over many seeds came to, as a section of <see cref="ResultsPage"/>.</summary>
+/// <summary>The result of a run over many seeds, as a section of <see cref="ResultsPage"/>.</summary>
 internal static class RunReport
 {
     public const string Section = "simulation";
@@ -16,7 +16,7 @@ internal static class RunReport
         text.Append(CultureInfo.InvariantCulture, $"""
             ```sh
             dotnet run --project specs/RecoverKV.Simulation -c Release -- --seeds {first}..{last} \
-              --results specs/RESULTS.md
+              --results {ResultsPage.Location}
             ```
 
 
@@ -24,34 +24,35 @@ internal static class RunReport
         void Row(string name, string value) =>
             text.Append("| ").Append(name).Append(" | ").Append(value).Append(" |\n");
         string Number(long n) => n.ToString("N0", CultureInfo.InvariantCulture);
-        Row("what", "figure");
+        Row("Item", "Result");
         text.Append("|---|---|\n");
-        Row("date", DateTime.UtcNow.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
-        Row("build", $"`{BuildId.Value}`");
-        Row("seeds", $"{Number((long)first)} to {Number((long)last)}, {Number(total.Runs)} runs");
-        Row("outcome", failures.Count == 0 ? "**no violation**" : $"**{failures.Count} with a violation**");
-        Row("histories explained by the uids of the store, as a search would take too long", Number(total.Undecided));
-        Row("simulated time", string.Create(CultureInfo.InvariantCulture,
+        Row("Date", DateTime.UtcNow.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
+        Row("Build", ResultsPage.Build);
+        Row("Simulator build id", $"`{BuildId.Value}`");
+        Row("Seeds", $"{Number((long)first)} to {Number((long)last)}, {Number(total.Runs)} runs");
+        Row("Outcome", failures.Count == 0 ? "**no violation**" : $"**{failures.Count} with a violation**");
+        Row("Histories decided by uid order, not by the search", Number(total.Undecided));
+        Row("Simulated time", string.Create(CultureInfo.InvariantCulture,
             $"{total.Simulated.TotalHours:N1} hours in {elapsed.TotalMinutes:N1} minutes: "
-            + $"{total.Simulated / elapsed:N0} hours an hour on {threads} threads of "
+            + $"{total.Simulated / elapsed:N0} times real time, on {threads} threads and "
             + $"{Environment.ProcessorCount} cores"));
-        Row("of real time", SeedRunner.Rates(total, elapsed));
-        Row("writes, reads answered", $"{Number(total.Writes)}, {Number(total.Reads)}");
-        Row("given up by their clients", Number(total.Unknown));
-        Row("retries", Number(total.Retries));
-        Row("uids committed", Number(total.Committed));
-        Row("views", Number(total.Views));
-        Row("messages lost", Number(total.MessagesLost));
-        Row("members that started over", Number(total.StartedOver));
-        Row("checkpoints", Number(total.Checkpoints));
-        Row("facts forgotten", Number(total.Forgotten));
-        Row("states transferred", Number(total.Transfers));
-        text.Append("\n| fault | times |\n|---|---|\n");
-        foreach (var kind in Enum.GetValues<Faults>().Where(f => f != Faults.None))
-            Row(kind.ToString(), Number(total.Faults.GetValueOrDefault(kind)));
+        Row("Rates in real time", SeedRunner.Rates(total, elapsed));
+        Row("Writes, reads answered", $"{Number(total.Writes)}, {Number(total.Reads)}");
+        Row("Operations abandoned by their clients", Number(total.Unknown));
+        Row("Retries", Number(total.Retries));
+        Row("Uids committed", Number(total.Committed));
+        Row("Views", Number(total.Views));
+        Row("Messages lost", Number(total.MessagesLost));
+        Row("Restarts with a new incarnation", Number(total.StartedOver));
+        Row("Checkpoints", Number(total.Checkpoints));
+        Row("Journal events truncated", Number(total.Forgotten));
+        Row("State transfers", Number(total.Transfers));
+        var faults = Enum.GetValues<Faults>().Where(f => f != Faults.None)
+            .Select(f => $"| {f} | {Number(total.Faults.GetValueOrDefault(f))} |\n");
+        text.Append(ResultsPage.Folded("Faults injected", "| Fault | Count |\n|---|---|\n" + string.Concat(faults)));
         if (failures.Count > 0)
         {
-            text.Append("\n| seed | violation |\n|---|---|\n");
+            text.Append("\n| Seed | Violation |\n|---|---|\n");
             foreach (var failure in failures.OrderBy(f => f.Seed))
                 Row(
                     Number((long)failure.Seed),

@@ -1,10 +1,11 @@
 using System.Globalization;
 using RecoverKV.Chaos.Figures;
+using RecoverKV.Simulation;
 
 namespace RecoverKV.Chaos.Size;
 
-/// <summary>What is measured of a large store, each thing any number of times.</summary>
-/// <param name="output">Gets each measure as it comes.</param>
+/// <summary>The measurements of a large cluster. Each quantity may be measured several times.</summary>
+/// <param name="output">Receives each measurement as it is taken.</param>
 internal sealed class SizeTable(TextWriter output)
 {
     private readonly List<(string What, string Form, double Value)> _measures = [];
@@ -15,20 +16,21 @@ internal sealed class SizeTable(TextWriter output)
         output.WriteLine($"{what}: {value.ToString(form, CultureInfo.InvariantCulture)}");
     }
 
-    /// <summary>The section of the results page.</summary>
+    /// <summary>The report, as Markdown.</summary>
     public string Text(string title, string arguments) => string.Create(CultureInfo.InvariantCulture, $"""
         ## {title}
 
         ```sh
-        dotnet run --project specs/RecoverKV.Chaos -c Release -- {arguments} --results specs/RESULTS.md
+        dotnet run --project specs/RecoverKV.Chaos -c Release -- {arguments}
         ```
 
-        {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC. Three nodes with the default settings, and their load, on one machine of
-        {Environment.ProcessorCount} cores. Keys of 16 bytes, values of 100; overwrites are of keys in any order.
-        Full load is {LargeStore.FullLoad:N0} callers, steady load {LargeStore.Rate:N0} puts a second. In the end all
-        replicas were equal, and had one revision for each put.
+        Measured on {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC. Build: {ResultsPage.Build}. Three nodes with the default
+        settings share one machine with {Environment.ProcessorCount} cores with the load generator. Keys have 16 bytes
+        and values 100 bytes; overwrites pick keys in random order. Full load is {LargeStore.FullLoad:N0} callers, and
+        steady load is {LargeStore.Rate:N0} puts per second. At the end all replicas were equal and had one revision for
+        each put.
 
-        | what | median (range) |
+        | Measurement | Median (range) |
         |---|---|
         {string.Join('\n', Rows)}
 

@@ -9,7 +9,7 @@ public sealed class ResultsPageSpec : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private string Page => _folder.File("RESULTS.md");
+    private string Page => _folder.File("results.md");
 
     [Fact]
     public void A_section_is_replaced_in_place_and_the_others_are_left_alone()
@@ -18,7 +18,7 @@ public sealed class ResultsPageSpec : IDisposable
         ResultsPage.Write(Page, "chaos of five", "## Five\n\n\n");
         ResultsPage.Write(Page, "simulation", "## Simulation");
         var before = File.ReadAllText(Page);
-        Assert.StartsWith("# Results of the long runs\n", before, StringComparison.Ordinal);
+        Assert.StartsWith("# Results of the long test runs\n", before, StringComparison.Ordinal);
         Assert.EndsWith(
             """
             <!-- begin chaos -->
@@ -67,6 +67,21 @@ public sealed class ResultsPageSpec : IDisposable
         Assert.Equal(Cut, File.ReadAllText(Page));
         ResultsPage.Check(Page, "b");
         ResultsPage.Check(Page, "c");
+    }
+
+    [Theory]
+    [InlineData("0.2.0+0123456789abcdef0123456789abcdef01234567", "commit `0123456`")]
+    [InlineData("0.2.0", "unknown")]
+    [InlineData(null, "unknown")]
+    public void The_build_is_the_commit_in_the_version(string? version, string build) =>
+        Assert.Equal(build, ResultsPage.BuildOf(version));
+
+    [Fact]
+    public void The_commands_name_the_page_that_holds_their_sections()
+    {
+        var page = File.ReadAllText(Path.Combine(Repository.Root, ResultsPage.Location));
+        Assert.Contains($"<!-- begin {RunReport.Section} -->", page, StringComparison.Ordinal);
+        Assert.Contains($"<!-- begin {MutationReport.Section} -->", page, StringComparison.Ordinal);
     }
 
     [Fact]

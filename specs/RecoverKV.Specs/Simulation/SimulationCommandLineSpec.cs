@@ -74,10 +74,10 @@ public class SimulationCommandLineSpec
         Assert.StartsWith(
             "<!-- begin chaos -->\nas it was\n<!-- end chaos -->\n\n<!-- begin simulation -->\n",
             text, StringComparison.Ordinal);
-        Assert.Contains("--seeds 7..8 \\\n  --results specs/RESULTS.md", text, StringComparison.Ordinal);
-        Assert.Contains($"| build | `{BuildId.Value}` |", text, StringComparison.Ordinal);
-        Assert.Contains("| seeds | 7 to 8, 2 runs |", text, StringComparison.Ordinal);
-        Assert.Contains("| outcome | **no violation** |", text, StringComparison.Ordinal);
+        Assert.Contains("--seeds 7..8 \\\n  --results docs/internals/results.md", text, StringComparison.Ordinal);
+        Assert.Contains($"| Simulator build id | `{BuildId.Value}` |", text, StringComparison.Ordinal);
+        Assert.Contains("| Seeds | 7 to 8, 2 runs |", text, StringComparison.Ordinal);
+        Assert.Contains("| Outcome | **no violation** |", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public class SimulationCommandLineSpec
     {
         var failed = SeedRunner.RunOne(Scenario.Draw(1), Mutations.AcknowledgeBeforeDurable);
         var text = RunReport.Text(1, 3, 2, new Totals(failed.Statistics, [failed], TimeSpan.FromSeconds(1)));
-        Assert.Contains("| outcome | **1 with a violation** |", text, StringComparison.Ordinal);
+        Assert.Contains("| Outcome | **1 with a violation** |", text, StringComparison.Ordinal);
         Assert.Contains($"| 1 | {failed.Violation!.Property}: ", text, StringComparison.Ordinal);
     }
 
@@ -94,7 +94,7 @@ public class SimulationCommandLineSpec
     {
         var (code, output, error) = Run("--trace", "1", "--build", "0123456789ab");
         Assert.Equal(
-            $"seed 1 is of build 0123456789ab; this is build {BuildId.Value}, which may not repeat it", error.Trim());
+            $"seed 1 is from build 0123456789ab; this build ({BuildId.Value}) may not reproduce it", error.Trim());
         Assert.Equal(0, code);
         Assert.Contains("seed 1: all properties hold", output, StringComparison.Ordinal);
 
