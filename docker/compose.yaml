@@ -1,8 +1,8 @@
-# Three nodes, each with a volume of its own. From the project's root:
-#   export RECOVERKV_SECRET=$(openssl rand -hex 16)    # by which the nodes know each other; the same at each start
+# A three-node cluster with one volume per node. Run these commands from the root of the repository:
+#   export RECOVERKV_SECRET=$(openssl rand -hex 16)    # authenticates the nodes; keep it for later starts
 #   docker compose -f docker/compose.yaml up -d --build --wait
 #   docker compose -f docker/compose.yaml exec node1 recoverkv status
-# Clients run inside the network: nodes answer at the addresses of node.conf only.
+# Clients must run inside the Compose network, because the nodes are reachable only at the addresses in node.conf.
 name: recoverkv
 
 x-node: &node
@@ -11,14 +11,16 @@ x-node: &node
     context: ..
     dockerfile: docker/Dockerfile
   restart: always
-  # The three share one machine. A node takes 40% of this for data (quota.memory in hocon/reference.conf).
+  # The memory limit of each node, because all three share one machine. A node uses about 40% of it for data
+  # (quota.memory in hocon/reference.conf).
   mem_limit: 2g
-  # A node leaves in good order on SIGTERM, within a few seconds.
+  # On SIGTERM, a node shuts down gracefully within a few seconds.
   stop_grace_period: 20s
   environment:
     RECOVERKV_CONTACT: node1:4051,node2:4051,node3:4051
-    RECOVERKV_SECRET: ${RECOVERKV_SECRET:?by which the nodes know each other}
+    RECOVERKV_SECRET: ${RECOVERKV_SECRET:?set it to a random secret of at least 16 characters}
 
+# A container is healthy while `recoverkv status` succeeds for its node.
 x-health: &health
   interval: 10s
   timeout: 8s
