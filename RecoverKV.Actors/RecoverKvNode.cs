@@ -93,7 +93,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             system.ActorOf(Props.Create(() => new Watch(owner, gateway, supervisor)), "watch");
             _ = system.WhenTerminated.ContinueWith(
                 _ => owner.Failed(new NodeFailedException(
-                    $"{settings.Self.Node} has ended: its actor system was stopped")),
+                    $"{settings.Self.Node} has stopped: its actor system was terminated")),
                 TaskScheduler.Default);
             return new RecoverKvNode(settings, folder, system, owner, supervisor, notice);
         }
@@ -117,7 +117,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             }
             catch (StorageUnavailableException e) when (notice is not null)
             {
-                if (!told) notice($"{e.Message} The node waits, and tries again.");
+                if (!told) notice($"{e.Message} The node will keep retrying.");
             }
 
             await Task.Delay(FolderRetry, cancellation).ConfigureAwait(false);
@@ -142,7 +142,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>Ends at once, as a crash would, but lets go of the data folder and the port.</summary>
     public async ValueTask DisposeAsync()
     {
-        _owner.Restart("the node was disposed of");
+        _owner.Restart("the node was disposed");
         await Completion.ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);
     }
 
@@ -179,7 +179,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         catch (Exception e) when (DurableFiles.IsFull(e) || JournalFile.IsPassing(e))
         {
             // The next start goes on with that.
-            _notice?.Invoke($"{_folder.Path} cannot be changed for now: {e.OneLine()}");
+            _notice?.Invoke($"Cannot modify the data directory {_folder.Path} at the moment: {e.OneLine()}");
             await Task.Delay(DiskPause).ConfigureAwait(false);
             return NodeExit.Restart;
         }
@@ -211,7 +211,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             throw new NodeFailedException(
                 settings.AkkaOverrides.IsEmpty || cause is SocketException or IOException
                     ? $"{settings.Self.Node} cannot listen on {settings.BindHost}:{settings.BindPort}: {cause.Message}"
-                    : $"{settings.Self.Node} cannot start with these settings of akka: {cause.Message}",
+                    : $"{settings.Self.Node} cannot start with the given akka settings: {cause.Message}",
                 e);
         }
     }
@@ -248,13 +248,13 @@ public sealed class RecoverKvNode : IAsyncDisposable
         {
             foreach (var actor in served) Context.Watch(actor);
             Receive<Terminated>(ended => owner.Failed(
-                new NodeFailedException($"The node has ended: its {ended.ActorRef.Path.Name} was stopped")));
+                new NodeFailedException($"The node has stopped: its {ended.ActorRef.Path.Name} actor was terminated")));
         }
     }
 
     private sealed class QuarantineWatch : ReceiveActor
     {
         public QuarantineWatch(Owner owner) => Receive<ThisActorSystemQuarantinedEvent>(e =>
-            owner.Restart($"{e.RemoteAddress} has quarantined this node; its actor system is made anew"));
+            owner.Restart($"{e.RemoteAddress} has quarantined this node; restarting the actor system"));
     }
 }

@@ -41,32 +41,33 @@ public sealed record GrpcSettings
         {
             var on = read.Choice("grpc.tls", SettingsReader.OnOff);
             return !on || nodeHasIt ? on
-                : throw InvalidSettingsException.Of(
-                    path, "on", "recoverkv.tls.mode = on is wanted, too, whose certificate it has");
+                : throw InvalidSettingsException.Expected(
+                    path, "on", "off",
+                    "The gRPC endpoint uses the node's certificate, so TLS requires recoverkv.tls.mode = on.");
         }
 
         if (isBeyond && !TlsSettings.IsGiven(read))
-            throw InvalidSettingsException.Of(
-                path, "",
-                $"the endpoint listens on {read.Host("grpc.host")}, beyond this machine, where others can read and "
-                + "change what is on the wire: on is wanted (with recoverkv.tls.mode = on), or off to do without TLS");
+            throw InvalidSettingsException.Expected(
+                path, "", "on or off",
+                $"The gRPC endpoint listens on {read.Host("grpc.host")}, which other machines can reach. Set it to on "
+                + "(together with recoverkv.tls.mode = on), or to off to accept unencrypted traffic.");
         return isBeyond && nodeHasIt;
     }
 
     private static List<Member> ReadServers(SettingsReader read, IReadOnlyList<Member> members)
     {
-        const string path = "recoverkv.grpc.servers", right = "a list of \"id@host:port\" is wanted";
-        const string entry = "each entry is \"id@host:port\", the id one of recoverkv.members";
+        const string path = "recoverkv.grpc.servers", right = "a list of \"id@host:port\"";
+        const string entry = "entries like \"id@host:port\" with an id from recoverkv.members";
         var servers = new List<Member>();
         foreach (var server in read.Members("grpc.servers", right, entry))
         {
             if (members.All(m => m.Node != server.Node))
-                throw InvalidSettingsException.Of(
-                    path, $"a list with {server.Node}",
-                    $"one of {string.Join(", ", members.Select(m => m.Node))} is wanted");
+                throw InvalidSettingsException.Expected(
+                    path, $"{server.Node}",
+                    $"an id from recoverkv.members ({string.Join(", ", members.Select(m => m.Node))})");
             if (servers.Any(server.IsWhere))
-                throw InvalidSettingsException.Of(
-                    path, $"a list with {server.Host}:{server.Port} in it twice", "each name stands for one node");
+                throw InvalidSettingsException.Expected(
+                    path, $"{server.Host}:{server.Port} twice", "unique addresses");
             servers.Add(server);
         }
 

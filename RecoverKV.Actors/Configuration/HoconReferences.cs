@@ -28,10 +28,10 @@ internal sealed class HoconReferences
         for (var i = 0; i < _all.Count; i++)
         {
             if (Cost(i, costs, []) is not { } cost)
-                return (_all[i].Line, $"the substitution of {_all[i].Target} leads back to itself");
+                return (_all[i].Line, $"the substitution of {_all[i].Target} is circular");
             total += cost;
             if (total > Most)
-                return (_all[i].Line, $"more than {Most} substitutions, counting those in what is put in");
+                return (_all[i].Line, $"more than {Most} substitutions, including nested ones");
         }
 
         return null;

@@ -10,4 +10,12 @@ public sealed class InvalidSettingsException : NodeFailedException
     /// <summary>What is wrong with the value of a key.</summary>
     public static InvalidSettingsException Of(string path, string found, string right) =>
         new($"{path} is {(found.Length == 0 ? "empty" : found)}: {right}.");
+
+    /// <summary>A key has an unexpected value: <c>recoverkv.chaos: expected on or off, got "maybe".</c></summary>
+    /// <param name="path">The full path of the key.</param>
+    /// <param name="found">The value, or a description of it; empty for an empty value.</param>
+    /// <param name="expected">The values that are allowed, as a noun phrase.</param>
+    /// <param name="advice">Whole sentences that follow the message.</param>
+    internal static InvalidSettingsException Expected(string path, string found, string expected, string advice = "") =>
+        new($"{path}: expected {expected}, got {(found.Length == 0 ? "no value" : found)}. {advice}".TrimEnd());
 }

@@ -17,10 +17,11 @@ internal static class NodeCertificate
     /// <summary>Why the certificate does not speak for this node; null if it does.</summary>
     internal static string? WhyNot(string node, X509Certificate2 certificate) => NodesOf(certificate) switch
     {
-        [] => $"it is no node's: the name {Prefix}{node} is wanted in it",
+        [] => $"it is not a node certificate; expected the subject alternative name {Prefix}{node}",
         [var one] when one == node => null,
-        var others => $"it is that of {string.Join(", ", others.Take(3))}: the name {Prefix}{node} is wanted in it, "
-            + "and no other node's",
+        var others =>
+            $"it was issued for {string.Join(", ", others.Take(3))}; expected {Prefix}{node} as the only node among "
+            + "its subject alternative names",
     };
 
     /// <summary>The nodes that it speaks for.</summary>

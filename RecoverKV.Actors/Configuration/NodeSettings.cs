@@ -102,7 +102,8 @@ public sealed record NodeSettings
             return ConfigurationFactory.ParseString(
                 hocon,
                 static _ =>
-                    throw new InvalidSettingsException("This is not HOCON as it is taken here: there is no include."));
+                    throw new InvalidSettingsException(
+                        "HOCON include statements are not supported. Put all settings in one file."));
         }
         catch (InvalidSettingsException)
         {
@@ -112,7 +113,8 @@ public sealed record NodeSettings
         catch (Exception e)
         {
             throw new InvalidSettingsException(
-                $"This is not HOCON: {Short(e.Message)} (one key per line, blocks in braces)", e);
+                $"The configuration is not valid HOCON: {Short(e.Message)} (write one key per line and enclose blocks "
+                + "in braces)", e);
         }
     }
 
@@ -129,10 +131,10 @@ public sealed record NodeSettings
     {
         var read = new SettingsReader(config, Reference);
         var members = ReadMembers(read);
-        var node = read.RequiredText("node", "the id of this node is wanted, one of those in recoverkv.members");
-        var self = members.FirstOrDefault(m => m.Node.Name == node) ?? throw InvalidSettingsException.Of(
+        var node = read.RequiredText("node", "this node's id from recoverkv.members");
+        var self = members.FirstOrDefault(m => m.Node.Name == node) ?? throw InvalidSettingsException.Expected(
             "recoverkv.node", SettingsReader.Quote(node),
-            $"an id in recoverkv.members is wanted, so one of {string.Join(", ", members.Select(m => m.Node))}");
+            $"an id from recoverkv.members ({string.Join(", ", members.Select(m => m.Node))})");
         var bindHost = read.Host("bind.host", orEmpty: true);
         var bindPort = read.Int("bind.port", 0, 65535);
         if (bindHost.Length == 0) bindHost = self.Host;
@@ -191,50 +193,51 @@ public sealed record NodeSettings
             return secret;
         return secret.Length is >= least and <= most
             ? secret
-            : throw InvalidSettingsException.Of(
-                "recoverkv.secret", secret.Length == 0 ? "\"\"" : $"a text of {secret.Length} characters",
-                $"{least} to {most} characters that nobody can guess are wanted, the same on all nodes, here or in the "
-                + $"variable {SecretVariable} of the environment");
+            : throw InvalidSettingsException.Expected(
+                "recoverkv.secret", secret.Length == 0 ? "" : $"{secret.Length} characters",
+                $"{least} to {most} characters",
+                "Use the same random secret on all nodes, either in this setting or in the environment variable "
+                + $"{SecretVariable}.");
     }
 
     private static string ReadData(SettingsReader read)
     {
         // SQLite opens no file whose path has more than 512 bytes; names within the folder take some of them.
         const int most = 450;
-        var text = read.RequiredText("data", "the folder for this node's data is wanted");
+        var text = read.RequiredText("data", "the path of this node's data directory");
         if (text.Contains('\0', StringComparison.Ordinal))
-            throw InvalidSettingsException.Of(
-                "recoverkv.data", "a text with a NUL in it", "the path of a folder is wanted");
+            throw InvalidSettingsException.Expected(
+                "recoverkv.data", "a string with a NUL character", "the path of a directory");
         var path = Path.GetFullPath(text);
         var bytes = Encoding.UTF8.GetByteCount(path);
         return bytes <= most
             ? path
-            : throw InvalidSettingsException.Of(
-                "recoverkv.data", $"a path of {bytes} bytes", $"at most {most} are wanted");
+            : throw InvalidSettingsException.Expected(
+                "recoverkv.data", $"{bytes} bytes", $"a full path of at most {most} bytes");
     }
 
     private static List<Member> ReadMembers(SettingsReader read)
     {
-        const string path = "recoverkv.members", right = "a list of \"id@host:port\" is wanted, the same on all nodes";
-        const string entry = "each entry is \"id@host:port\", the id of up to 32 letters, digits, - and _, the host "
-            + "a name, an IPv4 address, or an IPv6 address in brackets";
+        const string path = "recoverkv.members", right = "a list of \"id@host:port\"";
+        const string entry = "entries like \"id@host:port\" (id: up to 32 letters, digits, - and _; host: a name, an "
+            + "IPv4 address, or an IPv6 address in brackets)";
         var members = new List<Member>();
         foreach (var member in read.Members("members", right, entry))
         {
             if (members.Any(m => m.Node == member.Node))
-                throw InvalidSettingsException.Of(
-                    path, $"a list with {member.Node} in it twice", "each id stands once");
+                throw InvalidSettingsException.Expected(
+                    path, $"{member.Node} twice", "unique ids");
             if (members.FirstOrDefault(member.IsWhere) is { } other)
-                throw InvalidSettingsException.Of(
-                    path, $"a list with {member.Host}:{member.Port} in it twice",
-                    $"{other.Node} and {member.Node} need addresses of their own");
+                throw InvalidSettingsException.Expected(
+                    path, $"{member.Host}:{member.Port} twice",
+                    $"different addresses for {other.Node} and {member.Node}");
             members.Add(member);
         }
 
         return members.Count is >= 1 and <= 9
             ? members
-            : throw InvalidSettingsException.Of(
-                path, $"a list of {members.Count}", "1 to 9 nodes are wanted, best 3 or 5");
+            : throw InvalidSettingsException.Expected(
+                path, $"{members.Count}", "1 to 9 nodes (3 or 5 are recommended)");
     }
 
     private static ProtocolOptions ReadProtocol(SettingsReader read, NodeId[] nodes, int frameSize)
@@ -242,9 +245,10 @@ public sealed record NodeSettings
         var key = (int)read.Size("limits.key", 1, 64 * 1024);
         var mostValue = (frameSize - FrameOverhead - key) / 2;
         if (mostValue < 1)
-            throw InvalidSettingsException.Of(
+            throw InvalidSettingsException.Expected(
                 "recoverkv.limits.key", SettingsReader.ShowSize(key),
-                $"it must leave room for values in recoverkv.frame-size = {SettingsReader.ShowSize(frameSize)}");
+                "a size that leaves space for values within recoverkv.frame-size = "
+                + $"{SettingsReader.ShowSize(frameSize)}");
         var value = (int)read.Size("limits.value", 1, mostValue);
         var requests = read.Int("batch.requests", 1, Batch.MostRequests);
         var mostBatch = frameSize - FrameOverhead;
@@ -302,14 +306,14 @@ public sealed record NodeSettings
     private static void CheckDurations(ProtocolOptions options)
     {
         if (options.Lease < options.HeartbeatInterval * 3)
-            throw InvalidSettingsException.Of(
+            throw InvalidSettingsException.Expected(
                 "recoverkv.lease", SettingsReader.ShowDuration(options.Lease),
-                "at least 3 times recoverkv.heartbeat-interval = "
-                + $"{SettingsReader.ShowDuration(options.HeartbeatInterval)} is wanted");
+                "at least 3 times recoverkv.heartbeat-interval "
+                + $"({SettingsReader.ShowDuration(options.HeartbeatInterval)})");
         if (options.SilenceLimit < options.HeartbeatInterval * 2)
-            throw InvalidSettingsException.Of(
+            throw InvalidSettingsException.Expected(
                 "recoverkv.silence-limit", SettingsReader.ShowDuration(options.SilenceLimit),
-                "at least twice recoverkv.heartbeat-interval = "
-                + $"{SettingsReader.ShowDuration(options.HeartbeatInterval)} is wanted");
+                "at least twice recoverkv.heartbeat-interval "
+                + $"({SettingsReader.ShowDuration(options.HeartbeatInterval)})");
     }
 }

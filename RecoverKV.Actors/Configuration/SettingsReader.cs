@@ -22,9 +22,9 @@ internal sealed class SettingsReader
     {
         if (!config.HasPath(Root))
             throw new InvalidSettingsException(
-                $"{Root} is missing: a node needs at least node, members and data in it.");
+                $"The {Root} block is missing. It must set at least node, members and data.");
         if (config.HasPath(Akka) && !config.GetValue(Akka).IsObject())
-            throw InvalidSettingsException.Of(Akka, Show(config.GetValue(Akka)), "a block is wanted");
+            throw InvalidSettingsException.Expected(Akka, Show(config.GetValue(Akka)), "a block");
         RefuseUnknown(config.GetValue(Root), reference.GetValue(Root), Root);
         _config = config.WithFallback(reference);
     }
@@ -33,23 +33,23 @@ internal sealed class SettingsReader
     {
         var value = Value(path);
         if (!value.IsString() || IsList(value))
-            throw InvalidSettingsException.Of(Full(path), Show(value), "a single value is wanted");
+            throw InvalidSettingsException.Expected(Full(path), Show(value), "a single value");
         var text = value.GetString()?.Trim() ?? "";
         return !text.Contains('\0') ? text
-            : throw InvalidSettingsException.Of(Full(path), "a text with a NUL", "a text without is wanted");
+            : throw InvalidSettingsException.Expected(Full(path), "a NUL character", "a string without NUL");
     }
 
     public string RequiredText(string path, string right)
     {
         var text = Text(path);
-        return text.Length > 0 ? text : throw InvalidSettingsException.Of(Full(path), text, right);
+        return text.Length > 0 ? text : throw InvalidSettingsException.Expected(Full(path), text, right);
     }
 
     public IReadOnlyList<string> List(string path, string right)
     {
         var value = Value(path);
         return IsList(value) ? [.. value.GetArray().Select(v => v.GetString()?.Trim() ?? "")]
-            : throw InvalidSettingsException.Of(Full(path), Show(value), right);
+            : throw InvalidSettingsException.Expected(Full(path), Show(value), right);
     }
 
     /// <summary>A list of "id@host:port".</summary>
@@ -57,8 +57,8 @@ internal sealed class SettingsReader
     /// <param name="right">What is wanted, if it is no list.</param>
     /// <param name="entry">What is wanted of an entry.</param>
     public IEnumerable<Member> Members(string path, string right, string entry) => List(path, right).Select(text =>
-        Member.Parse(text) ?? throw InvalidSettingsException.Of(
-            Full(path), $"a list with {(text.Length == 0 ? "an empty entry" : Quote(text))}", entry));
+        Member.Parse(text) ?? throw InvalidSettingsException.Expected(
+            Full(path), text.Length == 0 ? "an empty entry" : Quote(text), entry));
 
     /// <summary>A host name or address; empty only where <paramref name="orEmpty"/>.</summary>
     public string Host(string path, bool orEmpty = false)
@@ -66,15 +66,15 @@ internal sealed class SettingsReader
         var host = Text(path);
         return orEmpty && host.Length == 0 ? host
             : Hosts.Normalize(host, bare: true)
-            ?? throw InvalidSettingsException.Of(Full(path), Quote(host), "a host name or an IP address is wanted");
+            ?? throw InvalidSettingsException.Expected(Full(path), Quote(host), "a host name or an IP address");
     }
 
     public T Choice<T>(string path, IReadOnlyDictionary<string, T> choices)
     {
         var text = Text(path);
         return choices.TryGetValue(text, out var choice) ? choice
-            : throw InvalidSettingsException.Of(
-                Full(path), Quote(text), $"one of {string.Join(", ", choices.Keys)} is wanted");
+            : throw InvalidSettingsException.Expected(
+                Full(path), Quote(text), Alternatives([.. choices.Keys]));
     }
 
     public int Int(string path, int least, int most)
@@ -83,7 +83,7 @@ internal sealed class SettingsReader
         return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             && number >= least && number <= most
             ? number
-            : throw InvalidSettingsException.Of(Full(path), Quote(text), $"a number from {least} to {most} is wanted");
+            : throw InvalidSettingsException.Expected(Full(path), Quote(text), $"an integer from {least} to {most}");
     }
 
     public long Size(string path, long least, long most)
@@ -92,8 +92,9 @@ internal sealed class SettingsReader
         // Nothing is nothing in every unit.
         return (text == "0" ? 0 : ParseUnits(text, SizeUnits)) is { } size && size >= least && size <= most
             ? (long)size
-            : throw InvalidSettingsException.Of(
-                Full(path), Quote(text), $"a size from {ShowSize(least)} to {ShowSize(most)} is wanted, such as 64KiB");
+            : throw InvalidSettingsException.Expected(
+                Full(path), Quote(text),
+                $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit (B, KiB, MiB or GiB)");
     }
 
     public TimeSpan Duration(string path, int mostHours = 1)
@@ -102,8 +103,8 @@ internal sealed class SettingsReader
         return ParseUnits(text, DurationUnits) is { } milliseconds && milliseconds >= 1
             && milliseconds <= mostHours * 3_600_000m
             ? TimeSpan.FromMilliseconds((double)milliseconds)
-            : throw InvalidSettingsException.Of(
-                Full(path), Quote(text), $"a duration from 1ms to {mostHours}h is wanted, such as 200ms or 2s");
+            : throw InvalidSettingsException.Expected(
+                Full(path), Quote(text), $"a duration from 1ms to {mostHours}h with a unit (ms, s, m or h)");
     }
 
     public static string Full(string path) => $"{Root}.{path}";
@@ -150,7 +151,9 @@ internal sealed class SettingsReader
     }
 
     private HoconValue Value(string path) =>
-        _config.GetValue(Full(path)) ?? throw InvalidSettingsException.Of(Full(path), "missing", "a value is wanted");
+        _config.GetValue(Full(path)) ?? throw InvalidSettingsException.Expected(Full(path), "", "a value");
+
+    private static string Alternatives(string[] choices) => $"{string.Join(", ", choices[..^1])} or {choices[^1]}";
 
     private static string Show(HoconValue value) =>
         value.IsObject() ? "a block" : IsList(value) ? "a list" : Quote(value.GetString() ?? "");
@@ -164,14 +167,14 @@ internal sealed class SettingsReader
     private static void RefuseUnknown(HoconValue given, HoconValue known, string path)
     {
         if (!given.IsObject())
-            throw InvalidSettingsException.Of(path, Quote(given.GetString() ?? ""), "a block { } is wanted");
+            throw InvalidSettingsException.Expected(path, Quote(given.GetString() ?? ""), "a block");
         var knownItems = known.GetObject().Items;
         foreach (var (key, value) in given.GetObject().Items)
         {
             var full = $"{path}.{key}";
             if (!knownItems.TryGetValue(key, out var counterpart))
                 throw new InvalidSettingsException(
-                    $"{full} is no setting: known there are {string.Join(", ", knownItems.Keys)}.");
+                    $"{full}: unknown setting. The settings in {path} are {string.Join(", ", knownItems.Keys)}.");
             if (counterpart.IsObject()) RefuseUnknown(value, counterpart, full);
         }
     }

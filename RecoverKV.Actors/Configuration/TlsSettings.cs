@@ -45,10 +45,10 @@ public sealed record TlsSettings
             }),
         };
         if (!isGiven && !Hosts.IsLoopback(listensAt))
-            throw InvalidSettingsException.Of(
-                $"{Path}.mode", "",
-                $"this node listens on {listensAt}, beyond this machine, where others can read and change what is "
-                + "on the wire: on is wanted, or off to do without TLS");
+            throw InvalidSettingsException.Expected(
+                $"{Path}.mode", "", "on or off",
+                $"This node listens on {listensAt}, which other machines can reach. Set it to on to use TLS, or to off "
+                + "to accept unencrypted traffic.");
         if (settings.On) settings.Load(node);
         return settings;
     }
@@ -66,8 +66,8 @@ public sealed record TlsSettings
     internal Credentials.Texts Texts()
     {
         if (Certificate.Length == 0)
-            throw InvalidSettingsException.Of(
-                $"{Path}.certificate", "", "the file with the node's certificate is wanted");
+            throw InvalidSettingsException.Expected(
+                $"{Path}.certificate", "", "the path of the node's certificate");
         try
         {
             return Credentials.Texts.Read(Authority, Certificate, Key);

@@ -83,13 +83,13 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         _untaken = pending;
         if (_watches && pending > 0 && now - _untakenSince >= Patience)
         {
-            _door.Complain($"The connection of a client at {_from} is closed: it watches, and takes nothing");
+            _door.Complain($"Closed client {_from}: it is not reading its watch events");
             _link.Close();
             return;
         }
 
         if (_link.AmidFrameSince is not (> 0 and var since) || now - since < Patience) return;
-        _door.Complain($"The connection of a client at {_from} is closed: it does not come to the end of a message");
+        _door.Complain($"Closed client {_from}: it did not finish sending a message in time");
         _link.Close();
     }
 
@@ -97,8 +97,8 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     internal void GiveUp()
     {
         _door.Complain(
-            $"The connection of a client at {_from} is closed: answers of {_link.Pending} bytes wait for it, more than "
-            + "for any other, and there is no room for more");
+            $"Closed client {_from}: the memory for unsent responses is used up, and this client has the largest "
+            + $"backlog ({_link.Pending} bytes)");
         _link.Close();
     }
 
@@ -125,7 +125,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         catch (FormatException e)
         {
             _door.Complain(
-                $"The connection of a client at {_from} is closed: it sends what is no message. {e.Message}");
+                $"Closed client {_from}: it sent a malformed message. {e.Message}");
             _link.Close();
             return;
         }
@@ -153,7 +153,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
             if (pending < most) (most, since) = (pending, Environment.TickCount64);
             if (Environment.TickCount64 - since > Patience)
             {
-                _door.Complain($"The connection of a client at {_from} is closed: it takes no answers");
+                _door.Complain($"Closed client {_from}: it is not reading its responses");
                 _link.Close();
                 return;
             }

@@ -71,7 +71,8 @@ internal sealed class GatewayActor : UntypedActor
         || _settings.ChaosSecret.Length > 0 && secret is not null && CryptographicOperations.FixedTimeEquals(
             Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(_settings.ChaosSecret));
 
-    private void Refuse(long id) => Sender.Tell(new AdminReply(id, false, "this node has recoverkv.chaos = off"));
+    private void Refuse(long id) =>
+        Sender.Tell(new AdminReply(id, false, "fault injection is disabled on this node (recoverkv.chaos = off)"));
 
     private void Stop(StopNode stop)
     {
@@ -94,7 +95,7 @@ internal sealed class GatewayActor : UntypedActor
 
     private string OutOfService => Stopwatch.GetElapsedTime(0) - _startedAt < TimeSpan.FromSeconds(2)
         ? "the replica is starting"
-        : "the replica is out of service: it replays its journal, or its journal failed (see the node's log)";
+        : "the replica is out of service: it is replaying its journal, or its journal failed (see the node's log)";
 
     private void AnswerWithoutReplica(object message)
     {

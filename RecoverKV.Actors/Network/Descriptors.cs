@@ -63,4 +63,5 @@ internal sealed class Descriptors(int limit)
 /// <param name="limit">How many it may have open.</param>
 internal sealed class TooFewDescriptorsException(int limit) : IOException(
     string.Create(
-        CultureInfo.InvariantCulture, $"too few file descriptors: this process may have {limit} open (ulimit -n)"));
+        CultureInfo.InvariantCulture,
+        $"too few file descriptors: the limit of this process is {limit}; raise it (ulimit -n)"));

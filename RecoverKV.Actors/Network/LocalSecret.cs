@@ -22,13 +22,14 @@ internal static class LocalSecret
         {
             if (!File.Exists(file)) Make(file);
             var secret = File.ReadAllText(file);
-            return secret.Length >= 16 ? secret : throw new IOException("it is too short for a secret: delete it");
+            return secret.Length >= 16 ? secret
+                : throw new IOException("the file is too short to be a secret; delete it");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new NodeFailedException(
-                $"The secret of this user's local nodes cannot be had from {file}: {e.Message}. "
-                + "Set recoverkv.secret instead.", e);
+                $"Cannot read or create {file}, the secret shared by this user's local nodes: {e.Message}. "
+                + "Alternatively, set recoverkv.secret.", e);
         }
     }
 

@@ -51,13 +51,13 @@ internal sealed class NodeCredentials
     /// <summary>Why the other side is not this node; null if it is.</summary>
     internal static string? Objection(Secured connection, string to) => connection.Objection
         ?? (NodeCertificate.WhyNot(to, connection.Certificate!) is { } why
-            ? $"its certificate ({Credentials.Name(connection.Certificate!)}): {why}"
+            ? $"its certificate ({Credentials.Name(connection.Certificate!)}) was rejected: {why}"
             : null);
 
     /// <summary>Why the other side may be no client; null if it may.</summary>
     internal string? ClientObjection(Secured connection) => connection.Certificate is not null ? connection.Objection
         : ClientsNeedCertificates
-            ? "clients must show a certificate here (recoverkv.tls.client-certificates; --cert and --key)"
+            ? "this node requires a client certificate (recoverkv.tls.client-certificates); pass --cert and --key"
         : null;
 
     private void Refresh(Action<string> notice)
@@ -69,7 +69,9 @@ internal sealed class NodeCredentials
             {
                 _current = _settings.Parse(_node, texts);
                 (_texts, _warnAt) = (texts, default);
-                notice($"new certificates were read (recoverkv.tls): {Ends(_current.Certificate!)}");
+                notice(
+                    "Reloaded the TLS certificates (recoverkv.tls); this node's certificate "
+                    + $"{Ends(_current.Certificate!)}");
             }
 
             _failure = null;
@@ -78,7 +80,8 @@ internal sealed class NodeCredentials
         {
             // Files are exchanged one by one: what does not fit each other for a moment is not worth a line.
             if (e.Message != _failure) (_failure, _failures) = (e.Message, 0);
-            if (++_failures == 2) notice($"new certificates are not taken, those of before stay: {e.Message}");
+            if (++_failures == 2)
+                notice($"Cannot reload the TLS certificates; the previous ones remain in use: {e.Message}");
         }
 
         WarnOfEnd(notice);
@@ -89,10 +92,9 @@ internal sealed class NodeCredentials
         var now = DateTime.UtcNow;
         if (_current.Certificate!.NotAfter.ToUniversalTime() - now > Soon || now < _warnAt) return;
         _warnAt = now + Again;
-        notice("the certificate of this node must be exchanged soon (recoverkv.tls.certificate): "
-            + $"{Ends(_current.Certificate)}");
+        notice($"This node's certificate {Ends(_current.Certificate)}; rotate it soon (recoverkv.tls.certificate)");
     }
 
     private static string Ends(X509Certificate2 certificate) => string.Create(
-        CultureInfo.InvariantCulture, $"it is good until {certificate.NotAfter.ToUniversalTime():u}");
+        CultureInfo.InvariantCulture, $"is valid until {certificate.NotAfter.ToUniversalTime():u}");
 }

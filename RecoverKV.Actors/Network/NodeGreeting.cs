@@ -14,7 +14,8 @@ namespace RecoverKV.Actors.Network;
 internal static class NodeGreeting
 {
     private const int NonceBytes = 16;
-    private const string WrongSecret = "it does not know the cluster's secret (recoverkv.secret)";
+    private const string WrongSecret =
+        "the cluster secret does not match; recoverkv.secret must be the same on all nodes";
 
     /// <summary>The side that has made the connection.</summary>
     /// <param name="stream">What is said over it.</param>
@@ -42,7 +43,7 @@ internal static class NodeGreeting
             // So that it is named there, too; but nothing that is made of the secret goes to who has not proven to know
             // it.
             await Greeting.SendAsync(stream, new Welcome(0, objection).Encode(), cancellation).ConfigureAwait(false);
-            throw new IOException($"{to} is refused: {objection}");
+            throw new IOException($"rejected {to}: {objection}");
         }
 
         var proof = new Welcome(Knock.Version, Proof: door.Proof(accepts: false, knock, welcome.Nonce));
@@ -55,19 +56,20 @@ internal static class NodeGreeting
     internal static async Task<string?> AcceptAsync(
         Stream stream, FrameReader incoming, Door door, Knock knock, CancellationToken cancellation)
     {
-        if (door.Secret.Length == 0 && door.Tls is null) return "this node has no recoverkv.secret, and so no peers";
-        if (knock.Nonce.Length != NonceBytes || !Member.IsNodeId(knock.From)) return "it does not greet as nodes do";
+        if (door.Secret.Length == 0 && door.Tls is null)
+            return "this node accepts no peers because recoverkv.secret is not set";
+        if (knock.Nonce.Length != NonceBytes || !Member.IsNodeId(knock.From)) return "invalid peer handshake";
         // Who stands in another's place would pass the proof on, as that other's.
         if (knock.To != door.Self)
-            return $"it takes this node, {door.Self}, for another: an address in recoverkv.members "
-                + "of one of them is another node's";
+            return $"the connection was meant for another node but reached {door.Self}; check the addresses in "
+                + "recoverkv.members on both nodes";
         var nonce = RandomNumberGenerator.GetBytes(NonceBytes);
         var welcome = new Welcome(Knock.Version, Nonce: nonce, Proof: door.Proof(accepts: true, knock, nonce));
         await Greeting.SendAsync(stream, welcome.Encode(), cancellation).ConfigureAwait(false);
         if (await Greeting.ReceiveAsync(stream, incoming, cancellation).ConfigureAwait(false) is not { } frame)
             return "";
         var answer = Welcome.Decode(frame);
-        if (answer is { Version: 0, Refusal.Length: > 0 }) return $"it does not take this node: {answer.Refusal}";
+        if (answer is { Version: 0, Refusal.Length: > 0 }) return $"it rejected this node: {answer.Refusal}";
         if (answer is null
             || !CryptographicOperations.FixedTimeEquals(answer.Proof.Span, door.Proof(accepts: false, knock, nonce)))
         {
@@ -82,9 +84,9 @@ internal static class NodeGreeting
         Stream stream, FrameReader incoming, Member from, CancellationToken cancellation)
     {
         var frame = await Greeting.ReceiveAsync(stream, incoming, cancellation).ConfigureAwait(false)
-            ?? throw new IOException($"{from} closes the connection");
-        var welcome = Welcome.Decode(frame) ?? throw new IOException($"{from} does not answer as a node does");
+            ?? throw new IOException($"{from} closed the connection during the handshake");
+        var welcome = Welcome.Decode(frame) ?? throw new IOException($"{from} sent an invalid handshake response");
         return welcome.Version == Knock.Version ? welcome : throw new IOException(string.Create(
-            CultureInfo.InvariantCulture, $"{from} refuses this node: {welcome.Refusal}"));
+            CultureInfo.InvariantCulture, $"{from} rejected this node: {welcome.Refusal}"));
     }
 }

@@ -40,12 +40,12 @@ internal sealed class PeerFilter(string peer, Member? member, Action<string> com
         try
         {
             var what = Refused(frame);
-            if (what is not null) complain($"{peer} says what no node has to say, which is dropped: {what}");
+            if (what is not null) complain($"Dropped a message from {peer} that peers are not allowed to send: {what}");
             return what is null;
         }
         catch (FormatException)
         {
-            complain($"{peer} sends what is no message, which is dropped");
+            complain($"Dropped a malformed message from {peer}");
             return false;
         }
     }
@@ -82,8 +82,8 @@ internal sealed class PeerFilter(string peer, Member? member, Action<string> com
             // command: Akka's parser joins what stands in a frame twice.
             var (host, port) = Origin(Field(reader.Bytes(), 1));
             if (member is not null && !member.IsAt(host, port))
-                return $"it is at {Short(Encoding.UTF8.GetBytes(host))}:{port}, "
-                    + $"but recoverkv.members of this node has {member}";
+                return $"it announces the address {Short(Encoding.UTF8.GetBytes(host))}:{port}, but recoverkv.members "
+                    + $"on this node has {member}";
         }
 
         return null;
@@ -146,7 +146,7 @@ internal sealed class PeerFilter(string peer, Member? member, Action<string> com
             (isForCluster, (bytes, serializer, manifest)) = (true, Payload(Field(bytes, 1)));
         return isForCluster && serializer == ClusterMessages && Words.Contains(Encoding.ASCII.GetString(manifest.Span))
             ? null
-            : $"a message to {Short(path)} (of serializer {serializer}, '{Short(manifest.Span)}')";
+            : $"a message to {Short(path)} (serializer {serializer}, manifest '{Short(manifest.Span)}')";
     }
 
     /// <summary>Each message has a header, which says who speaks. Of several a reader may take the first or the
@@ -165,10 +165,10 @@ internal sealed class PeerFilter(string peer, Member? member, Action<string> com
 
             any = true;
             var speaker = Field(reader.Bytes(), 1);
-            if (!speaker.Span.SequenceEqual(_peer)) return $"a message in the name of '{Short(speaker.Span)}'";
+            if (!speaker.Span.SequenceEqual(_peer)) return $"a message that claims to be from '{Short(speaker.Span)}'";
         }
 
-        return any ? null : "a message in nobody's name";
+        return any ? null : "a message without a sender";
     }
 
     private static string Short(ReadOnlySpan<byte> text) =>

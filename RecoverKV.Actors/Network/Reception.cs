@@ -56,8 +56,9 @@ internal sealed class Reception(
 
     /// <summary>Says that connections are closed as there are too many.</summary>
     internal void ComplainOfCrowd() => ofStrangers.Add(
-        $"Connections are closed at once: this process may have {descriptors.Limit} files open (ulimit -n), and the "
-        + $"rest is kept for peers and files; besides, at most {descriptors.Silent} may be silent");
+        $"Too many connections; closing new ones. This process is limited to {descriptors.Limit} open files "
+        + $"(ulimit -n), some of which are reserved for peers and data files, and to {descriptors.Silent} pending "
+        + "handshakes");
 
     /// <summary>Whether TLS begins: none of our first frames has a length that begins as its records do.</summary>
     private static async Task<bool> SpeaksTlsAsync(Socket socket, CancellationToken limit)
@@ -70,7 +71,7 @@ internal sealed class Reception(
 
     private async Task<Secured?> SecureAsync(Socket socket, Stream stream, CancellationToken limit)
     {
-        var why = "it speaks TLS, and this node does not (recoverkv.tls.mode)";
+        var why = "it uses TLS, but TLS is off on this node (recoverkv.tls.mode)";
         try
         {
             if (door.Tls is { } tls) return await tls.Current.AcceptAsync(stream, limit).ConfigureAwait(false);
@@ -80,7 +81,7 @@ internal sealed class Reception(
             why = e.Message;
         }
 
-        ofStrangers.Add($"A connection from {socket.RemoteEndPoint} is closed: {why}");
+        ofStrangers.Add($"Closed the connection from {socket.RemoteEndPoint}: {why}");
         return null;
     }
 
@@ -90,7 +91,7 @@ internal sealed class Reception(
         var knock = Knock.Decode(frame);
         if (knock is null)
             ofStrangers.Add(
-                $"A connection from {socket.RemoteEndPoint} is closed: it does not greet as RecoverKV's do");
+                $"Closed the connection from {socket.RemoteEndPoint}: it did not send a RecoverKV handshake");
         return knock;
     }
 
@@ -99,7 +100,8 @@ internal sealed class Reception(
         Socket socket, Stream stream, FrameReader incoming, Knock knock, Secured? secured, CancellationToken limit)
     {
         if (knock.Oldest > Knock.Version || knock.Newest < Knock.Version)
-            return $"versions {knock.Oldest} to {knock.Newest} are spoken there, and {Knock.Version} here";
+            return $"incompatible protocol versions: the connecting side supports {knock.Oldest} to {knock.Newest}, "
+                + $"this node supports {Knock.Version}";
         if (ObjectionTo(knock, secured) is { } objection) return objection;
         if (!descriptors.MayKeep(socket, isPeer: knock.Role != Role.Client)
             && (knock.Role != Role.Client || !clients.MakePlace()))
@@ -116,16 +118,16 @@ internal sealed class Reception(
 
     private string? ObjectionTo(Knock knock, Secured? secured) =>
         door.Tls is not { } tls ? null
-        : secured is null ? "this node speaks TLS only (recoverkv.tls; --cacert of the program)"
+        : secured is null ? "this node requires TLS (recoverkv.tls); on the command line, pass --cacert"
         : knock.Role == Role.Client ? tls.ClientObjection(secured)
-        : !Member.IsNodeId(knock.From) ? "it does not greet as nodes do"
+        : !Member.IsNodeId(knock.From) ? "invalid peer handshake"
         : NodeCredentials.Objection(secured, knock.From);
 
     private async Task RefuseAsync(Socket socket, Stream stream, Knock knock, string why, CancellationToken limit)
     {
         var isPeer = knock.Role != Role.Client && door.Find(knock.From) is not null;
-        var who = isPeer ? $"'{knock.From}'" : knock.Role == Role.Client ? "A client" : "One that is no member";
-        var line = $"{who} at {socket.RemoteEndPoint} is refused: {why}";
+        var who = isPeer ? $"'{knock.From}'" : knock.Role == Role.Client ? "a client" : "an unknown node";
+        var line = $"Rejected {who} at {socket.RemoteEndPoint}: {why}";
         if (isPeer) door.Refused(line);
         (isPeer ? ofPeers : ofStrangers).Add(line);
         await Greeting.SendAsync(stream, new Welcome(0, why).Encode(), limit).ConfigureAwait(false);

@@ -21,7 +21,7 @@ namespace RecoverKV.Actors.Network;
 /// </summary>
 internal sealed class SocketTransport : Transport
 {
-    private const string Ending = "the actor system ends";
+    private const string Ending = "the actor system is shutting down";
     private static readonly TimeSpan AcceptAgain = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
@@ -52,7 +52,7 @@ internal sealed class SocketTransport : Transport
         if (config.GetBoolean("enable-ssl"))
         {
             throw new ConfigurationException(
-                "enable-ssl: it is recoverkv.tls that encrypts RecoverKV's connections");
+                "enable-ssl is not supported; use recoverkv.tls to encrypt connections");
         }
 
         (System, Config) = (system, config);
@@ -62,7 +62,8 @@ internal sealed class SocketTransport : Transport
         _ofPeers = new Complaints(line => _log.Warning("{0}", line));
         _strand = Strands.Of(system);
         _door = Door.Of(system)
-            ?? throw new ConfigurationException("SocketTransport is for nodes of RecoverKV, which give it a Door");
+            ?? throw new ConfigurationException(
+                "SocketTransport can be used only in the actor system of a RecoverKV node");
         _longest = (int)SizeOf("maximum-frame-size");
         MaximumPayloadBytes = _longest;
         _strangers = new Strangers(_descriptors.Silent, Silence);
@@ -103,7 +104,7 @@ internal sealed class SocketTransport : Transport
     {
         // Whatever a message says of where to answer: nodes are connected to, and nobody else.
         if (_door.Find(remoteAddress.Host ?? "", remoteAddress.Port ?? 0) is not { } member)
-            throw new InvalidAssociationException($"{remoteAddress} is none of recoverkv.members");
+            throw new InvalidAssociationException($"{remoteAddress} is not in recoverkv.members");
         try
         {
             var (socket, stream, incoming) = await ConnectAsync(member, Role.Node).ConfigureAwait(false);
@@ -122,8 +123,8 @@ internal sealed class SocketTransport : Transport
                 _ofPeers.Add(e.Message);
             }
 
-            var why = e is OperationCanceledException ? "nobody answered in time" : e.Message;
-            throw new InvalidAssociationException($"No connection to {remoteAddress}: {why}", e);
+            var why = e is OperationCanceledException ? "timed out" : e.Message;
+            throw new InvalidAssociationException($"Cannot connect to {remoteAddress}: {why}", e);
         }
     }
 
@@ -182,7 +183,7 @@ internal sealed class SocketTransport : Transport
         }
         catch (IOException e) when (e.InnerException is null)
         {
-            throw new IOException($"{with}: {e.Message}; is recoverkv.tls.mode on there?");
+            throw new IOException($"{with}: {e.Message}; check that recoverkv.tls.mode is on at that node");
         }
     }
 
@@ -235,7 +236,7 @@ internal sealed class SocketTransport : Transport
             catch (SocketException e)
             {
                 // Such as no file descriptors left: those who wait are accepted later.
-                _complaints.Add($"No connection can be accepted: {e.Message}");
+                _complaints.Add($"Cannot accept connections: {e.Message}");
                 await Task.Delay(AcceptAgain).ConfigureAwait(false);
             }
         }

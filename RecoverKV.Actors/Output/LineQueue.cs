@@ -28,7 +28,7 @@ internal sealed class LineQueue(Action<string> write, int most = 1000)
 
             if (_dropped > 0)
             {
-                _lines.Enqueue($"({_dropped} lines are missing here: nobody read them in time)");
+                _lines.Enqueue($"({_dropped} lines were dropped because the output was not read fast enough)");
                 _dropped = 0;
             }
 

@@ -26,10 +26,10 @@ internal sealed class StandardStream : Stream
     }
 
     /// <summary>Standard output; a write that fails throws an <see cref="IOException"/> that says what.</summary>
-    public static StandardStream Output { get; } = new(1, "the standard output", mayFail: false);
+    public static StandardStream Output { get; } = new(1, "standard output", mayFail: false);
 
     /// <summary>Standard error; a write that fails is passed over, for there is nowhere left to tell it.</summary>
-    public static StandardStream Error { get; } = new(2, "the standard error", mayFail: true);
+    public static StandardStream Error { get; } = new(2, "standard error", mayFail: true);
 
     /// <inheritdoc/>
     public override bool CanRead => false;
@@ -71,7 +71,7 @@ internal sealed class StandardStream : Stream
 
         if (!_wasOpen)
         {
-            if (!_mayFail) throw new IOException($"cannot write {_name}: it is closed");
+            if (!_mayFail) throw new IOException($"cannot write to {_name}: it is closed");
             return;
         }
 
@@ -111,7 +111,7 @@ internal sealed class StandardStream : Stream
         }
 
         return _mayFail ? false
-            : throw new IOException($"cannot write {_name}: {Marshal.GetPInvokeErrorMessage(error)}");
+            : throw new IOException($"cannot write to {_name}: {Marshal.GetPInvokeErrorMessage(error)}");
     }
 
     private static class Native

@@ -58,14 +58,15 @@ public sealed partial class ReplicaCore
         if (message.Member != _self || message.Epoch != _promised.Epoch) return;
         if (_log.Durable.Contiguous < message.Vouched)
             DoubtDisk(
-                $"the disk has uids up to {_log.Durable.Contiguous}, but {message.Vouched} had been acknowledged");
+                $"the disk has uids only up to {_log.Durable.Contiguous}, but this node had acknowledged uid "
+                + $"{message.Vouched}");
     }
 
     // An in-sync member has on disk whatever its view commits: it is told of more only if its disk lost it.
     private void CheckOwnTail(Uid committed)
     {
         if (Mutated(Mutations.AmnesiaTrusted) || !_view.IsInSync(_self) || committed <= _log.Durable.Contiguous) return;
-        DoubtDisk($"the disk has uids up to {_log.Durable.Contiguous}, but {committed} are committed");
+        DoubtDisk($"the disk has uids only up to {_log.Durable.Contiguous}, but uid {committed} is committed");
     }
 
     // A member of the view that acknowledges less than it once did. (Late messages look the same: it is asked to look
@@ -93,7 +94,8 @@ public sealed partial class ReplicaCore
     private void DoubtDisk(string reason, bool isLoud = false)
     {
         if (_lost is not null) return;
-        _lost = $"{reason}: it takes no part until a majority shows that it does without this disk";
+        _lost = $"{reason}; this node stays out of service until a majority confirms that it can continue without this "
+            + "node's data";
         if (isLoud) Effects.Add(new Effect.Warning($"{_self}: {_lost}"));
         else Notice($"{_self}: {_lost}");
         StepDown();
@@ -107,7 +109,7 @@ public sealed partial class ReplicaCore
     {
         if (_stopped) return;
         _stopped = true;
-        Notice($"{_self} starts over: {reason}");
+        Notice($"{_self} is starting over from its peers: {reason}");
         StepDown();
         RefuseBlockedReads();
         Effects.Add(new Effect.StartOver(reason));

@@ -113,7 +113,7 @@ public sealed partial class ReplicaCore
         OnRequestPromise(_self, new RequestPromise(epoch, handover));
         _leading = null;
         if (_promised.Epoch == epoch) SendToOthers(new RequestPromise(epoch, handover));
-        else GiveUp("it may not promise to itself yet");
+        else GiveUp("it cannot promise the epoch to itself yet");
     }
 
     private void CampaignTick(Campaign campaign)
@@ -150,7 +150,7 @@ public sealed partial class ReplicaCore
     private void GiveUp(string reason)
     {
         var campaign = _campaign!;
-        Notice($"{_self} gives up its campaign for epoch {campaign.Epoch}: {reason}");
+        Notice($"{_self} abandoned its campaign for epoch {campaign.Epoch}: {reason}");
         NoteVainCampaign(campaign);
         if (campaign.Former is { } former && _now - former.QuorumAt <= 2 * Lease)
         {
@@ -192,7 +192,7 @@ public sealed partial class ReplicaCore
             if (!IsMajority(voters.Length, newest.Majority)) return;
             if (!newest.HasMember(_self))
             {
-                GiveUp($"it is no member of {newest}");
+                GiveUp($"it is not a member of {newest}");
                 return;
             }
 

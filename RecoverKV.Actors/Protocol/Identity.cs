@@ -60,11 +60,11 @@ public sealed partial class ReplicaCore
         if (Trouble(now) is { } trouble) return trouble;
         if (_transfer is { } transfer) return transfer.Progress(now);
         if (now < _transferNotBefore && LacksEntries)
-            return "a peer's state, which it needs, could not be written here; it is tried again";
+            return "the state transfer from a peer could not be written to disk; retrying";
         if (_view.Epoch > Epoch.Zero) return FullAlready;
         var unheard = _options.Nodes.Where(n => n != _self.Node && !_heard.Contains(n)).ToArray();
         return unheard.Length == 0 ? null
-            : $"the first start needs all nodes once: nothing was heard of {string.Join(", ", unheard)} yet";
+            : $"the first start of a cluster needs all nodes; still waiting for {string.Join(", ", unheard)}";
     }
 
     internal static ulong Fingerprint(IReadOnlyList<Setting> settings) =>
@@ -77,17 +77,18 @@ public sealed partial class ReplicaCore
         var made = _view.Members.Select(m => m.Node).ToArray();
         if (!made.ToHashSet().SetEquals(_options.Nodes))
         {
-            _barred = $"the data of {_self.Node} is of {Store(Cluster)}, whose nodes are {string.Join(", ", made)}, "
-                + $"but recoverkv.members has {string.Join(", ", _options.Nodes)}: a store's nodes are fixed when "
-                + "it is made. Correct recoverkv.members, or dump this store and load it into a new one";
+            _barred = $"the data of {_self.Node} belongs to {Store(Cluster)} with the nodes {string.Join(", ", made)}, "
+                + $"but recoverkv.members lists {string.Join(", ", _options.Nodes)}. Membership is fixed when a "
+                + "cluster is created. Correct recoverkv.members, or dump this cluster and load the dump into a new "
+                + "one";
         }
         else if (_view.FrameSize > _options.FrameSize)
         {
-            _barred = $"recoverkv.frame-size is {_options.FrameSize} bytes, but {Store(Cluster)} may hold writes for "
-                + $"{_view.FrameSize}: it can be raised, not lowered";
+            _barred = $"recoverkv.frame-size is {_options.FrameSize} bytes, but {Store(Cluster)} may hold writes that "
+                + $"need {_view.FrameSize} bytes; the frame size can be raised but not lowered";
         }
 
-        if (_barred is not null) Warn($"{_self} takes no part: {_barred}");
+        if (_barred is not null) Warn($"{_self} cannot join the cluster: {_barred}");
     }
 
     /// <returns>Whether the message is this replica's business.</returns>
@@ -113,22 +114,23 @@ public sealed partial class ReplicaCore
     {
         if (!header.IsReadable)
         {
-            return $"{header.From} speaks version {header.Version} of the messages between nodes, this build "
-                + $"{Header.OldestVersion} to {Header.CurrentVersion}: the older of both must be updated";
+            return $"{header.From} uses peer protocol version {header.Version}, but this node supports "
+                + $"{Header.OldestVersion} to {Header.CurrentVersion}; upgrade the older node";
         }
 
         if (header.To != _self.Node)
         {
-            return $"{header.From} takes this node, {_self.Node}, for {header.To}: an address in recoverkv.members "
-                + "of one of them is another node's";
+            return $"{header.From} sent a message for {header.To} to this node, {_self.Node}; check the addresses in "
+                + "recoverkv.members on both nodes";
         }
 
-        if (header.From.Node == _self.Node) return $"another node, {header.From}, has the name of this one";
-        if (!_options.Nodes.Contains(header.From.Node)) return $"{header.From} is no node of recoverkv.members";
+        if (header.From.Node == _self.Node)
+            return $"another node, {header.From}, has the same id as this one; check recoverkv.node";
+        if (!_options.Nodes.Contains(header.From.Node)) return $"{header.From} is not in recoverkv.members";
         if (header.Cluster != Cluster && !IsOfThisStore(header, message) && !Mutated(Mutations.AnyClusterTrusted))
         {
-            return $"{header.From} is of {Store(header.Cluster)}, {_self} of {Store(Cluster)}: the folder or an "
-                + "address of one of them is another store's, and they take no part in each other";
+            return $"{header.From} belongs to {Store(header.Cluster)}, but {_self} belongs to {Store(Cluster)}, so "
+                + "they ignore each other; check the data directories and addresses of both nodes";
         }
 
         return header.Settings == _settings || message is Hello ? null : "";
@@ -159,11 +161,11 @@ public sealed partial class ReplicaCore
         {
             var other = hello.Settings.FirstOrDefault(s => s.Name == name).Value;
             if (other != value)
-                return $"{header.From} has {name} = {other ?? "(none)"}, {_self} has {value}: "
-                    + "it must be the same on all nodes";
+                return $"{header.From} has {name} = {other ?? "(none)"}, but {_self} has {value}; this setting must be "
+                    + "the same on all nodes";
         }
 
-        return header.Settings == _settings ? null : $"{header.From} has other settings than {_self}";
+        return header.Settings == _settings ? null : $"the settings of {header.From} differ from those of {_self}";
     }
 
     private void TurnAway(Header header, string? why, bool answer)
@@ -188,7 +190,7 @@ public sealed partial class ReplicaCore
     }
 
     private static string Store(Guid cluster) =>
-        cluster == Guid.Empty ? "a store without an id" : $"store {cluster.ToString("N")[..8]}";
+        cluster == Guid.Empty ? "a cluster without an id" : $"cluster {cluster.ToString("N")[..8]}";
 
     private void Warn(string text) => Effects.Add(new Effect.Warning(text));
 }

@@ -32,7 +32,7 @@ public sealed partial class ReplicaCore
         BeginUpkeep(leading, campaign);
         NoteJoins(campaign);
         NoteDropped(campaign);
-        Notice($"{_self} leads {_view}");
+        Notice($"{_self} is the sequencer of {_view}");
 
         // Requests whose entries the view dropped were never committed: they get new uids. The others are under way.
         var kept = new HashSet<(long, long)>();
@@ -108,7 +108,7 @@ public sealed partial class ReplicaCore
         // With a disk that takes nothing it could not be elected again, nor vote, for want of a promise on disk.
         if (_now - leading.QuorumAt > 2 * Lease && _diskTrouble is null)
         {
-            Notice($"{_self} no longer reaches a majority and steps down");
+            Notice($"{_self} is stepping down: it cannot reach a majority");
             StepDown();
             ResetElectionTimer();
             return;
@@ -116,7 +116,7 @@ public sealed partial class ReplicaCore
 
         if (IsStalled(leading.Followers[_self]) && OthersCanGoOn(leading))
         {
-            Notice($"{_self} steps down: its disk does not answer");
+            Notice($"{_self} is stepping down: its disk is not responding");
             StepDown();
             ResetElectionTimer();
             return;

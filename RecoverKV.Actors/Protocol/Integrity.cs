@@ -88,8 +88,8 @@ public sealed partial class ReplicaCore
 
         var slices = comparison.Told.Values.Select(m => m.Slice).Distinct().Count() > 1;
         var nodes = string.Join(", ", _options.Nodes.Where(comparison.Has));
-        var text = $"{What(comparison.Own, slices)} of {nodes} is not the same, "
-            + "and no majority tells whose is right; compare what `dump --stale --node` gives of each";
+        var text = $"{What(comparison.Own, slices)} differs among {nodes}, and no majority agrees on one version; "
+            + "compare the output of `recoverkv dump --stale --node NODE` for each node";
         if (Current(_differs) is null) Effects.Add(new Effect.Warning($"{_self}: {text}"));
         _differs = (text, _view.Epoch);
     }
@@ -100,7 +100,7 @@ public sealed partial class ReplicaCore
         var own = _marks.FirstOrDefault(
             m => (m.Epoch, m.At, m.Round) == (_view.Epoch, agreed.At, agreed.Round) && m.Data != agreed);
         if (own is not null)
-            DoubtDisk($"{What(own, own.Data.Slice != agreed.Slice)} is not what a majority has", isLoud: true);
+            DoubtDisk($"{What(own, own.Data.Slice != agreed.Slice)} differs from that of the majority", isLoud: true);
     }
 
     private static string What(Mark mark, bool slice) =>

@@ -38,7 +38,7 @@ public sealed partial class ReplicaCore
             var range = orphan with { First = Uid.Max(orphan.First, _base.Settled.Next) };
             if (range.First <= _state.Applied)
                 throw new InvariantViolationException(
-                    $"committed uid {range.First} would be dropped; {_state.Applied} are applied");
+                    $"committed uid {range.First} would be dropped; uids up to {_state.Applied} are applied");
             _log.Drop(range);
         }
 

@@ -4,10 +4,10 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
-/// One replica, and the sequencer while this node leads: the rules R1-R14 of DESIGN.md as a deterministic state
-/// machine. Inputs are the methods; each leaves what must be done in <see cref="Effects"/>. The host carries the
-/// effects out in order, clears the list, and reports journalled facts by <see cref="Persisted"/>. There is no clock,
-/// no randomness and no I/O in here: the same inputs give the same effects. Not thread-safe.
+/// One replica, and the sequencer while this node leads: the rules R1-R14 of docs/internals/protocol.md as a
+/// deterministic state machine. Inputs are the methods; each leaves what must be done in <see cref="Effects"/>. The
+/// host carries the effects out in order, clears the list, and reports journalled facts by <see cref="Persisted"/>.
+/// There is no clock, no randomness and no I/O in here: the same inputs give the same effects. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>One file per rule: Promises (R1), Campaigns and Views (R2), Appends (R3), Commits (R4), Leases and Reads (R5),
@@ -183,7 +183,8 @@ public sealed partial class ReplicaCore
                 ReplayEntries(appended);
                 break;
             default:
-                throw new InvariantViolationException($"fact {_facts} is of unknown type {fact.GetType().Name}");
+                throw new InvariantViolationException(
+                    $"journal event {_facts} has the unknown type {fact.GetType().Name}");
         }
 
         // The checkpoint knows what was committed when it was made; before all facts that it has seen, the log still
@@ -198,7 +199,8 @@ public sealed partial class ReplicaCore
         {
             batch = EntryLog.Slice(batch, Uid.Max(batch.First, _base.Settled.Next), batch.Last);
             if (_log.Lacking(batch).Sum(b => b.Requests.Count) != batch.Requests.Count)
-                throw new InvariantViolationException($"fact {_facts} repeats uids of {batch.First}..{batch.Last}");
+                throw new InvariantViolationException(
+                    $"journal event {_facts} repeats uids in {batch.First}..{batch.Last}");
             _log.Append(batch, _facts);
             _log.Persisted(_facts);
             for (var uid = batch.First; uid <= batch.Last && uid <= _base.Applied; uid = uid.Next) _log.Applied(uid);
@@ -227,7 +229,7 @@ public sealed partial class ReplicaCore
         _now = _startedAt = _reachedAt = _tickedAt = now;
         _lastHeartbeat = Mutated(Mutations.SilentBeforeStart) ? now - Lease : silentSince ?? now;
         if (_facts < _base.Fact)
-            lost ??= $"the journal ends at fact {_facts}, but the checkpoint has seen {_base.Fact}";
+            lost ??= $"the journal ends at event {_facts}, but the checkpoint covers events up to {_base.Fact}";
         _lost = Mutated(Mutations.LossIgnored) ? null : lost;
         ExpectDurable();
         CheckOwnFolder();
@@ -237,7 +239,9 @@ public sealed partial class ReplicaCore
         if (_view.Epoch > Epoch.Zero) _electionAt -= silent < Lease ? silent : Lease;
         // What a start before this one may not have come to.
         if (_lost is null) Compact();
-        Notice($"{_self} starts at uid {Contiguous}, committed {Committed}, promised {_promised.Epoch}, {_view}");
+        Notice(
+            $"{_self} started at uid {Contiguous}, committed uid {Committed}, promised epoch {_promised.Epoch}, "
+            + $"{_view}");
         Settle();
     }
 
@@ -318,7 +322,7 @@ public sealed partial class ReplicaCore
     {
         var held = Uid.Max(Uid.Max(_log.Held.Highest, _knownCommitted), _view.FirstUid);
         if (new WellFormed(_promised.Epoch, held).Check(message)) return true;
-        if (_malformed.Add(from.Node)) Notice($"{_self} refuses a malformed {message.GetType().Name} of {from}");
+        if (_malformed.Add(from.Node)) Notice($"{_self} rejected a malformed {message.GetType().Name} from {from}");
         return false;
     }
 

@@ -54,7 +54,7 @@ public sealed partial class ReplicaCore
         var gives = GivesRoom(room);
         if (_diskFull is { } disk && !gives) return $"the disk of {_self.Node} is full: {disk}";
         if (_state.FileBytes > _mostOnDisk - inFile && !gives)
-            return $"the disk of {_self.Node} is full: a checkpoint with more would not fit";
+            return $"the disk of {_self.Node} is full: a larger checkpoint would not fit";
         if (_leading is not { } leading) return null;
         foreach (var follower in leading.Followers.Values)
         {
@@ -73,13 +73,13 @@ public sealed partial class ReplicaCore
     private bool GivesRoom(long room) =>
         _state.Compacted == _state.Revision && _state.History.KeptBytes > PageUse.MostTimes * (_waiterRoom + room);
 
-    private static string NoMemory(NodeId node) => $"the memory of {node} is full (recoverkv.quota.memory)";
+    private static string NoMemory(NodeId node) => $"the memory quota of {node} is used up (recoverkv.quota.memory)";
 
     // For the operator, also where something small would still be taken.
     private string? FullAlready =>
         _leading is not null
             ? Full(Math.Max(1, _options.MemoryQuota / 64), _mostOnDisk / 64) is { } full
                 ? $"the store is full: {full}" : null
-        : _diskFull is not null ? $"has no room on its disk: {_diskFull}"
-        : Lacks != Lack.None ? $"has no room: {NoMemory(_self.Node)}" : null;
+        : _diskFull is not null ? $"its disk is full: {_diskFull}"
+        : Lacks != Lack.None ? $"it cannot store more data: {NoMemory(_self.Node)}" : null;
 }

@@ -103,8 +103,9 @@ public sealed partial class ReplicaCore
             if (follower.Left || !former.View.IsInSync(follower.Member) || _view.InSync.Contains(node)) continue;
             PutInDoubt(node, follower.Run, IsSlow(follower));
             if (IsSlow(follower))
-                Notice($"{_self} goes on without {node}, which held up the writes for most of the last seconds; it may "
-                    + $"come back after {_doubts[node].Pause.TotalSeconds:0.#} s in which it keeps pace");
+                Notice(
+                    $"{_self} is dropping {node} from the in-sync set because it delayed writes for most of the last "
+                    + $"few seconds; it can rejoin after keeping up for {_doubts[node].Pause.TotalSeconds:0.#} s");
         }
     }
 
@@ -126,7 +127,7 @@ public sealed partial class ReplicaCore
         if (Mutated(Mutations.SlowMemberKept)) return;
         if (_canvassing is not null || _leavingSince is not null || _now < _handOverAt) return;
         if (!HandOver(leading, slow: true)) return;
-        Notice($"{_self} is slow and hands over");
+        Notice($"{_self} is slow and is handing the sequencer role to another node");
         var isFirst = _now > _handOverAt + LongestDoubt || _handOverPause == TimeSpan.Zero;
         _handOverPause = isFirst ? FirstDoubt : 2 * _handOverPause;
         if (_handOverPause > LongestDoubt) _handOverPause = LongestDoubt;

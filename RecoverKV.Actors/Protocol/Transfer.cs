@@ -40,7 +40,7 @@ internal sealed class Transfer
 
     public string Progress(TimeSpan now)
     {
-        var text = $"it takes the state at uid {At} from {Donor}";
+        var text = $"receiving the state at uid {At} from {Donor}";
         if (Totals is not { } totals) return text;
         // History can be many times as large as the keys; leases and sessions are few.
         var (changes, allChanges) = (Changes(After, totals), totals.Changes);

@@ -115,8 +115,10 @@ public sealed partial class ReplicaCore
             Bytes = taken?.Bytes ?? 0,
             Before = taken,
         };
-        Notice($"{_self} lacks uid {_log.Held.Contiguous.Next}, which is in no log any more, and takes the state "
-            + $"at uid {at} from {giver}{(taken is null ? "" : ", where it had stopped before")}");
+        Notice(
+            $"{_self} needs uid {_log.Held.Contiguous.Next}, which its peers have truncated from their journals, and "
+            + $"takes the state at uid {at} from {giver} "
+            + $"instead{(taken is null ? "" : ", resuming an earlier transfer")}");
         AskBehind(_transfer, _transfer.After);
     }
 
@@ -142,7 +144,7 @@ public sealed partial class ReplicaCore
         transfer.Id = 0;
         if (message.Chunk is not { } chunk)
         {
-            Notice($"{_self}: {from.Node} has no checkpoint of uid {transfer.At} any more");
+            Notice($"{_self}: {from.Node} no longer has the checkpoint at uid {transfer.At}");
             GiveUpTransfer();
             return;
         }

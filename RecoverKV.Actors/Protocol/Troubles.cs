@@ -13,14 +13,14 @@ public sealed partial class ReplicaCore
     private string? Trouble(TimeSpan now)
     {
         if (_lost is not null) return _lost;
-        if (_diskTrouble is not null) return $"its disk takes nothing for now: {_diskTrouble}";
+        if (_diskTrouble is not null) return $"its disk is not accepting writes: {_diskTrouble}";
         if (Current(_otherHistory) is { } other) return other;
         if (Current(_differs) is { } differs) return differs;
         if (KnownSequencer(now) is not null) return null;
         if (Current(_amnesia) is { } amnesia) return amnesia;
         if (BeginsNoStore(_view.Epoch))
-            return $"it succeeds a replica that lost its data, and waits for a node that has {Store(Cluster)}; it "
-                + $"helps to begin no new one. {Rescuing}";
+            return $"this node lost its data and is waiting for a node that has the data of {Store(Cluster)}; it will "
+                + $"not help to create a new cluster. {Rescuing}";
         var since = _lastHeartbeat > _startedAt ? _lastHeartbeat : _startedAt;
         return now - since > PatienceInLeases * Lease ? Current(_noMajority) : null;
     }
@@ -48,7 +48,7 @@ public sealed partial class ReplicaCore
 
     // Why no write can commit for now, if disks are the reason.
     private string? Blocked => _diskTrouble is not null
-        ? $"the disk of the sequencer, {_self.Node}, takes nothing: {_diskTrouble}"
+        ? $"the disk of the sequencer, {_self.Node}, is not accepting writes: {_diskTrouble}"
         : _leading?.Blocked;
 
     // What has no uid yet need not wait for the disks, as whoever sent it can be told that it was not taken.
@@ -72,7 +72,7 @@ public sealed partial class ReplicaCore
         if (IsMajority(inSync.Count(f => !IsSilent(f)), _view.Majority)) return null;
         var stalled = inSync.Where(f => !f.Left && _now - f.HeardAt <= _options.SilenceLimit && IsStalled(f)).ToArray();
         return stalled.Length == 0 ? null
-            : $"the disks of {string.Join(", ", stalled.Select(f => f.Member.Node))} take nothing";
+            : $"the disks of {string.Join(", ", stalled.Select(f => f.Member.Node))} are not accepting writes";
     }
 
     // A sequencer whose disk takes nothing makes room only for a majority whose disks took what its own did not: as
@@ -87,20 +87,21 @@ public sealed partial class ReplicaCore
         (_options.IsSuccessor || Cluster != Guid.Empty) && _view.Epoch == Epoch.Zero && candidatesView == Epoch.Zero;
 
     private const string Rescuing =
-        "If too few nodes are left, `recoverkv rescue` makes a new store of the best folder, damaged ones included";
+        "If too few nodes are left, `recoverkv rescue` creates a new cluster from the best data directory, even a "
+        + "damaged one";
 
     private void NoteVainCanvass(Canvassing canvass)
     {
         if (_leading is not null || _view.Epoch == Epoch.Zero) return;
         var reasons = _view.Members.Where(m => !canvass.Would.Contains(m)).Select(m =>
-            canvass.Answered.Contains(m) ? $"{m.Node} does not vote for it"
-            : canvass.Answered.Any(a => a.Node == m.Node) ? $"{m.Node} has another disk than it had"
-            : $"{m.Node} does not answer");
+            canvass.Answered.Contains(m) ? $"{m.Node} does not vote for this node"
+            : canvass.Answered.Any(a => a.Node == m.Node) ? $"{m.Node} has lost or replaced its data directory"
+            : $"{m.Node} is not responding");
         // Whoever has another disk will not have the former one again by itself.
         var lost = _view.Members.Count(
             m => !canvass.Answered.Contains(m) && canvass.Answered.Any(a => a.Node == m.Node));
         var remedy = IsMajority(_view.Members.Length - lost, _view.Majority) ? "" : $". {Rescuing}";
-        _noMajority = ($"there is no majority of the members: {string.Join(", ", reasons)}{remedy}", _view.Epoch);
+        _noMajority = ($"no quorum: {string.Join(", ", reasons)}{remedy}", _view.Epoch);
     }
 
     // R11: promisers that lost what is known to be committed, and no healthy majority with a donor without them.
@@ -108,11 +109,11 @@ public sealed partial class ReplicaCore
     {
         if (campaign.Base is not null || campaign.Amnesiacs.Count == 0) return;
         var lost = campaign.Amnesiacs.OrderBy(m => m.Node.Name, StringComparer.Ordinal)
-            .Select(m => $"{m.Node} has them up to {campaign.Promises[m].Contiguous}");
-        var text = $"no sequencer can be elected: writes up to uid {Vouched(campaign)} were committed, "
-            + $"but {string.Join(", ", lost)}. Such a data folder is an older copy, or has lost files. Put back "
-            + "what is missing, or start the other nodes; `dump --stale --node` saves what each has, and "
-            + "`recoverkv rescue` makes a new store of the best folder";
+            .Select(m => $"{m.Node} has them only up to {campaign.Promises[m].Contiguous}");
+        var text = $"no sequencer can be elected: writes up to uid {Vouched(campaign)} were committed, but "
+            + $"{string.Join(", ", lost)}. Such a data directory is an older copy or has lost files. Restore the "
+            + "missing files, or start the other nodes. Otherwise, `recoverkv dump --stale --node NODE` saves the data "
+            + "of a node, and `recoverkv rescue` creates a new cluster from the best data directory";
         if (Current(_amnesia) != text) Notice($"{_self}: {text}");
         _amnesia = (text, _view.Epoch);
     }
@@ -121,9 +122,9 @@ public sealed partial class ReplicaCore
     // of the disks went back to older copies and made the epoch once more.
     private void NoteOtherHistory(MemberId from, Epoch epoch)
     {
-        var text = $"{from.Node} and this node know epoch {epoch} with different writes: a majority of the data "
-            + $"folders was replaced by older copies. This node has uids up to {Contiguous}; save what both have "
-            + "with `dump --stale --node` before one of them is made to start over";
+        var text = $"{from.Node} and this node have different writes for epoch {epoch}: a majority of the data "
+            + $"directories was replaced by older copies. This node has uids up to {Contiguous}. Save the data of both "
+            + "with `recoverkv dump --stale --node NODE` before you make either one start over";
         if (Current(_otherHistory) != text) Notice($"{_self}: {text}");
         _otherHistory = (text, _view.Epoch);
     }

@@ -94,7 +94,8 @@ public sealed partial class ReplicaCore
         foreach (var follower in leading.Followers.Values)
         {
             if (follower.Member != _self && follower.Version < Header.CurrentVersion && _view.IsInSync(follower.Member))
-                return $"{follower.Member.Node} runs a build that does not know this: update it first";
+                return $"{follower.Member.Node} runs an older version that does not support this request; upgrade it "
+                    + "first";
         }
 
         return null;

@@ -136,7 +136,7 @@ public sealed partial class ReplicaCore
             // It counts on this replica's promise and log, which were on disk when it was made.
             if (view.Epoch != _promised.Epoch || _log.Durable.Contiguous < view.FirstUid.Previous)
             {
-                DoubtDisk($"{view} counts on a promise and a log that the disk no longer has");
+                DoubtDisk($"{view} relies on a promise and on writes that are no longer on the disk");
                 return;
             }
         }
@@ -152,7 +152,7 @@ public sealed partial class ReplicaCore
         _viewFact = Journal(fact);
         _lastHeartbeat = _now;
         ResetElectionTimer();
-        Notice($"{_self} accepts {view}{(view.IsInSync(_self) ? "" : ", not in-sync")}");
+        Notice($"{_self} accepted {view}{(view.IsInSync(_self) ? "" : ", not in-sync")}");
         AnswerAccepted();
     }
 

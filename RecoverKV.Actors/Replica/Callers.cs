@@ -103,7 +103,7 @@ internal sealed class Callers(int maxMessageBytes)
             || page.Items[0] is var item && item.Key.Length + item.Version.Value.Length <= maxMessageBytes
             ? page
             : new ScanReply(page.Id, ReadStatus.Invalid, [], default, null,
-                $"a value of {page.Items[0].Version.Value.Length} bytes does not fit recoverkv.frame-size");
+                $"a value of {page.Items[0].Version.Value.Length} bytes does not fit in recoverkv.frame-size");
 
     /// <summary>Sends an answer that is a message of its own.</summary>
     public static void Send(ICaller to, IClientMessage message, IActorRef sender) =>
@@ -225,6 +225,6 @@ internal sealed class Callers(int maxMessageBytes)
     {
         Status = ReadStatus.Invalid,
         Versions = [],
-        Text = "the values of these keys do not fit one message: read fewer keys at a time",
+        Text = "the values of these keys do not fit in one response; read fewer keys at a time",
     };
 }

@@ -86,11 +86,11 @@ internal sealed class CheckpointMaker(
             // It would end what is under way.
             Answer(
                 _asking, false,
-                "a peer or a backup is reading its last checkpoint: try again later, or at another node");
+                "a peer or a backup is reading its last checkpoint; try again later, or use another node");
         }
 
         if (core.TakesState)
-            Answer(_asking, false, "this replica takes the state of a peer, and has none of its own: see its status");
+            Answer(_asking, false, "this replica is still receiving its state from a peer; see `recoverkv status`");
         if (_making is not null)
         {
             if (_isWaiting) GoOn(now);
@@ -112,7 +112,7 @@ internal sealed class CheckpointMaker(
     private void TellOfJournal()
     {
         if (core.JournalTrouble is not { } trouble || !_isWaiting || core.MayFinish(_making!)) return;
-        var why = $"the disk takes nothing for now: {trouble}";
+        var why = $"the disk is not accepting writes: {trouble}";
         Answer(_waiting, false, why);
         Answer(_asking, false, why);
     }
@@ -149,13 +149,13 @@ internal sealed class CheckpointMaker(
     public void Ask(CheckpointNode request, IActorRef client)
     {
         if (_asking.Count < MostAsking) _asking.Add((client, request.Id));
-        else client.Tell(new AdminReply(request.Id, false, "too many ask for a checkpoint"), gateway);
+        else client.Tell(new AdminReply(request.Id, false, "too many checkpoint requests; try again later"), gateway);
     }
 
     /// <summary>The replica stops, and its connections may not: who waits would never hear of it.</summary>
     public void Stop()
     {
-        const string Why = "the replica has stopped before it was written";
+        const string Why = "the replica stopped before the checkpoint was written";
         Answer(_waiting, false, Why);
         Answer(_asking, false, Why);
     }
@@ -208,7 +208,7 @@ internal sealed class CheckpointMaker(
     {
         if (_isDamaged || _isAnew) return;
         _isDamaged = true;
-        Trouble = $"the checkpoint is damaged, and made anew: {cause.OneLine()}";
+        Trouble = $"the checkpoint is damaged and is being rewritten: {cause.OneLine()}";
         log.Warning("{0}", Trouble);
     }
 
@@ -240,14 +240,15 @@ internal sealed class CheckpointMaker(
         // may take less room.
         if (!hadAll)
         {
-            if (!JournalFile.IsPassing(cause)) log.Warning("A checkpoint of all keys is made: {0}", cause.OneLine());
+            if (!JournalFile.IsPassing(cause))
+                log.Warning("The incremental checkpoint failed; writing a full one: {0}", cause.OneLine());
             Begin();
         }
 
         if (_making is not null) return;
         (_isDamaged, _isAnew) = (_isDamaged || _isAnew, false);
         var why = JournalFile.IsPassing(cause) ? JournalFile.InWords(cause, StoreFile.Name) : cause.OneLine();
-        var trouble = $"no checkpoint can be written, and it is tried again: {why}";
+        var trouble = $"cannot write a checkpoint (will retry): {why}";
         if (Trouble is null) log.Warning("{0}", trouble);
         Trouble = trouble;
         _notBefore = now + Retry;
@@ -261,7 +262,7 @@ internal sealed class CheckpointMaker(
         _making = core.BeginCheckpoint();
         if (_making is null)
         {
-            Answer(_asking, false, "this replica may not vouch for its disk: see its status");
+            Answer(_asking, false, "this replica cannot trust the data on its disk; see `recoverkv status`");
             return;
         }
 

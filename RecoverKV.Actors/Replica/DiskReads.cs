@@ -123,12 +123,12 @@ internal sealed class DiskReads(
                 tell(read.Effect.To, read.Page);
                 break;
             case Failed failed:
-                log.Warning(failed.Cause, "What was asked for could not be read");
+                log.Warning(failed.Cause, "Cannot read the requested data from disk");
                 if (failed.IsOfCheckpoint) damage = failed.Cause;
                 break;
             case BackupRead read:
                 damage = read.Failure;
-                if (damage is not null) log.Warning("A backup could not be read: {0}", damage.OneLine());
+                if (damage is not null) log.Warning("Cannot read the checkpoint for a backup: {0}", damage.OneLine());
                 if (read.IsLast) EndBackup(now, read.Client);
                 read.Client.Tell(read.Part, gateway);
                 break;

@@ -158,7 +158,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 if (_core.FactCount != end)
                 {
                     OnRecoveryFailure(new InvariantViolationException(
-                        $"it ends at fact {end}, but has only {_core.FactCount} facts"));
+                        $"it ends at event {end}, but contains only {_core.FactCount} events"));
                     return;
                 }
 
@@ -175,8 +175,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 if (_folder.HealFrom is { } peers)
                 {
                     _log.Warning(
-                        "By an earlier order (partition) this node fills its gaps from {0} only",
-                        peers.Length == 0 ? "nobody" : string.Join(", ", peers));
+                        "An earlier partition command is still in effect: this node fills its gaps only from {0}",
+                        peers.Length == 0 ? "(no peers)" : string.Join(", ", peers));
                     _core.HealFrom(Now, peers);
                 }
 
@@ -215,11 +215,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _restored = null;
         if (end >= had) return null;
         var journal = _folder.Journal;
-        return $"{journal} ends at fact {end}, but had {had}: {JournalFile.Name}-wal was deleted, "
-            + "or an older copy put in its place. This node takes no part until the others can heal it. If they "
-            + "cannot, put the lost files back; or make a new store of what is left (`recoverkv rescue`)"
+        return $"{journal} ends at event {end}, but it had reached event {had}: {JournalFile.Name}-wal was deleted, or "
+            + "the journal was replaced by an older copy. This node stays out of service until its peers can repair "
+            + "it. If they cannot, restore the lost files, or create a new cluster from the remaining data (`recoverkv "
+            + "rescue`)"
             + (isWhole
-                ? $", or accept the loss by deleting {JournalCount.Name} and {StoreFile.Name} of each node"
+                ? $", or accept the loss by deleting {JournalCount.Name} and {StoreFile.Name} on each node"
                 : "");
     }
 
@@ -234,13 +235,14 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     /// <inheritdoc/>
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
-        _log.Error(cause, "The journal failed to write fact {0}; this replica leaves service for now", sequenceNr);
+        _log.Error(cause, "Cannot write journal event {0}; this replica is temporarily out of service", sequenceNr);
 
     /// <inheritdoc/>
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
-        _log.Error(cause, "The journal rejected fact {0}; this replica leaves service for now", sequenceNr);
-        throw new InvariantViolationException($"fact {sequenceNr} was rejected: what follows it must not be written");
+        _log.Error(cause, "The journal rejected event {0}; this replica is temporarily out of service", sequenceNr);
+        throw new InvariantViolationException(
+            $"journal event {sequenceNr} was rejected, so no later event may be written");
     }
 
     /// <inheritdoc/>
@@ -299,12 +301,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case StoreWriter.Taken taken:
                 if (taken.Failure is { } lost)
-                    _log.Warning("A peer's state could not be taken, and is tried again: {0}", lost.OneLine());
+                    _log.Warning("The state transfer from a peer failed (will retry): {0}", lost.OneLine());
                 _core.StateTaken(Now, taken.Failure is null);
                 break;
             case StoreWriter.Installed installed:
                 if (installed.Failure is { } why)
-                    _log.Warning("A peer's state could not be put in place, and is tried again: {0}", why.OneLine());
+                    _log.Warning("Cannot install the state received from a peer (will retry): {0}", why.OneLine());
                 // Its supervisor starts it anew, from the checkpoint that there is now.
                 Context.Stop(Self);
                 return;
@@ -442,7 +444,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("The store's id cannot be written to the data folder, and is tried again: {0}", e.Message);
+            _log.Warning("Cannot write the cluster id to the data directory (will retry): {0}", e.Message);
             _storeRetryAt = now + StoreRetry;
         }
     }
@@ -465,7 +467,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         var unknown = reachable?.FirstOrDefault(n => !_settings.Members.Any(m => m.Node == n));
         if (unknown is { Name: not null } node)
         {
-            Sender.Tell(new AdminReply(partition.Id, false, $"{node} is no node of this cluster"), _gateway);
+            Sender.Tell(new AdminReply(partition.Id, false, $"{node} is not a node of this cluster"), _gateway);
             return;
         }
 

@@ -52,20 +52,20 @@ internal sealed class RoomWatch(
         {
             core.DiskLost(
                 now,
-                $"{file} was deleted or replaced while the node ran; its memory still has all keys "
-                + $"(`recoverkv dump --stale --node {core.Options.Self.Node}`)");
+                $"{file} was deleted or replaced while the node was running; all keys are still in memory (save them "
+                + $"with `recoverkv dump --stale --node {core.Options.Self.Node}`)");
             return;
         }
 
         if (seen.Failure?.Message is var failure && failure != _failure && failure is not null)
-            log.Warning("The room on the disk is not known: {0}", failure.ReplaceLineEndings(" "));
+            log.Warning("Cannot determine the free disk space: {0}", failure.ReplaceLineEndings(" "));
         _failure = failure;
         if (failure is not null) return;
         if (seen.LacksCheckpoint)
-            checkpoints.IsDamaged(new FileNotFoundException($"{folder.Store} was deleted while the node ran"));
+            checkpoints.IsDamaged(new FileNotFoundException($"{folder.Store} was deleted while the node was running"));
         if (seen.Full is { } full && _full is null)
-            log.Warning("The disk is full, and no new data is taken: {0}", full);
-        if (seen.Full is null && _full is not null) log.Warning("The disk has room again");
+            log.Warning("The disk is full; writes that add data are rejected: {0}", full);
+        if (seen.Full is null && _full is not null) log.Warning("Disk space is available again");
         _full = seen.Full;
         core.DiskRoom(now, seen.Full, seen.Most);
     }

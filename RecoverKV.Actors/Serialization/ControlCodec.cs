@@ -38,7 +38,7 @@ public static class ControlCodec
     public static byte[] Encode(PeerMessage message)
     {
         if (!Messages.Contains(message.GetType()))
-            throw new SerializationException($"A {message.GetType().Name} is no control message.");
+            throw new SerializationException($"{message.GetType().Name} is not a control message.");
         using var stream = new MemoryStream();
         Hyperion.Serialize(message, stream);
         return stream.ToArray();
@@ -57,13 +57,13 @@ public static class ControlCodec
         // Hyperion has no exception of its own for bytes that it cannot read: anything may come out of it.
         catch (Exception e)
         {
-            throw new FormatException($"A control message cannot be read: {e.Message}", e);
+            throw new FormatException($"Cannot decode a control message: {e.Message}", e);
         }
 
-        if (stream.Position < stream.Length) throw new FormatException("A control message is longer than it says.");
+        if (stream.Position < stream.Length) throw new FormatException("A control message has trailing bytes.");
         if (read is not PeerMessage message || !Messages.Contains(message.GetType()))
-            throw new FormatException($"A {read?.GetType().Name ?? "null"} is no control message.");
-        return Nulls.IsIn(message) ? throw new FormatException($"A {message.GetType().Name} lacks a part.") : message;
+            throw new FormatException($"{read?.GetType().Name ?? "null"} is not a control message.");
+        return Nulls.IsIn(message) ? throw new FormatException($"{message.GetType().Name} is incomplete.") : message;
     }
 
     /// <summary>Has Hyperion generate its code for all of them, which it otherwise does at the first of each: a fifth

@@ -50,7 +50,7 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
     public override int Read(Span<byte> buffer)
     {
         CheckDepth();
-        if (buffer.Length > message.Length - _position) throw new FormatException("it is cut off");
+        if (buffer.Length > message.Length - _position) throw new FormatException("the message is truncated");
         message.Span.Slice(_position, buffer.Length).CopyTo(buffer);
         _position += buffer.Length;
         if (buffer.Length == sizeof(int) && !IsText) Announced(BinaryPrimitives.ReadInt32LittleEndian(buffer));
@@ -62,7 +62,7 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
     public override int ReadByte()
     {
         CheckDepth();
-        if (_position == message.Length) throw new FormatException("it is cut off");
+        if (_position == message.Length) throw new FormatException("the message is truncated");
         (_byteBefore, _lastByte) = (_lastByte, message.Span[_position++]);
         return _lastByte;
     }
@@ -86,7 +86,7 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
     /// <summary>Stacks grow towards lower addresses. Nobody but the stack itself tells how deep Hyperion is.</summary>
     private void CheckDepth()
     {
-        if (_top - Stack() > DeepestStack) throw new FormatException("it is nested too deep");
+        if (_top - Stack() > DeepestStack) throw new FormatException("the message is nested too deeply");
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -100,6 +100,6 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
     {
         _announced += length;
         if (length < 0 || _announced > message.Length)
-            throw new FormatException($"a length of {length} does not fit into it");
+            throw new FormatException($"a length of {length} does not fit in the message");
     }
 }

@@ -21,7 +21,7 @@ public static class FactCodec
         Promised => "P",
         ViewAccepted => "V",
         OrphansDropped => "O",
-        _ => throw new ArgumentException($"No journal event is made of a {fact.GetType().Name}.", nameof(fact)),
+        _ => throw new ArgumentException($"{fact.GetType().Name} is not a journal event.", nameof(fact)),
     };
 
     /// <summary>The bytes of an event.</summary>
@@ -48,7 +48,7 @@ public static class FactCodec
                 foreach (var range in dropped.Dropped) WireTypes.Write(writer, 2, range);
                 break;
             default:
-                throw new ArgumentException($"No journal event is made of a {fact.GetType().Name}.", nameof(fact));
+                throw new ArgumentException($"{fact.GetType().Name} is not a journal event.", nameof(fact));
         }
 
         var bytes = writer.Written.ToArray();
@@ -62,7 +62,7 @@ public static class FactCodec
     {
         if (bytes.Length < ChecksumField || bytes[0] != ChecksumTag
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(1)) != Checksum(bytes))
-            throw new FormatException("The checksum of an event is wrong.");
+            throw new FormatException("A journal event has a wrong checksum.");
 
         var content = bytes.AsMemory(ChecksumField);
         try
@@ -73,7 +73,7 @@ public static class FactCodec
                 "P" => ReadPromised(content),
                 "V" => ReadViewAccepted(content),
                 "O" => ReadOrphansDropped(content),
-                _ => throw new FormatException($"An event is of the unknown kind '{manifest}'."),
+                _ => throw new FormatException($"A journal event has the unknown kind '{manifest}'."),
             };
         }
         catch (FormatException e)
@@ -156,5 +156,5 @@ public static class FactCodec
         return new OrphansDropped([.. dropped]);
     }
 
-    private static FormatException Missing(string what) => new($"An event lacks its {what}.");
+    private static FormatException Missing(string what) => new($"A journal event is missing its {what}.");
 }

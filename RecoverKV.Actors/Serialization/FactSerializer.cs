@@ -37,5 +37,5 @@ public sealed class FactSerializer : SerializerWithStringManifest
     }
 
     private static Fact AsFact(object o) => o as Fact
-        ?? throw new SerializationException($"A {o.GetType().Name} is no journal event.");
+        ?? throw new SerializationException($"{o.GetType().Name} is not a journal event.");
 }

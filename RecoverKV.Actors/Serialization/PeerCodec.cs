@@ -133,7 +133,8 @@ public static class PeerCodec
                     if (!f.Header.Value.IsReadable) return new PeerEnvelope(f.Header.Value, new Unreadable());
                     break;
                 // The header comes first: what stands before it is of no version that is known.
-                case > 1 when f.Header is null: throw new FormatException("A message does not begin with its sender.");
+                case > 1 when f.Header is null:
+                    throw new FormatException("A peer message does not begin with its header.");
                 case 2 when manifest == "I":
                     ClientLimits.Add(f.Settings ??= [], WireTypes.ReadSetting(reader.Bytes()), MaxSettings);
                     break;
@@ -162,13 +163,15 @@ public static class PeerCodec
             }
         }
 
-        return new PeerEnvelope(f.Header ?? throw new FormatException("A message has no sender."), Build(manifest, f));
+        return new PeerEnvelope(
+            f.Header ?? throw new FormatException("A peer message has no header."), Build(manifest, f));
     }
 
     private static PeerMessage Build(string manifest, in Fields f) => manifest switch
     {
         "A" => new Append(
-            f.Epoch, f.Batches is [var batch] ? batch : throw new FormatException("An append has not one batch."),
+            f.Epoch,
+            f.Batches is [var batch] ? batch : throw new FormatException("An append must contain exactly one batch."),
             new Uid(f.Third)),
         "a" => new Appended(f.Epoch, new Uid(f.Third), new Uid(f.Fourth)),
         "C" => new Commit(f.Epoch, new Uid(f.Third)),
@@ -185,7 +188,7 @@ public static class PeerCodec
         "s" => new StatePage(f.Epoch, f.Third, f.Chunk),
         "I" => new Hello(f.Settings?.ToArray() ?? []),
         Control => f.Control ?? throw new FormatException("A control message is empty."),
-        _ => throw new FormatException($"A message between replicas is of the unknown kind '{manifest}'."),
+        _ => throw new FormatException($"A peer message has the unknown kind '{manifest}'."),
     };
 
     /// <summary>The fields of any message of peer.proto, by number.</summary>

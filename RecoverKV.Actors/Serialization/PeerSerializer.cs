@@ -37,5 +37,5 @@ public sealed class PeerSerializer : SerializerWithStringManifest
     }
 
     private static PeerEnvelope AsEnvelope(object o) => o as PeerEnvelope
-        ?? throw new SerializationException($"A {o.GetType().Name} is no message between replicas.");
+        ?? throw new SerializationException($"{o.GetType().Name} is not a peer message.");
 }

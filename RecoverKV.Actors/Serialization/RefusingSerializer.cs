@@ -28,8 +28,8 @@ public sealed class RefusingSerializer : SerializerWithStringManifest
 
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) =>
-        throw new SerializationException($"Messages of the type {manifest} are not taken.");
+        throw new SerializationException($"Receiving messages of type {manifest} is not allowed.");
 
     private static SerializationException Refusal(object o) =>
-        new($"Messages of the type {o.GetType().FullName} are not sent.");
+        new($"Sending messages of type {o.GetType().FullName} is not allowed.");
 }

@@ -44,7 +44,7 @@ internal static class StateCodec
             }
         }
 
-        if (kind is < 0 or > (long)StateKind.History) throw new FormatException("A place in a state is none.");
+        if (kind is < 0 or > (long)StateKind.History) throw new FormatException("A state cursor has an unknown kind.");
         return session != 0
             ? new StateCursor(StateKind.Sessions, key, session, answers)
             : new StateCursor((StateKind)kind, key, number, answers);
@@ -97,7 +97,7 @@ internal static class StateCodec
         // Programs that know no leases and no history give back what they know of such a place: nothing.
         ReadCursor(Only(bytes)) is { Answers: >= 0 } cursor && (cursor.Kind != StateKind.Keys || !cursor.Key.IsEmpty)
             ? cursor
-            : throw new FormatException("The bytes are no place in a state.");
+            : throw new FormatException("A state cursor is malformed.");
 
     /// <summary>Reads what <see cref="Encode(StateChunk)"/> wrote.</summary>
     /// <exception cref="FormatException">The bytes are none.</exception>
@@ -106,7 +106,7 @@ internal static class StateCodec
     private static ReadOnlyMemory<byte> Only(ReadOnlyMemory<byte> bytes)
     {
         var reader = new WireReader(bytes);
-        return reader.Next() == 1 ? reader.Bytes() : throw new FormatException("The bytes are no part of a state.");
+        return reader.Next() == 1 ? reader.Bytes() : throw new FormatException("A state chunk is malformed.");
     }
 
     public static void Write(WireWriter writer, int field, StateChunk chunk)
@@ -142,7 +142,7 @@ internal static class StateCodec
         }
 
         return new StateChunk(
-            part, next, totals ?? throw new FormatException("A part of a state does not say of which."));
+            part, next, totals ?? throw new FormatException("A state chunk is missing its totals."));
     }
 
     private static void Write(WireWriter writer, int field, in KeyRecord record)

@@ -41,7 +41,8 @@ internal readonly record struct Change(long Revision, Key Key, KeyRecord? Before
     }
 
     private static int Within(long length, ReadOnlySpan<byte> rest) =>
-        (ulong)length <= (ulong)rest.Length ? (int)length : throw new FormatException("a change of history has no end");
+        (ulong)length <= (ulong)rest.Length ? (int)length
+        : throw new FormatException("a change in the key history is truncated");
 }
 
 /// <summary>Where the parts of a <see cref="Change"/> are among its bytes.</summary>

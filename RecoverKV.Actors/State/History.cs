@@ -250,7 +250,8 @@ internal sealed class History
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
     public void Add(HistoryRow row, KeyTable keys, LastChange gone)
     {
-        if (row.First != Last + 1) throw new FormatException($"history has change {row.First} behind {Last}");
+        if (row.First != Last + 1)
+            throw new FormatException($"the key history has change {row.First} directly after change {Last}");
         // Full, so that nothing is written behind it.
         _segments.Add(new Segment(MemoryMarshal.AsMemory(row.Bytes)) { Used = row.Bytes.Length });
         var place = new Place { Segment = _firstSegment + _segments.Count - 1 };
@@ -271,7 +272,8 @@ internal sealed class History
             }
         }
 
-        if (Last != row.Last) throw new FormatException("a row of history has other changes");
+        if (Last != row.Last)
+            throw new FormatException("a key history row does not contain the changes that it declares");
     }
 
     // As many changes as there are, and have room; says how many.

@@ -172,7 +172,8 @@ internal sealed class KeySpace
     public void Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest)
     {
         if (fields.Lease != 0 && _leases.Find(fields.Lease) is null)
-            throw new FormatException($"key {new Key(key.ToArray())} has lease {fields.Lease}, which is not there");
+            throw new FormatException(
+                $"key {new Key(key.ToArray())} refers to lease {fields.Lease}, which does not exist");
         var slot = _keys.Append(key, value, fields);
         _leases.Bind(slot, fields.Lease);
         Digest += digest;

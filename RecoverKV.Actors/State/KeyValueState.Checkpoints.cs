@@ -81,6 +81,7 @@ public sealed partial class KeyValueState
         (Applied, Revision, Compacted) = (applied, totals.Revision, Math.Abs(totals.Compacted));
         LacksPast = totals.Compacted < 0;
         _keys.History.Compact(Compacted);
-        if (totals.Differs(Totals) is { } wrong) throw new FormatException($"it has {wrong} than it was written with");
+        if (totals.Differs(Totals) is { } wrong)
+            throw new FormatException($"its contents do not match its header ({wrong})");
     }
 }

@@ -226,7 +226,7 @@ public sealed partial class KeyValueState
             RevokeLease m => Revoke(m),
             EndLeases m => End(m),
             Compact m => Compact(m.Revision),
-            _ => throw new InvariantViolationException("a command is of unknown kind"),
+            _ => throw new InvariantViolationException("unknown command kind"),
         };
     }
 

@@ -17,7 +17,7 @@ internal sealed class NumberedAnswers
 
     /// <summary>The answer with the lowest number; there must be one.</summary>
     public WriteAnswer Lowest =>
-        Count > 0 ? _answers[_from] : throw new InvalidOperationException("there is no answer");
+        Count > 0 ? _answers[_from] : throw new InvalidOperationException("the session has no stored response");
 
     /// <summary>The answer with this number.</summary>
     public WriteAnswer? Find(long number) =>

@@ -23,23 +23,23 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
     {
         if (request.Session < 0 || request.Number <= 0) return "the session or request number is out of range";
         if (request.LowWater < 0 || request.LowWater > request.Number)
-            return "the low-water mark is above the request's own number, or negative";
+            return "the low-water mark is negative or greater than the request number";
         if (request.Session == 0)
-            return request.Operations.Length == 0 && request.Command is null ? null : "a write needs a session";
-        if (request.Encoded.Length > Request) return $"a write has at most {Request} bytes";
+            return request.Operations.Length == 0 && request.Command is null ? null : "a write requires a session";
+        if (request.Encoded.Length > Request) return $"a write must not exceed {Request} bytes";
         if (request.Command is { } command) return Check(command);
         if (request.Operations.Length is 0 or > ClientLimits.Operations)
-            return $"a write has 1 to {ClientLimits.Operations} operations";
-        if (request.Operations.Length > 1 && IncrementsTwice(request)) return "a counter is changed twice in one write";
+            return $"a write must have 1 to {ClientLimits.Operations} operations";
+        if (request.Operations.Length > 1 && IncrementsTwice(request)) return "a write must not change a counter twice";
         for (var i = 0; i < request.Operations.Length; i++)
         {
             var operation = request.Operations[i];
             if (operation.Kind is < OperationKind.Put or > OperationKind.Increment)
-                return "an operation is of unknown kind";
+                return "unknown operation kind";
             if (Check(operation.Key) is { } bad) return bad;
             if (operation.Value.Length > Value) return TooLong(operation.Value);
             if (operation.Kind == OperationKind.Increment && Counter.Read(operation.Value.Span) is null)
-                return "what is to be added is no number of 64 bits";
+                return "the increment is not a 64-bit integer";
         }
 
         return null;
@@ -51,13 +51,13 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
             .Any(g => g.Count() > 1 && g.Any(o => o.Kind == OperationKind.Increment));
 
     private string TooLong(ReadOnlyMemory<byte> value) =>
-        $"a value has at most {Value} bytes, this one has {value.Length}";
+        $"a value must not exceed {Value} bytes, got {value.Length}";
 
     /// <summary>What is wrong with the keys of a read, in one line; null if nothing is.</summary>
     public string? Check(Read read)
     {
         if (read.Keys.Length is 0 or > ClientLimits.KeysOfRead)
-            return $"a read has 1 to {ClientLimits.KeysOfRead} keys";
+            return $"a read must have 1 to {ClientLimits.KeysOfRead} keys";
         for (var i = 0; i < read.Keys.Length; i++)
             if (Check(read.Keys[i]) is { } bad) return bad;
         return null;
@@ -65,53 +65,55 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
 
     /// <summary>What is wrong with a scan, in one line; null if nothing is.</summary>
     public string? Check(ScanRequest request) =>
-        Check(request.Range) ?? (request.Query?.Revision < 0 ? "there are no revisions below 1" : null);
+        Check(request.Range) ?? (request.Query?.Revision < 0 ? "a revision must be at least 1" : null);
 
     /// <summary>What is wrong with a watch, in one line; null if nothing is.</summary>
     public string? Check(WatchRequest request)
     {
-        if (request.Id <= 0) return "the id of a watch is above 0";
-        if (request.From < 0) return "there are no revisions below 1";
-        return CheckOwn(request.Range) ?? (request.Range.IsEmpty ? "no key is in the range of the watch" : null);
+        if (request.Id <= 0) return "a watch id must be positive";
+        if (request.From < 0) return "a revision must be at least 1";
+        return CheckOwn(request.Range) ?? (request.Range.IsEmpty ? "the range of a watch must not be empty" : null);
     }
 
     private string? Check(KeyRange range)
     {
         // The next one behind the longest key has a byte more.
         if (range.From.Length - 1 > Key || range.To?.Length - 1 > Key)
-            return $"a bound of a range has at most {Key} bytes";
+            return $"a range bound must not exceed {Key} bytes";
         return range.To is { } to && to.Span.SequenceCompareTo(range.From.Span) < 0
-            ? "a range ends before its begin"
+            ? "a range must not end before it starts"
             : null;
     }
 
     private string? Check(Key key)
     {
         if (key.Length == 0) return "a key must not be empty";
-        return key.Length <= Key ? null : $"a key has at most {Key} bytes, this one has {key.Length}";
+        return key.Length <= Key ? null : $"a key must not exceed {Key} bytes, got {key.Length}";
     }
 
     private string? Check(Command command) => command switch
     {
         Transaction transaction =>
-            Check(transaction, Transaction) ?? (IsClash(transaction) ? "a transaction changes a key twice" : null),
-        GrantLease { Lease: < 0 } or RevokeLease { Lease: <= 0 } => "the id of a lease is above 0",
+            Check(transaction, Transaction)
+            ?? (IsClash(transaction) ? "a transaction must not change a key twice" : null),
+        GrantLease { Lease: < 0 } or RevokeLease { Lease: <= 0 } => "a lease id must be positive",
         GrantLease grant => CheckTimeToLive(grant.TimeToLive),
-        Compact { Revision: <= 0 } => "there are no revisions below 1",
+        Compact { Revision: <= 0 } => "a revision must be at least 1",
         RevokeLease or Compact => null,
-        _ => "only the sequencer says that leases were not kept alive",
+        _ => "only the sequencer can expire leases",
     };
 
     private static string? CheckTimeToLive(long milliseconds) =>
         milliseconds is > 0 and <= ClientLimits.TimeToLive ? null
-        : $"a time to live is 1 to {ClientLimits.TimeToLive} milliseconds";
+        : $"a time to live must be 1 to {ClientLimits.TimeToLive} milliseconds";
 
     // As in etcd each level counts with its longest list.
     private string? Check(Transaction transaction, int left)
     {
         left -= Math.Max(transaction.Conditions.Count, Math.Max(transaction.Then.Count, transaction.Else.Count));
         if (left < 0)
-            return $"a transaction has at most {Transaction} conditions, or operations (recoverkv.limits.transaction)";
+            return $"a transaction must not exceed {Transaction} conditions or operations "
+                + "(recoverkv.limits.transaction)";
         foreach (var condition in transaction.Conditions)
             if (CheckOwn(condition.Range) is { } bad) return bad;
         foreach (var operation in transaction.Then.Concat(transaction.Else))
@@ -123,7 +125,7 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
                 TransactionOperation.Read read => CheckOwn(read.Query.Range)
                     ?? (read.Query.Revision < 0 || read.Query.Limit < 0 ? "a revision or limit is negative" : null),
                 TransactionOperation.Nested nested => Check(nested.Transaction, left),
-                _ => "an operation is of unknown kind",
+                _ => "unknown operation kind",
             };
             if (bad is not null) return bad;
         }
@@ -138,10 +140,11 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
     {
         if (Check(put.Key) is { } bad) return bad;
         if (put.Value.Length > Value) return TooLong(put.Value);
-        if (put.KeepValue && !put.Value.IsEmpty) return "a value is given, and to be kept";
-        if (put.KeepLease && (put.Lease != 0 || put.TimeToLive != 0)) return "a lease is given, and to be kept";
-        if (put.Lease < 0) return "the id of a lease is above 0";
-        if (put.Lease != 0 && put.TimeToLive != 0) return "a key has a lease or a time to live";
+        if (put.KeepValue && !put.Value.IsEmpty) return "a put cannot both set a value and keep the current one";
+        if (put.KeepLease && (put.Lease != 0 || put.TimeToLive != 0))
+            return "a put cannot both set a lease and keep the current one";
+        if (put.Lease < 0) return "a lease id must be positive";
+        if (put.Lease != 0 && put.TimeToLive != 0) return "a put cannot have both a lease and a time to live";
         return put.TimeToLive == 0 ? null : CheckTimeToLive(put.TimeToLive);
     }
 

@@ -63,8 +63,8 @@ internal sealed record StateTotals(
         found = found with { Revision = Revision, Compacted = Compacted, FirstChange = first, LastChange = last };
         return found == this
             ? null
-            : $"{found.Keys} keys of {Keys}, {found.Leases} leases of {Leases}, {found.Sessions} sessions of "
-                + $"{Sessions}, changes up to {found.LastChange} of {LastChange}, or others";
+            : $"found {found.Keys} of {Keys} keys, {found.Leases} of {Leases} leases, {found.Sessions} of {Sessions} "
+                + $"sessions and {found.LastChange} of {LastChange} changes; if the counts agree, the data differs";
     }
 }
 

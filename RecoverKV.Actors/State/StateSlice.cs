@@ -13,7 +13,7 @@ public sealed record StateSlice(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> 
     /// <summary>In words, in one line.</summary>
     public override string ToString() =>
         $"keys from {(From.IsEmpty ? "the first one" : Show(From.Span))}"
-        + (To.IsEmpty ? " to the last one" : $" to below {Show(To.Span)}");
+        + (To.IsEmpty ? " to the last one" : $" up to but excluding {Show(To.Span)}");
 
     private static string Show(ReadOnlySpan<byte> key)
     {

@@ -156,7 +156,7 @@ internal sealed class TransactionRun(
                 TransactionOperation.Delete delete => Do(delete),
                 TransactionOperation.Read read => Do(read.Query),
                 TransactionOperation.Nested nested => new OperationOutcome([], Transaction: Run(nested.Transaction)),
-                _ => throw new InvariantViolationException("an operation of a transaction is of unknown kind"),
+                _ => throw new InvariantViolationException("unknown operation kind in a transaction"),
             };
         }
 

@@ -35,5 +35,5 @@ internal static class Varint
         throw Endless();
     }
 
-    private static FormatException Endless() => new("a number has no end");
+    private static FormatException Endless() => new("a varint is not terminated");
 }

@@ -43,7 +43,7 @@ internal static class Backup
     public static BackupInfo Finish(StoreFile file, BackupInfo info)
     {
         if (info.Totals.Differs(file.Sum()) is { } wrong)
-            throw new BadBackupException($"{wrong} than promised have come");
+            throw new BadBackupException($"the received data does not match what the node announced ({wrong})");
         file.FinishIncoming(Head(Replica, info.Cluster, info.Totals, LogBase.None with
         {
             Applied = info.At,
@@ -61,25 +61,25 @@ internal static class Backup
     {
         if (!File.Exists(path))
             throw new BadBackupException(
-                Directory.Exists(path) ? $"{path} is a folder, and no backup" : $"{path}: there is no such file");
+                Directory.Exists(path) ? $"{path} is a directory, not a backup file" : $"{path}: no such file");
         try
         {
             // Nor is a pipe, which somebody would have to write to before it could be opened.
             if (new FileInfo(path).Length == 0) throw new FormatException("it is empty");
             using var connection = StoreReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
             if (JournalFile.Scalar(connection, "PRAGMA application_id") is not (long)StoreFile.ApplicationId)
-                throw new BadBackupException($"{path} is no backup");
+                throw new BadBackupException($"{path} is not a RecoverKV backup");
             if (StoreReader.IncomingOf(connection) is not null || StoreHead.Read(connection) is not { } head)
-                throw new BadBackupException($"{path} is not whole: the backup was not finished");
+                throw new BadBackupException($"{path} is incomplete: the backup did not finish");
             if (head.Replica is not (Replica or Unsealed))
                 throw new BadBackupException(
-                    $"{path} is the checkpoint of {head.Replica}, and no backup: `recoverkv backup` makes one");
+                    $"{path} is the checkpoint of {head.Replica}, not a backup; create one with `recoverkv backup`");
             if (JournalFile.Scalar(connection, "PRAGMA quick_check(1)") as string is var check and not "ok")
                 throw new BadBackupException($"{path} is damaged: {check?.ReplaceLineEndings(" ")}");
             if (head.Totals.Differs(StoreReader.Sum(connection)) is { } wrong)
-                throw new BadBackupException($"{path} is damaged: it has {wrong} than it was written with");
+                throw new BadBackupException($"{path} is damaged: its contents do not match its header ({wrong})");
             if (head.Replica != Unsealed && !BackupSeal.IsWhole(path))
-                throw new BadBackupException($"{path} is damaged: its checksum is not that of its bytes");
+                throw new BadBackupException($"{path} is damaged: checksum mismatch");
             return new BackupInfo(head.Cluster, head.Base.Applied, head.Totals, head.Base.View.FrameSize);
         }
         catch (Exception e) when (e is SqliteException or FormatException or InvalidCastException
@@ -87,8 +87,8 @@ internal static class Backup
         {
             throw new BadBackupException(
                 e is OtherFormException
-                    ? $"{path} is of another build: {e.Message}"
-                    : $"{path} is damaged, or no backup: {e.OneLine()}",
+                    ? $"{path} was written by an incompatible version of RecoverKV: {e.Message}"
+                    : $"{path} is damaged or is not a backup: {e.OneLine()}",
                 e);
         }
     }
@@ -171,10 +171,11 @@ internal static class Backup
         {
             var target = Path.Combine(folder, node);
             if (!Directory.Exists(target) && new FileInfo(target).LinkTarget is { } other)
-                throw new BadBackupException($"{target} is a link to {other}, which is no folder");
+                throw new BadBackupException($"{target} is a symbolic link to {other}, which is not a directory");
             if (File.Exists(target) || Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target)
                 .Any(e => Path.GetFileName(e) is not (Unfinished or LostAndFound)))
-                throw new BadBackupException($"{target} has data: a new store is made in new folders");
+                throw new BadBackupException(
+                    $"{target} already contains data; a new cluster needs new or empty data directories");
         }
     }
 

@@ -38,7 +38,7 @@ internal static class BackupSeal
         while (length > 0)
         {
             var read = file.Read(buffer, 0, (int)Math.Min(buffer.Length, length));
-            if (read == 0) throw new EndOfStreamException($"{file.Name} has become shorter");
+            if (read == 0) throw new EndOfStreamException($"{file.Name} was truncated while it was being read");
             hash.Append(buffer.AsSpan(0, read));
             length -= read;
         }

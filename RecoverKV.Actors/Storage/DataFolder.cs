@@ -128,16 +128,19 @@ public sealed class DataFolder : IDisposable
         path = System.IO.Path.GetFullPath(path);
         try
         {
-            if (File.Exists(path)) throw new NodeFailedException($"The data folder {path} is a file.");
+            if (File.Exists(path))
+                throw new NodeFailedException(
+                    $"The data directory {path} is a file. Set recoverkv.data to a directory.");
             DurableFiles.CreateFolder(path);
             string[] files =
                 [System.IO.Path.Combine(path, JournalFile.Name), System.IO.Path.Combine(path, StoreFile.Name)];
             if (files.FirstOrDefault(f => new FileInfo(f).LinkTarget is not null) is { } link)
                 throw new NodeFailedException(
-                    $"{link} is a symbolic link, and what belongs beside the file would be elsewhere: link the whole "
-                    + "folder instead");
+                    $"{link} is a symbolic link, which would separate the file from the files that belong with it; "
+                    + "link the whole data directory instead");
             if (files.Append(System.IO.Path.Combine(path, IdentityName)).FirstOrDefault(Directory.Exists) is { } other)
-                throw new NodeFailedException($"{other} is a folder, where a file of this node belongs: move it away");
+                throw new NodeFailedException(
+                    $"{other} is a directory, but the node needs this name for a file; move the directory away");
             DiskRoom.GiveBack(path);
             var taken = FolderLock.Take(path);
             try
@@ -164,7 +167,7 @@ public sealed class DataFolder : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException || JournalFile.IsPassing(e))
         {
-            var message = $"The data folder {path} cannot be used: {e.OneLine()}";
+            var message = $"Cannot use the data directory {path}: {e.OneLine()}";
             throw DurableFiles.IsFull(e) || JournalFile.IsPassing(e)
                 ? new StorageUnavailableException(message, e)
                 : new NodeFailedException(message, e);
@@ -201,7 +204,8 @@ public sealed class DataFolder : IDisposable
         BeginRetirement();
         FinishRetirement();
         Create();
-        return $"{damage.Damage}. What {Path} had is in {In(name)} now, and the node starts over from its peers";
+        return $"{damage.Damage}. The contents of {Path} were quarantined in {In(name)}, and the node is starting over "
+            + "from its peers";
     }
 
     /// <summary>R11: what this replica needs and somebody has deleted since it was opened: a file, or the whole folder,
@@ -269,8 +273,9 @@ public sealed class DataFolder : IDisposable
             if (hasJournal) RemoveUnfinished();
             else if (File.Exists(Store))
                 throw new NodeFailedException(
-                    $"{Store} is there, but {IdentityFile} and the journal are missing: `recoverkv rescue` makes a new "
-                    + "store of it, if the other nodes have nothing either. To start over from them delete it");
+                    $"{Store} exists, but {IdentityFile} and the journal are missing. To start over from the other "
+                    + "nodes, delete it. If they have no data either, `recoverkv rescue` creates a new cluster from "
+                    + "it");
             Create();
             return;
         }
@@ -278,11 +283,12 @@ public sealed class DataFolder : IDisposable
         var text = File.ReadAllText(IdentityFile);
         if (Identity.IsNewer(text))
             throw new NodeFailedException(
-                $"{IdentityFile} is of a newer version than this build knows. {JournalFile.HowToStartOver(Journal)}");
+                $"{IdentityFile} was written by a newer version of RecoverKV. {JournalFile.HowToStartOver(Journal)}");
         Become(Identity.Parse(text) ?? throw WithoutIdentity("is damaged"));
         if (!File.Exists(Journal))
             throw new DamagedFolderException(
-                $"{Journal} is missing, though the node {_node} had one", JournalFile.HowToStartOver(Journal), null);
+                $"{Journal} is missing, although node {_node} had a journal",
+                JournalFile.HowToStartOver(Journal), null);
         DurableFacts = JournalCount.Read(CountFile, PersistenceId) ?? (File.Exists(UsedFile) ? 1 : 0);
         JournalFile.Check(Journal, PersistenceId);
     }
@@ -291,8 +297,8 @@ public sealed class DataFolder : IDisposable
     {
         if (identity.Member.Node != _node)
             throw new NodeFailedException(
-                $"The data folder {Path} is of the node {identity.Member.Node}, not of {_node}: "
-                + "each node needs its own.");
+                $"The data directory {Path} belongs to node {identity.Member.Node}, not to {_node}. Each node needs "
+                + "its own data directory.");
         (Member, _cluster) = (identity.Member, identity.Cluster);
     }
 
@@ -302,7 +308,8 @@ public sealed class DataFolder : IDisposable
     {
         var (damage, help) = ($"{IdentityFile} {how}", JournalFile.HowToStartOver(Journal));
         if (LostIdentity.Find(Journal, Store) is not { } found)
-            return new NodeFailedException($"{damage}, and nobody knows whose the folder is. {help}");
+            return new NodeFailedException(
+                $"{damage}, so it is unknown which node the data directory belongs to. {help}");
         Become(found);
         return new DamagedFolderException(damage, help, null);
     }
@@ -313,7 +320,8 @@ public sealed class DataFolder : IDisposable
     {
         if (File.Exists(In(Backup.Unfinished, IdentityName)))
             throw new NodeFailedException(
-                $"{IdentityFile} is missing, as a restore or rescue into {Path} did not end: empty it, and try again");
+                $"{IdentityFile} is missing because a restore or rescue into {Path} did not finish; empty the "
+                + "directory and try again");
         if (File.Exists(Store) || !HasEmptyJournal()) throw WithoutIdentity("is missing");
         JournalFile.Delete(Journal);
     }

@@ -118,7 +118,7 @@ internal sealed class DiskRoom(string folder, long? quota, int sharers)
 
     private static string Words(long left, string of, long needed) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Mebi(left)} MiB of {of} are left, and checkpoints may take {Mebi(needed)} MiB");
+        $"{Mebi(left)} MiB of {of} are left, and checkpoints may need {Mebi(needed)} MiB");
 
     private static long Mebi(long bytes) => Math.Max(0, bytes) >> 20;
 }

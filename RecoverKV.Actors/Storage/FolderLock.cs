@@ -82,7 +82,7 @@ internal sealed class FolderLock : IDisposable
         }
         catch (IOException e) when (DurableFiles.IsHeld(e))
         {
-            throw new NodeFailedException($"The data folder {folder} is in use by {Holder(folder)}.", e);
+            throw new NodeFailedException($"The data directory {folder} is in use by {Holder(folder)}.", e);
         }
     }
 

@@ -161,8 +161,8 @@ public static class JournalFile
             SqliteFull => "the disk is full",
             SqliteBusy => $"another program has locked {file}",
             SqliteCannotOpen => $"{file} cannot be opened",
-            SqliteReadOnly => $"{file} may not be written",
-            _ => "the disk cannot be written",
+            SqliteReadOnly => $"{file} is read-only",
+            _ => "a write to the disk failed",
         }
         : exception.Message;
 
@@ -199,7 +199,7 @@ public static class JournalFile
         Read(path, connection =>
         {
             if (Scalar(connection, "PRAGMA journal_mode = WAL") is not "wal")
-                throw Damaged(path, "it takes no write-ahead log", null);
+                throw Damaged(path, "write-ahead logging cannot be enabled", null);
             if (new FileInfo(path).Length <= fullCheckLimit) CheckWhole(path, connection);
 
             // Each of these is one step in the index.
@@ -208,7 +208,7 @@ public static class JournalFile
                 if (Scalar(connection, $"SELECT {end}(persistence_id) FROM journal") is string found
                     && found != persistenceId)
                     throw new NodeFailedException(
-                        $"{path} is of another replica than the identity file beside it. {HowToStartOver(path)}");
+                        $"{path} does not belong to the replica named in the identity file. {HowToStartOver(path)}");
             }
 
             return true;
@@ -226,13 +226,13 @@ public static class JournalFile
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         return file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length
             && (header[WriteVersion] != header[ReadVersion] || header[WriteVersion] is not (1 or 2))
-                ? $"its header has the versions {header[WriteVersion]} and {header[ReadVersion]}"
+                ? $"its header has invalid format versions ({header[WriteVersion]} and {header[ReadVersion]})"
                 : null;
     }
 
     private static void CheckWhole(string path, SqliteConnection connection)
     {
-        var result = Scalar(connection, "PRAGMA quick_check(1)") as string ?? "it cannot be checked";
+        var result = Scalar(connection, "PRAGMA quick_check(1)") as string ?? "the integrity check gave no result";
         // What SQLite says where a page cannot be read; 11 is for one that is no page. The others may pass.
         if (result.Contains("error code=", StringComparison.Ordinal)
             && !result.Contains("error code=11", StringComparison.Ordinal))
@@ -240,7 +240,7 @@ public static class JournalFile
                 $"{path} cannot be read: {result.ReplaceLineEndings(" ")}. {HowToStartOver(path)}");
         if (result != "ok") throw Damaged(path, result, null);
         if (Scalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name = 'journal'") is 0L)
-            throw Damaged(path, "it has no table of events", null);
+            throw Damaged(path, "the journal table is missing", null);
         var missing = Scalar(
             connection, "SELECT MAX(sequence_number) - MIN(sequence_number) + 1 - COUNT(*) FROM journal");
         if (missing is long and not 0)
@@ -274,8 +274,8 @@ public static class JournalFile
             : cause.OneLine();
 
     internal static string HowToStartOver(string path) =>
-        $"Move the folder {Path.GetDirectoryName(path)} away to let the node start over from its peers; if no "
-        + "majority of the nodes is left, `recoverkv rescue` makes a new store of the best folder.";
+        $"Move the data directory {Path.GetDirectoryName(path)} away to let the node start over from its peers. If no "
+        + "majority of the nodes is left, `recoverkv rescue` creates a new cluster from the best data directory.";
 
     /// <summary>How to connect. SQLite then locks the file for as long as the process has it open, against other
     /// processes only: nobody else's lock can hold up a write. (On Windows there is no such mode.) Every connection of

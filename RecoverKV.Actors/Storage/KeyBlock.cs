@@ -51,7 +51,7 @@ internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
         return true;
     }
 
-    private static FormatException Torn() => new("a row of keys ends within one");
+    private static FormatException Torn() => new("a key block ends in the middle of a record");
 
     /// <summary>Copies all that are left.</summary>
     public List<KeyRecord> ToRecords()

@@ -143,7 +143,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             if (_held is null)
             {
                 Context.GetLogger().Warning(
-                    "{0} takes nothing for now: {1}. What is to be written waits, and is tried again", _setup.Path,
+                    "Cannot write to {0}: {1}. Pending writes will be retried", _setup.Path,
                     JournalFile.InWords(failure));
                 request.PersistentActor.Tell(new JournalTrouble(JournalFile.InWords(failure)), Self);
             }
@@ -155,7 +155,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
         if (_held is not null)
         {
-            if (failure is null) Context.GetLogger().Warning("{0} takes facts again", _setup.Path);
+            if (failure is null) Context.GetLogger().Warning("{0} is accepting writes again", _setup.Path);
             request.PersistentActor.Tell(new JournalTrouble(null), Self);
             _held = null;
         }
@@ -178,7 +178,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         {
             if (!_replayHeld)
                 Context.GetLogger().Warning(
-                    "{0} cannot be read for now: {1}. It is tried again", _setup.Path, JournalFile.InWords(failure));
+                    "Cannot read {0} (will retry): {1}", _setup.Path, JournalFile.InWords(failure));
             _replayHeld = true;
             Later(request, Sender);
             return;
@@ -207,7 +207,8 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
         });
         if (failure is not null && !_forgetFailed)
-            Context.GetLogger().Warning("{0} keeps old facts for now: {1}", _setup.Path, JournalFile.InWords(failure));
+            Context.GetLogger().Warning(
+                "Cannot truncate {0} at the moment: {1}", _setup.Path, JournalFile.InWords(failure));
         _forgetFailed = failure is not null;
         if (failure is not null && JournalFile.IsPassing(failure))
         {
@@ -283,16 +284,18 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             if (row.Writer != writer)
             {
                 if (!Guid.TryParse(row.Writer, out _) || row.Writer.Zip(writer).Count(c => c.Item1 != c.Item2) == 1)
-                    throw new FormatException($"the writer of event {row.Number} or of the one before it is damaged");
+                    throw new FormatException(
+                        $"the writer id of event {row.Number} or of the preceding event is damaged");
                 earlier.Add(writer);
                 writer = row.Writer;
                 if (earlier.Contains(writer))
                     throw new InvariantViolationException(
-                        $"event {row.Number} is of an earlier run of the replica than the one before it");
+                        $"event {row.Number} was written by an earlier run of the replica than the preceding event");
             }
 
             if (before > 0 && row.Number != before + 1)
-                throw new FormatException($"event {row.Number} follows event {before}: those between are missing");
+                throw new FormatException(
+                    $"event {row.Number} follows event {before}; the events in between are missing");
             before = row.Number;
             sent++;
             WaitForRoom(replica, row.Fact);
@@ -304,7 +307,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
         // An index that is damaged can hide some.
         if (left > 0 && before < last)
-            throw new FormatException($"event {last} is there, but none behind event {before} can be found");
+            throw new FormatException($"event {last} exists, but no event after {before} can be found");
         return highest;
     }
 

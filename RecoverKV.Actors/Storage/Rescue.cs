@@ -34,7 +34,7 @@ internal static class Rescue
         string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> tell)
     {
         if (RescueFolder.IsDataFolder(target))
-            throw new BadBackupException($"{target} has data: it is a node's folder itself");
+            throw new BadBackupException($"{target} already contains data: it is the data directory of a node");
         Backup.CheckTargets(target, nodes);
         var folders = new List<RescueFolder>();
         var first = DurableFiles.FirstMissing(target);
@@ -69,13 +69,15 @@ internal static class Rescue
             tell(found[i].ToString());
             if (found[i].IsOfOtherHistory || found[i].View.Epoch == newest.Epoch && found[i].View.DiffersFrom(newest))
                 throw new BadBackupException(
-                    $"{found[i].Path} and {witness} know different writes of one epoch: a majority of the folders was "
-                    + "once replaced by older copies; decide which of them is to count, and leave the other out");
+                    $"{found[i].Path} and {witness} have different writes for the same epoch: a majority of the data "
+                    + "directories was once replaced by older copies; decide which of the two to keep, and leave the "
+                    + "other out");
         }
 
         var best = found.MaxBy(f => f.Usable)!;
-        if (best.Usable == Uid.Zero) throw new BadBackupException("none of the folders has a write that can be used");
-        tell($"the best one is {best.Path}: it has all uids up to {best.Usable}");
+        if (best.Usable == Uid.Zero)
+            throw new BadBackupException("none of the data directories contains a usable write");
+        tell($"the best data directory is {best.Path}: it has all uids up to {best.Usable}");
         foreach (var line in RescueLosses.Lines(found, best, newest)) tell(line);
 
         var file = Path.Combine(working, "rescued.rkv");
@@ -90,8 +92,8 @@ internal static class Rescue
         var stores = found.Where(f => f.Cluster != Guid.Empty).DistinctBy(f => f.Cluster).ToArray();
         if (stores.Length > 1)
             throw new BadBackupException(
-                $"{stores[0].Path} is of store {stores[0].Cluster:D}, {stores[1].Path} of store {stores[1].Cluster:D}: "
-                + "stores are not mixed");
+                $"{stores[0].Path} belongs to cluster {stores[0].Cluster:D}, but {stores[1].Path} belongs to cluster "
+                + $"{stores[1].Cluster:D}; all data directories must be from the same cluster");
     }
 
     private static void Write(string path, ReplicaCore core, View view)

@@ -21,11 +21,11 @@ internal sealed class RescueFolder : IDisposable
     /// <exception cref="NodeFailedException">A node uses it.</exception>
     public static RescueFolder Open(string path)
     {
-        if (!Directory.Exists(path)) throw new BadBackupException($"{path}: there is no such folder");
+        if (!Directory.Exists(path)) throw new BadBackupException($"{path}: no such directory");
         if (!IsDataFolder(path))
             throw new BadBackupException(
-                $"{path} is no data folder: it has neither {DataFolder.IdentityName} nor {JournalFile.Name} nor "
-                + $"{StoreFile.Name}");
+                $"{path} is not a data directory: it contains none of {DataFolder.IdentityName}, {JournalFile.Name} "
+                + $"and {StoreFile.Name}");
         return new RescueFolder(path, FolderLock.TakeForReading(path));
     }
 

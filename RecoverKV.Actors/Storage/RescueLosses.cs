@@ -11,11 +11,12 @@ internal static class RescueLosses
         string[] known = [.. Known(all, best, newest)];
         string[] unknown = [.. Unknown(all, best, newest)];
         if (known.Length + unknown.Length == 0)
-            return ["nothing is missing that was acknowledged (an older copy of a whole folder would not show)"];
+            return ["no acknowledged write is missing (unless a whole data directory was replaced by an older copy, "
+                + "which cannot be detected)"];
         // Of a folder that is not whole the end may be gone; one that is not in-sync need never have had it.
         return known.Length > 0 || !best.IsWhole || !Whole(all, newest).Any(newest.IsInSync)
             ? [.. known, .. unknown]
-            : ["nothing is known to be missing", .. unknown];
+            : ["no write is known to be missing", .. unknown];
     }
 
     private static IEnumerable<string> Known(IReadOnlyList<RescuedReplica> all, RescuedReplica best, View newest)
@@ -24,27 +25,28 @@ internal static class RescueLosses
         var told = all.MaxBy(f => f.Committed)!;
         if (told.Committed > had)
         {
-            yield return $"{told.Path} knows that uids up to {told.Committed} were committed; the best folder has them "
-                + $"up to {had}: {told.Committed - had} writes are missing";
+            yield return $"{told.Path} records that uids up to {told.Committed} were committed, but the best data "
+                + $"directory has them only up to {had}: {told.Committed - had} writes are missing";
             had = told.Committed;
         }
 
         if (newest.FirstUid.Previous > had)
         {
-            yield return $"view {newest.Epoch} began with uids up to {newest.FirstUid.Previous}, the best folder has "
-                + $"them up to {best.Usable}: those behind may have been acknowledged, and are missing";
+            yield return $"view {newest.Epoch} began with uids up to {newest.FirstUid.Previous}, but the best data "
+                + $"directory has them only up to {best.Usable}: the later writes are missing and may have been "
+                + "acknowledged";
             had = newest.FirstUid.Previous;
         }
 
         // What others than the newest view's members had behind was no part of its log, and was never acknowledged.
         var more = all.Where(f => f.View.Epoch == newest.Epoch).MaxBy(f => f.Highest);
         if (more?.Highest > had)
-            yield return $"{more.Path} had uids up to {more.Highest}, and those behind {had} cannot be used: they may "
-                + "have been acknowledged, and are missing";
+            yield return $"{more.Path} had uids up to {more.Highest}, but those after {had} are unusable: these writes "
+                + "are missing and may have been acknowledged";
         var promised = all.MaxBy(f => f.Promised)!;
         if (promised.Promised > newest.Epoch)
-            yield return $"{promised.Path} has promised epoch {promised.Promised}: if there was such a view, what was "
-                + "written in it is missing";
+            yield return $"{promised.Path} has promised epoch {promised.Promised}: if a view was formed in that epoch, "
+                + "its writes are missing";
     }
 
     private static IEnumerable<string> Unknown(IReadOnlyList<RescuedReplica> all, RescuedReplica best, View newest)
@@ -52,13 +54,14 @@ internal static class RescueLosses
         var whole = Whole(all, newest);
         // Whatever an in-sync member acknowledged is on its disk; and a later view needs the promises of a majority.
         if (!whole.Any(newest.IsInSync))
-            yield return $"no in-sync member of view {newest.Epoch} ({Names(newest.InSync)}) is here with a whole "
-                + $"folder: more may have been acknowledged behind uid {best.Usable}, and is missing then";
+            yield return $"no intact data directory of an in-sync member of view {newest.Epoch} "
+                + $"({Names(newest.InSync)}) was given: any writes that were acknowledged after uid {best.Usable} are "
+                + "missing";
         var lacking = newest.Members.Length - newest.Majority + 1 - whole.Length;
         var others = newest.Members.Except(whole).Select(m => m.Node);
         if (lacking > 0)
-            yield return $"what cannot be known: whether there was a later view than {newest.Epoch}, with writes that "
-                + $"are missing here; whole folders of {lacking} more of {Names(others)} would tell";
+            yield return $"cannot determine whether there was a view after {newest.Epoch} whose writes are missing; "
+                + $"that takes intact data directories from {lacking} more of {Names(others)}";
     }
 
     private static MemberId[] Whole(IReadOnlyList<RescuedReplica> all, View view) =>

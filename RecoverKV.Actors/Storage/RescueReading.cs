@@ -38,9 +38,9 @@ internal sealed record RescuedReplica(
     /// <inheritdoc/>
     public override string ToString()
     {
-        var store = Cluster == Guid.Empty ? "no store yet" : $"store {Cluster:D}";
+        var store = Cluster == Guid.Empty ? "no cluster yet" : $"cluster {Cluster:D}";
         var role = Member is { } member && View.IsInSync(member) ? "in-sync" : "not in-sync";
-        var whose = Member is { } known ? $"{known.Node}, {store}" : "of an unknown node";
+        var whose = Member is { } known ? $"{known.Node}, {store}" : "unknown node";
         var faults = IsWhole ? "" : $"; {string.Join("; ", Damage)}";
         return $"{Path}: {whose}, {role} in view {View.Epoch}, epoch {Promised} promised, committed {Committed}, "
             + $"uids up to {Usable}, {Keys} keys{faults}";
@@ -75,7 +75,7 @@ internal sealed class RescueReading(
         if (_storeDamage is null) return found;
         var without = new RescueReading(
             path, working, identity, count, newest,
-            [.. damage, $"the history of {StoreFile.Name} cannot be used, and is given up: {_storeDamage}"],
+            [.. damage, $"the key history in {StoreFile.Name} is unusable and is discarded: {_storeDamage}"],
             dropsHistory: true).ReadWhatAgrees();
         if (without.Usable <= found.Usable) return found;
         // Else a watch could begin at the revision of the checkpoint, whose changes are gone.
@@ -124,7 +124,7 @@ internal sealed class RescueReading(
         {
             var head = dropsHistory ? StoreReader.LoadWithoutHistory(store, state) : StoreReader.Load(store, state);
             if (head is not null && _member is { } member && head.Replica != DataFolder.PersistenceIdOf(member))
-                throw new FormatException($"it is of {head.Replica}");
+                throw new FormatException($"it belongs to {head.Replica}");
             return head;
         }
         catch (Exception e) when (RescueJournal.IsUnreadable(e) || e is InvariantViolationException)
@@ -162,7 +162,7 @@ internal sealed class RescueReading(
             }
             else if (dropsHistory && head is not null && ReadsHistory(fact, head))
             {
-                (broken, trouble) = (true, "a transaction in it reads history");
+                (broken, trouble) = (true, "a transaction in it reads the key history");
             }
             else
             {
@@ -172,9 +172,9 @@ internal sealed class RescueReading(
 
         var had = Math.Max(JournalCount.Read(count, persistenceId) ?? 0, head?.Base.Fact ?? 0);
         var all = Math.Max(had, end);
-        if (broken) _damage.Add($"{JournalFile.Name} cannot be used behind fact {next - 1} of {all}: {trouble}");
+        if (broken) _damage.Add($"{JournalFile.Name} cannot be used after event {next - 1} of {all}: {trouble}");
         else if (connection is not null && end < all)
-            _damage.Add($"{JournalFile.Name} ends at fact {end}, and had {all}");
+            _damage.Add($"{JournalFile.Name} ends at event {end}, but it had reached event {all}");
         return core;
     }
 
@@ -194,8 +194,8 @@ internal sealed class RescueReading(
 
     private static string Missing(long next, long found, StoreHead? head) =>
         next == 1 && head is null
-            ? $"it begins with fact {found}, and needs its checkpoint"
-            : $"fact {next} is missing";
+            ? $"it begins at event {found} and needs its checkpoint"
+            : $"event {next} is missing";
 
     private static void Replay(ReplicaCore core, Fact fact, long number)
     {

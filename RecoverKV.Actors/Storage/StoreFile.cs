@@ -260,7 +260,7 @@ internal sealed class StoreFile : IDisposable
                 CultureInfo.InvariantCulture,
                 $"CREATE TABLE incoming (uid INTEGER NOT NULL, keys INTEGER NOT NULL); "
                 + $"INSERT INTO incoming VALUES ({at.Value}, 0)"));
-        else if (of != at) throw new FormatException($"it takes the state at uid {of}, not at {at}");
+        else if (of != at) throw new FormatException($"the file is receiving the state at uid {of}, not at uid {at}");
         for (var i = 0; i < part.Sessions.Count; i++)
         {
             if (StoreRows.Session(_connection, part.Sessions[i].Id) is { } begun)

@@ -71,7 +71,7 @@ internal sealed record StoreHead(string Replica, Guid Cluster, StateTotals Total
         return head with { Base = OtherFormException.UnlessKnown(() => LogBaseCodec.Decode(log)) };
     }
 
-    private static FormatException Damaged() => new("its head is damaged");
+    private static FormatException Damaged() => new("its header is damaged");
 
     private ulong Checksum(byte[] log, long form)
     {

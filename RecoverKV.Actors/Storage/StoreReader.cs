@@ -164,7 +164,7 @@ internal static class StoreReader
         return CursorOf(connection) is { } cursor ? new TakenState(at, cursor, keys, bytes) : null;
     }
 
-    private static FormatException Torn() => new("its tables do not fit together");
+    private static FormatException Torn() => new("its tables are inconsistent");
 
     private static StateCursor? CursorOf(SqliteConnection connection)
     {
@@ -204,7 +204,8 @@ internal static class StoreReader
         foreach (var row in StoreRows.History(connection))
         {
             if (last == 0) first = row.First;
-            else if (row.First != last + 1) throw new FormatException($"history lacks changes behind {last}");
+            else if (row.First != last + 1) throw new FormatException(
+                $"the key history is missing changes after change {last}");
             last = row.Last;
         }
 
@@ -233,7 +234,8 @@ internal static class StoreReader
                 throw new FormatException("it is empty");
             if (StoreFile.FormatOf(connection) is var form and (< StoreFile.OldestFormat or > StoreFile.Format))
                 throw new OtherFormException(
-                    $"it has form {form}, this build knows {StoreFile.OldestFormat} to {StoreFile.Format}");
+                    $"it has format version {form}, but this version of RecoverKV reads {StoreFile.OldestFormat} to "
+                    + $"{StoreFile.Format}");
             return connection;
         }
         catch

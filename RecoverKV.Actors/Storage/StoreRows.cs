@@ -87,7 +87,7 @@ internal static class StoreRows
         var records = Blob(statement, 1);
         return KeyBlock.Checksum(Blob(statement, 0), records) == (ulong)Number(statement, 2)
             ? new KeyBlock(records)
-            : throw new FormatException("a row of keys is damaged");
+            : throw new FormatException("a key block is damaged");
     }
 
     /// <summary>The last key; null if there is none.</summary>
@@ -134,7 +134,7 @@ internal static class StoreRows
             var row = new HistoryRow(
                 Number(statement, 0), Number(statement, 1), Blob(statement, 2).ToArray());
             if (row.Checksum != (ulong)Number(statement, 3))
-                throw new FormatException($"history from change {row.First} on is damaged");
+                throw new FormatException($"the key history is damaged at change {row.First}");
             yield return row;
         }
     }

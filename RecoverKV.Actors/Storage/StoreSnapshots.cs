@@ -91,7 +91,7 @@ internal sealed class StoreSnapshots : SnapshotStore
     /// <inheritdoc/>
     protected override Task SaveAsync(
         SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("Checkpoints are written beside Akka.");
+        throw new NotSupportedException("Checkpoints are not written through Akka.Persistence.");
 
     /// <inheritdoc/>
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) =>
@@ -109,16 +109,16 @@ internal sealed class StoreSnapshots : SnapshotStore
         if (!File.Exists(_setup.Store))
             return isNeeded ? throw Lacking(before, "it is missing", null) : Without(persistenceId, end);
         if (Read(persistenceId, isNeeded ? before : 0) is not { Head: { } head } loaded)
-            return isNeeded ? throw Lacking(before, "it has none", null) : Without(persistenceId, end);
+            return isNeeded ? throw Lacking(before, "it contains no checkpoint", null) : Without(persistenceId, end);
         // Nothing is damaged: its own one is somewhere.
         if (head.Replica != persistenceId)
             throw new NodeFailedException(
-                $"{_setup.Store} is the checkpoint of {head.Replica}, not of {persistenceId}, whose journal begins "
-                + $"with fact {before}. Put its own one back. {JournalFile.HowToStartOver(_setup.Store)}");
+                $"{_setup.Store} is the checkpoint of {head.Replica}, not of {persistenceId}, whose journal begins at "
+                + $"event {before}. Restore this node's own checkpoint. {JournalFile.HowToStartOver(_setup.Store)}");
         if (head.Base.FirstFact < before || head.Base.Applied.Value < to)
-            throw Lacking(before, $"it is of uid {head.Base.Applied}, an older copy", null);
+            throw Lacking(before, $"it is an older copy, at uid {head.Base.Applied}", null);
         _log.Info(
-            "Checkpoint of {0} keys at uid {1} read in {2} ms; facts from {3} on are replayed", head.Totals.Keys,
+            "Checkpoint of {0} keys at uid {1} read in {2} ms; replaying the journal from event {3}", head.Totals.Keys,
             head.Base.Applied, (long)loaded.Took.TotalMilliseconds, head.Base.ReplayFrom);
         return new SelectedSnapshot(
             new SnapshotMetadata(persistenceId, head.Base.ReplayFrom - 1, File.GetLastWriteTimeUtc(_setup.Store)),
@@ -149,7 +149,7 @@ internal sealed class StoreSnapshots : SnapshotStore
 
     // Without it nobody knows what the replica had.
     private DamagedFolderException Lacking(long before, string how, Exception? cause) => JournalFile.Damaged(
-        _setup.Store, $"{how}; the journal begins with fact {before} and needs its checkpoint", cause);
+        _setup.Store, $"{how}; the journal begins at event {before} and needs its checkpoint", cause);
 
     private LoadedStore? Read(string persistenceId, long neededBefore)
     {
@@ -157,7 +157,7 @@ internal sealed class StoreSnapshots : SnapshotStore
         {
             var loaded = _setup.Load();
             return neededBefore == 0 && loaded.Head is { } head && head.Replica != persistenceId
-                ? throw new FormatException($"it is of {head.Replica}")
+                ? throw new FormatException($"it belongs to {head.Replica}")
                 : loaded;
         }
         catch (Exception e) when (JournalFile.IsPassing(e) || e is OutOfMemoryException)
@@ -174,7 +174,7 @@ internal sealed class StoreSnapshots : SnapshotStore
                 throw new NodeFailedException(
                     $"{_setup.Store} cannot be read: {JournalFile.Unread(_setup.Store, e)}", e);
             _log.Warning(
-                "{0} cannot be used: {1}. It is set aside as {2}{3}, and the whole journal is replayed", _setup.Store,
+                "{0} cannot be used: {1}. Quarantining it as {2}{3} and replaying the whole journal", _setup.Store,
                 e.OneLine(), StoreFile.Name, Damaged);
             SetAside();
             return null;

@@ -135,7 +135,7 @@ internal sealed class StoreWriter : ReceiveActor
     {
         var head = File.Exists(_path) ? StoreReader.Head(_path) : null;
         if (head is null ? uid > Uid.Zero : head.Replica != _replica || head.Base.Applied != uid)
-            throw new FormatException($"{_path} was deleted or replaced while the node ran");
+            throw new FormatException($"{_path} was deleted or replaced while the node was running");
     }
 
     // All of the state is there: the damaged file stays until another one can take its place.
@@ -154,7 +154,7 @@ internal sealed class StoreWriter : ReceiveActor
         _incoming.Take(take.At, take.Chunk.Part);
         if (take.Chunk.Next is not null) return;
         if (take.Chunk.Totals.Differs(_incoming.Sum()) is { } wrong)
-            throw new FormatException($"{wrong} than promised have come");
+            throw new FormatException($"the received state does not match what the peer announced ({wrong})");
         // Now, while the replica still answers: little is left to do when it is put in place.
         _incoming.Sync();
     }

@@ -168,8 +168,8 @@ public sealed class CheckpointSpec
             await cluster.StartAsync(node);
             await cluster.WaitUntilAsync("it is said", _ => MemoryLogger.Lines(node.Log).Any(l => l.Contains(whose)));
             Assert.EndsWith(
-                $"{store} cannot be used: it is of {whose}. It is set aside as store.db.damaged, and the whole journal "
-                + "is replayed",
+                $"{store} cannot be used: it belongs to {whose}. Quarantining it as store.db.damaged and replaying "
+                + "the whole journal",
                 Assert.Single(MemoryLogger.Lines(node.Log), l => l.Contains(whose)), StringComparison.Ordinal);
             await cluster.AssertAllEqualAsync();
             Assert.Equal(whose, StoreReader.Head(store + StoreSnapshots.Damaged)!.Replica);
@@ -198,8 +198,8 @@ public sealed class CheckpointSpec
             await node.CrashAsync();
             Assert.Equal(
                 $"{store} is the checkpoint of {whose}, not of {StoreReader.Head(own)!.Replica}, whose journal begins "
-                + $"with fact N. Put its own one back. {JournalFile.HowToStartOver(store)}",
-                Regex.Replace(failure.Message, @"fact \d+", "fact N"));
+                + $"at event N. Restore this node's own checkpoint. {JournalFile.HowToStartOver(store)}",
+                Regex.Replace(failure.Message, @"event \d+", "event N"));
             Assert.Equal(whose, StoreReader.Head(store)!.Replica);
             Assert.Empty(Directory.GetDirectories(node.Data));
         }

@@ -107,7 +107,7 @@ public sealed class DamagedFolderSpec
         await node.CrashAsync();
         Noise(journal, 0, 100);
         var failure = await Assert.ThrowsAnyAsync<NodeFailedException>(() => node.StartAsync());
-        Assert.Contains($"Move the folder {node.Data} away", failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"Move the data directory {node.Data} away", failure.Message, StringComparison.Ordinal);
         Assert.Equal(3, Directory.GetDirectories(node.Data, "damaged-*").Length);
         Assert.DoesNotContain('\n', failure.Message);
         // Nothing was touched.

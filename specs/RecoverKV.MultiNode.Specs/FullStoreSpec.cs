@@ -14,7 +14,7 @@ public sealed class FullStoreSpec : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("quota.memory=16MiB", "the memory of node", "recoverkv.quota.memory")]
+    [InlineData("quota.memory=16MiB", "the memory quota of node", "recoverkv.quota.memory")]
     [InlineData("quota.disk=64MiB", "the disk of node", "is full")]
     public async Task It_refuses_what_adds_data_and_takes_it_again_when_enough_was_deleted(
         string setting, string whose, string which)

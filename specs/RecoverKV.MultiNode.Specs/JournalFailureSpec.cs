@@ -91,7 +91,7 @@ public sealed class JournalFailureSpec
                 TestCluster.Patience);
             Assert.Equal(WriteStatus.Busy, refused?.Answer.Status);
             Assert.Contains(
-                $"the disk of the sequencer, {sequencer.Name}, takes nothing",
+                $"the disk of the sequencer, {sequencer.Name}, is not accepting writes",
                 refused!.Value.Answer.Text, StringComparison.Ordinal);
             foreach (var node in cluster.Nodes)
                 Assert.NotNull((await cluster.ReadAsync(node, "before"))[0]);

@@ -26,7 +26,7 @@ public sealed class LostTailSpec
             "both say what they wait for, and are not ALIVE",
             s => s[lost] is { Mode: NodeMode.Zombie, Reason: { } reason } && Says(reason, lost)
                 && s[away] is { Mode: NodeMode.Ready, Reason: { } missing }
-                && missing.Contains("n2 does not answer", StringComparison.Ordinal));
+                && missing.Contains("n2 is not responding", StringComparison.Ordinal));
 
         await cluster.StartAsync(other);
         Assert.Equal(NodeExit.Restart, await lost.Run!.Completion.WaitAsync(TestCluster.Patience));
@@ -68,7 +68,7 @@ public sealed class LostTailSpec
     }
 
     private static bool Says(string reason, TestNode node) =>
-        reason.StartsWith($"{Path.Combine(node.Data, "journal.db")} ends at fact ", StringComparison.Ordinal);
+        reason.StartsWith($"{Path.Combine(node.Data, "journal.db")} ends at event ", StringComparison.Ordinal);
 
     // What a backup of the file alone has, which leaves the write-ahead log out.
     private static void Save(TestNode node) =>

@@ -44,10 +44,11 @@ public sealed class TlsSpec
         var own = cluster.Tls!.Client;
         foreach (var (tls, why) in new[]
         {
-            (null, "speaks TLS only"),
-            (new TlsOptions { Authority = own.Authority }, "clients must show a certificate"),
-            (stranger, "n1): it is of no authority that is known here"),
-            (stranger with { Authority = own.Authority }, "client): it is of no authority that is known here"),
+            (null, "requires TLS"),
+            (new TlsOptions { Authority = own.Authority }, "requires a client certificate"),
+            (stranger, "n1) was rejected: it is of no authority that is known here"),
+            (stranger with { Authority = own.Authority },
+                "client) was rejected: it is of no authority that is known here"),
         })
         {
             var options = new RecoverKvClientOptions { Tls = tls, ConnectTimeout = TimeSpan.FromSeconds(2) };

@@ -18,8 +18,8 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData("127.0.0.1", "bind.host = \"::\"")]
     public void A_node_that_others_can_reach_does_without_TLS_only_if_that_is_said(string host, string more)
     {
-        Refused("recoverkv.tls.mode is empty", host, more);
-        Refused("recoverkv.tls.mode is empty", host, $"{more}\ntls.mode = \"\"");
+        Refused("recoverkv.tls.mode: expected on or off, got no value", host, more);
+        Refused("recoverkv.tls.mode: expected on or off, got no value", host, $"{more}\ntls.mode = \"\"");
         Assert.False(Load(host, $"{more}\ntls.mode = off").Tls.On);
     }
 
@@ -40,10 +40,12 @@ public sealed class TlsSettingsSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("mode", "yes", "recoverkv.tls.mode is \"yes\": one of on, off is wanted")]
-    [InlineData("client-certificates", "none", "recoverkv.tls.client-certificates is \"none\"")]
+    [InlineData("mode", "yes", "recoverkv.tls.mode: expected on or off, got \"yes\"")]
     [InlineData(
-        "certificate", "", "recoverkv.tls.certificate is empty: the file with the node's certificate is wanted")]
+        "client-certificates", "none",
+        "recoverkv.tls.client-certificates: expected required or optional, got \"none\"")]
+    [InlineData(
+        "certificate", "", "recoverkv.tls.certificate: expected the path of the node's certificate, got no value")]
     [InlineData(
         "certificate", "/no/such.pem", "recoverkv.tls.certificate is \"/no/such.pem\": a file in PEM is wanted")]
     [InlineData("certificate", "/", "recoverkv.tls.certificate is \"/\": a file in PEM is wanted")]
@@ -56,8 +58,8 @@ public sealed class TlsSettingsSpec : IDisposable
 
     [Theory]
     [InlineData(
-        "b", "b", "recoverkv.tls.certificate is", "it is that of b: the name recoverkv://node/a is wanted in it")]
-    [InlineData("client", "client", "recoverkv.tls.certificate is", "it is no node's")]
+        "b", "b", "recoverkv.tls.certificate is", "it was issued for b; expected recoverkv://node/a as the only node")]
+    [InlineData("client", "client", "recoverkv.tls.certificate is", "it is not a node certificate")]
     [InlineData("expired", "expired", "recoverkv.tls.certificate is", "it has expired on 20")]
     [InlineData("early", "early", "recoverkv.tls.certificate is", "it is good from 20")]
     [InlineData("a", "b", "recoverkv.tls.key is", "the private key, in PEM, of the certificate in ")]
@@ -122,8 +124,8 @@ public sealed class TlsSettingsSpec : IDisposable
     public void An_endpoint_that_others_can_reach_does_without_TLS_only_if_that_is_said()
     {
         const string endpoint = "grpc.enabled = on\ngrpc.host = 0.0.0.0";
-        Refused("recoverkv.grpc.tls is empty", "127.0.0.1", endpoint);
-        Refused("recoverkv.grpc.tls is on", "127.0.0.1", $"{endpoint}\ngrpc.tls = on");
+        Refused("recoverkv.grpc.tls: expected on or off, got no value", "127.0.0.1", endpoint);
+        Refused("recoverkv.grpc.tls: expected off, got on", "127.0.0.1", $"{endpoint}\ngrpc.tls = on");
         Assert.False(Load("127.0.0.1", $"{endpoint}\ngrpc.tls = off").Grpc.Tls);
         Assert.False(Load("127.0.0.1", $"{endpoint}\ntls.mode = off").Grpc.Tls);
         Assert.False(Load("127.0.0.1", "grpc.host = 0.0.0.0").Grpc.Tls);

@@ -64,7 +64,7 @@ public sealed class ClientDoorSpec : IAsyncLifetime
             await Task.WhenAny(complaint, Task.Delay(10));
         }
 
-        Assert.Contains("the end of a message", await _complaints.Reader.ReadAsync(), StringComparison.Ordinal);
+        Assert.Contains("did not finish sending", await _complaints.Reader.ReadAsync(), StringComparison.Ordinal);
         Assert.Equal(0, await EndAsync(halting));
 
         var request = new ClusterViewRequest(7);

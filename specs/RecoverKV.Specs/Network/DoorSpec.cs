@@ -144,7 +144,7 @@ public sealed class DoorSpec : IAsyncLifetime
     {
         using var peer = await ConnectAsync();
         await peer.SendAsync(new Knock(Role.Node, From: from, To: "a", Nonce: new byte[nonce]).Encode());
-        await AssertRefusedAsync(peer, "does not greet as nodes do");
+        await AssertRefusedAsync(peer, "invalid peer handshake");
     }
 
     /// <summary>Otherwise a node would prove to one in another's place that it is that other.</summary>
@@ -165,7 +165,7 @@ public sealed class DoorSpec : IAsyncLifetime
     {
         using var peer = await ConnectAsync();
         await peer.SendAsync(new Knock((Role)role, oldest, newest, "b", "a", Nonce).Encode());
-        await AssertRefusedAsync(peer, $"versions {oldest} to {newest}");
+        await AssertRefusedAsync(peer, $"the connecting side supports {oldest} to {newest}");
     }
 
     [Fact]
@@ -260,7 +260,7 @@ public sealed class DoorSpec : IAsyncLifetime
         {
             // As good as known: it is empty.
             await peer.SendAsync(new Knock(Role.Node, From: "b", To: "a", Nonce: Nonce).Encode());
-            await AssertRefusedAsync(peer, "no recoverkv.secret");
+            await AssertRefusedAsync(peer, "recoverkv.secret is not set");
         }
 
         await transport.Shutdown();
@@ -356,8 +356,8 @@ public sealed class DoorSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(new byte[] { 0xff }, "does not answer as a node does")]
-    [InlineData(null, "closes the connection")]
+    [InlineData(new byte[] { 0xff }, "sent an invalid handshake response")]
+    [InlineData(null, "closed the connection")]
     public async Task Who_answers_otherwise_is_not_connected_to(byte[]? answer, string why)
     {
         using var listener = Listen("b");

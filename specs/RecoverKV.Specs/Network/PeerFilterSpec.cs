@@ -70,8 +70,8 @@ public sealed class PeerFilterSpec : IAsyncLifetime
         AssertPasses(AkkaFrames.To("/user/node", AkkaFrames.InTheNameOf("b")));
         AssertPasses(AkkaFrames.To("/user/node#123", AkkaFrames.InTheNameOf("b")));
         foreach (var other in new[] { "a", "bb", "B", "b ", "" })
-            AssertDropped(AkkaFrames.To("/user/node", AkkaFrames.InTheNameOf(other)), $"in the name of '{other}'");
-        AssertDropped(AkkaFrames.To("/user/node", AkkaFrames.Payload(PeerSerializer.Id, "C", [])), "in nobody's name");
+            AssertDropped(AkkaFrames.To("/user/node", AkkaFrames.InTheNameOf(other)), $"to be from '{other}'");
+        AssertDropped(AkkaFrames.To("/user/node", AkkaFrames.Payload(PeerSerializer.Id, "C", [])), "without a sender");
     }
 
     [Theory]
@@ -123,7 +123,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
     public void Orders_and_whatever_else_are_dropped(long serializer, string manifest)
     {
         var payload = AkkaFrames.Payload(serializer, manifest, [1, 2, 3]);
-        var what = $"(of serializer {serializer}, '{manifest}')";
+        var what = $"(serializer {serializer}, manifest '{manifest}')";
         foreach (var path in
             new[] { "/user/node", Daemon, "/system/cluster/heartbeatReceiver", "/remote", "/", "/user" })
             AssertDropped(AkkaFrames.To(path, payload), what);
@@ -134,12 +134,12 @@ public sealed class PeerFilterSpec : IAsyncLifetime
     [Fact]
     public void Messages_between_replicas_are_not_sent_by_a_path_of_names()
     {
-        AssertDropped(AkkaFrames.Select(AkkaFrames.InTheNameOf("b"), "user", "node"), "(of serializer 4103");
+        AssertDropped(AkkaFrames.Select(AkkaFrames.InTheNameOf("b"), "user", "node"), "(serializer 4103");
         // Nor is such a path within another.
         var inner = AkkaFrames.Payload(AkkaFrames.Selections, "", AkkaFrames.Message(
             w => w.Bytes(1, AkkaFrames.Payload(AkkaFrames.ClusterMessages, "HB", []))));
-        AssertDropped(AkkaFrames.Select(inner, "user", "node"), "(of serializer 6");
-        AssertDropped(AkkaFrames.To(Daemon, inner), "(of serializer 6");
+        AssertDropped(AkkaFrames.Select(inner, "user", "node"), "(serializer 6");
+        AssertDropped(AkkaFrames.To(Daemon, inner), "(serializer 6");
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
         AssertDropped([.. Pdu.Heartbeat.ToByteArray(), .. bad], "serializer 16");
         AssertDropped([.. good, .. AkkaFrames.Associate(Peer with { Port = 1 })], "db.example:1");
         AssertDropped([.. good, 3 << 3, 1], "an unknown frame");
-        AssertDropped([.. good, 0x0a], "no message");
+        AssertDropped([.. good, 0x0a], "malformed message");
         AssertPasses([.. good, .. good]);
     }
 
@@ -169,7 +169,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
         byte[] bytes = [.. Header("a", 99), .. Header("b", 3)];
         Assert.Equal("a", PeerCodec.Decode("C", bytes).Header.From.Node.Name);
         AssertDropped(
-            AkkaFrames.To("/user/node", AkkaFrames.Payload(PeerSerializer.Id, "C", bytes)), "in the name of 'a'");
+            AkkaFrames.To("/user/node", AkkaFrames.Payload(PeerSerializer.Id, "C", bytes)), "to be from 'a'");
         AssertPasses(AkkaFrames.To(
             "/user/node", AkkaFrames.Payload(PeerSerializer.Id, "C", [.. Header("b", 99), .. Header("b", 3)])));
     }

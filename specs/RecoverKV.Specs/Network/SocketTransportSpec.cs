@@ -209,7 +209,7 @@ public sealed class SocketTransportSpec : IAsyncLifetime
         var system = ActorSystem.Create("specs");
         _systems.Add(system);
         var failure = Assert.Throws<ConfigurationException>(() => _nodes.Transport(system, "a"));
-        Assert.Contains("Door", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("a RecoverKV node", failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>What a node may say: a heartbeat that has so many bytes.</summary>

@@ -45,8 +45,8 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("b", "c", "recoverkv://node/c is wanted")]
-    [InlineData("client", "b", "it is no node's")]
+    [InlineData("b", "c", "expected recoverkv://node/c")]
+    [InlineData("client", "b", "it is not a node certificate")]
     [InlineData("expired", "b", "it has expired on 20")]
     [InlineData("early", "b", "it is good from 20")]
     [InlineData("self-signed", "b", "it is of no authority that is known here")]
@@ -74,7 +74,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         await peer.SendAsync(new Knock((Role)role, From: "b", To: "a", Nonce: new byte[16]).Encode());
         var welcome = (await peer.WelcomeAsync())!;
         Assert.Equal(0, welcome.Version);
-        Assert.Contains("speaks TLS only", welcome.Refusal, StringComparison.Ordinal);
+        Assert.Contains("requires TLS", welcome.Refusal, StringComparison.Ordinal);
         Assert.Null(await peer.NextAsync());
         await AssertToldOfNobodyAsync();
     }
@@ -136,7 +136,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("c", "recoverkv://node/b is wanted")]
+    [InlineData("c", "expected recoverkv://node/b")]
     [InlineData("expired", "it has expired on 20")]
     [InlineData("self-signed", "it is of no authority")]
     [InlineData("foreign", "it is of no authority")]

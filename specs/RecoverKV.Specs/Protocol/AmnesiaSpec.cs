@@ -114,7 +114,7 @@ public sealed class AmnesiaSpec
     private static void AssertDoubtsItsDisk(CoreKit kit)
     {
         Assert.Equal(NodeMode.Zombie, kit.Mode);
-        Assert.Contains("takes no part until a majority shows", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("out of service until a majority confirms", kit.Trouble, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public sealed class AmnesiaSpec
         var kit = CoreKit.Start(2, 3, [], o => o with { IsSuccessor = true }, incarnation: 5);
         kit.Receive(1, new Canvass(E(1), E(0), E(0))).Exactly(To(1, new CanvassReply(E(1), false, E(0))));
         Assert.DoesNotContain(kit.Wait(3000), Sends<Canvass>);
-        Assert.Contains("begin no new one", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("not help to create a new cluster", kit.Trouble, StringComparison.Ordinal);
         // Where there is a view, it is a replica without one as any other.
         kit.Receive(1, new Canvass(E(2), E(0), E(1))).Exactly(To(1, new CanvassReply(E(2), true, E(0))));
     }

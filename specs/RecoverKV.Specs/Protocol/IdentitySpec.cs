@@ -36,8 +36,8 @@ public sealed class IdentitySpec
             var effects = kit.Receive(From(kit, 1) with { Cluster = Other }, message);
             var warning = Assert.IsType<Effect.Warning>(effects[0]).Text;
             Assert.Equal(
-                "n1#0000 is of store 22222222, n2#0000 of store 11111111: the folder or an address of one of them is "
-                + "another store's, and they take no part in each other",
+                "n1#0000 belongs to cluster 22222222, but n2#0000 belongs to cluster 11111111, so they ignore "
+                + "each other; check the data directories and addresses of both nodes",
                 warning.Replace("00000001", "0000").Replace("00000002", "0000"));
             effects[1..].Exactly(To(1, new Hello([])));
             Assert.Equal(warning, kit.Core.Reason(kit.Now));
@@ -81,7 +81,7 @@ public sealed class IdentitySpec
         {
             var kit = Follower(2, log: 3, view: Ours);
             var effects = kit.Receive(From(kit, 1, 0) with { To = Node(3) }, message);
-            Assert.Contains("takes this node, n2, for n3", Assert.IsType<Effect.Warning>(effects[0]).Text);
+            Assert.Contains("for n3 to this node, n2", Assert.IsType<Effect.Warning>(effects[0]).Text);
             effects[1..].Exactly(To(1, new Hello([])));
         }
     }
@@ -94,7 +94,7 @@ public sealed class IdentitySpec
             "version 1",
             Assert.IsType<Effect.Warning>(kit.Receive(From(kit, 1, 0) with { Version = 1 }, new Unreadable())[0]).Text);
         Assert.Contains(
-            "has the name of this one",
+            "has the same id as this one",
             Assert.IsType<Effect.Warning>(Assert.Single(kit.Receive(From(kit, 2), Beat(1)))).Text);
     }
 
@@ -116,7 +116,8 @@ public sealed class IdentitySpec
         var told = kit.Receive(peer.Core.HeaderTo(Node(2)), Beat(1));
         told.Exactly(To(1, new Hello(mine)));
         var answer = peer.Receive(kit.Core.HeaderTo(Node(1)), told.SentTo(1).Single());
-        Assert.Equal("n2#0000 has recoverkv.frame-size = 4MiB, n1#0000 has 8MiB: it must be the same on all nodes",
+        Assert.Equal(
+            "n2#0000 has recoverkv.frame-size = 4MiB, but n1#0000 has 8MiB; this setting must be the same on all nodes",
             Assert.IsType<Effect.Warning>(answer[0]).Text.Replace("00000001", "0000").Replace("00000002", "0000"));
         var end = kit.Receive(peer.Core.HeaderTo(Node(2)), answer.SentTo(2).Single());
         Assert.Contains("has 4MiB", Assert.IsType<Effect.Warning>(Assert.Single(end)).Text);
@@ -206,7 +207,7 @@ public sealed class IdentitySpec
         // It knows its store by its folder, though the journal is new.
         var kit = CoreKit.Start(1, 3, [], o => o with { Cluster = Own });
         Assert.DoesNotContain(kit.Wait(3000), Sends<Canvass>);
-        Assert.Contains("waits for a node that has store 11111111", kit.Core.Reason(kit.Now));
+        Assert.Contains("waiting for a node that has the data of cluster 11111111", kit.Core.Reason(kit.Now));
         // Neither with those that know of no store nor with those that lost the same one.
         var fresh = From(kit, 2) with { Cluster = Guid.Empty };
         kit.Receive(fresh, new Canvass(E(1), E(0), E(0))).Exactly(To(2, new CanvassReply(E(1), false, E(0))));
@@ -221,9 +222,9 @@ public sealed class IdentitySpec
     {
         var alone = CoreKit.Start(1, 3, Journal(View(4, 1, 1, [1], (1, 1)) with { Cluster = Own }, Batch(1, 1, 2)));
         Assert.Equal(
-            "the data of n1 is of store 11111111, whose nodes are n1, but recoverkv.members has n1, n2, n3: a store's "
-            + "nodes are fixed when it is made. Correct recoverkv.members, "
-            + "or dump this store and load it into a new one",
+            "the data of n1 belongs to cluster 11111111 with the nodes n1, but recoverkv.members lists n1, n2, n3. "
+            + "Membership is fixed when a cluster is created. Correct recoverkv.members, "
+            + "or dump this cluster and load the dump into a new one",
             alone.Core.Reason(alone.Now));
         Assert.Equal(NodeMode.Zombie, alone.Mode);
         Assert.DoesNotContain(alone.Wait(5000), e => e is Effect.Send);
@@ -241,7 +242,7 @@ public sealed class IdentitySpec
     public void R12_a_frame_size_below_that_of_the_store_is_refused()
     {
         var kit = Follower(2, view: Ours with { FrameSize = 8 * 1024 * 1024 });
-        Assert.Contains("it can be raised, not lowered", kit.Core.Reason(kit.Now));
+        Assert.Contains("can be raised but not lowered", kit.Core.Reason(kit.Now));
         Assert.Null(Follower(2, view: Ours with { FrameSize = 1024 }).Core.Reason(kit.Now));
     }
 

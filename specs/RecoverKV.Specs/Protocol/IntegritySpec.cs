@@ -124,7 +124,7 @@ public sealed class IntegritySpec
     [Theory]
     [InlineData("", "", "keys from the first one to the last one")]
     [InlineData("a\nb", "", "keys from 'a?b' to the last one")]
-    [InlineData("", "b", "keys from the first one to below 'b'")]
+    [InlineData("", "b", "keys from the first one up to but excluding 'b'")]
     public void A_slice_is_said_in_one_line(string from, string to, string words)
     {
         ReadOnlyMemory<byte> Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
@@ -140,8 +140,8 @@ public sealed class IntegritySpec
         var mark = Mark(kit, beat.Round, beat.Slice);
         // Of two nobody knows whose is right.
         var warned = Assert.Single(Tells(kit, 3, mark with { Digest = 1 }).OfType<Effect.Warning>());
-        Assert.Contains("the data at uid 4 of n1, n3 is not the same", warned.Text, StringComparison.Ordinal);
-        Assert.Contains("no majority tells whose is right", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("the data at uid 4 differs among n1, n3", warned.Text, StringComparison.Ordinal);
+        Assert.Contains("no majority agrees on one version", kit.Trouble, StringComparison.Ordinal);
         Assert.Equal(default, Agreed(kit));
         Tells(kit, 2, mark, round: beat.Round + 1);
         Assert.Equal(mark, Agreed(kit));
@@ -155,7 +155,7 @@ public sealed class IntegritySpec
         var mark = Mark(kit, beat.Round, beat.Slice);
         var warned = Assert.Single(Tells(kit, 3, mark with { Slice = 1 }).OfType<Effect.Warning>());
         Assert.Contains(
-            "the data at uid 4 (keys from the first one to the last one) of n1, n3", warned.Text,
+            "the data at uid 4 (keys from the first one to the last one) differs among n1, n3", warned.Text,
             StringComparison.Ordinal);
         // What was asked with another round is not compared with it.
         Assert.DoesNotContain(
@@ -171,7 +171,7 @@ public sealed class IntegritySpec
         Assert.Contains(Tells(kit, 3, mark), e => e is Effect.Warning);
         Assert.False(kit.Core.IsSequencer);
         Assert.Equal(NodeMode.Zombie, kit.Mode);
-        Assert.Contains("is not what a majority has", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("differs from that of the majority", kit.Trouble, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class IntegritySpec
         kit.Receive(1, Beat(1, kit.Now, committed: 2) with { Agreed = new DataMark(U(2), 77, 8) });
         Assert.Equal(NodeMode.Alive, kit.Mode);
         Disagrees(kit, Mark(kit, 1) with { Digest = 77 });
-        Assert.Contains("the data at uid 2 is not what a majority has", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("the data at uid 2 differs from that of the majority", kit.Trouble, StringComparison.Ordinal);
 
         var without = View(2, 1, 3, [1, 3], (1, 1), (2, 3));
         kit.Receive(1, new Heartbeat(E(2), 1, U(2), 0, TimeSpan.Zero)).Exactly(
@@ -207,7 +207,7 @@ public sealed class IntegritySpec
         Assert.Equal(healthy.Core.Digest, kit.Core.Digest);
         Disagrees(kit, Mark(healthy, 1, ask.Slice));
         Assert.Contains(
-            "the data at uid 4 (keys from 'k3' to the last one) is not what a majority has", kit.Trouble,
+            "the data at uid 4 (keys from 'k3' to the last one) differs from that of the majority", kit.Trouble,
             StringComparison.Ordinal);
     }
 

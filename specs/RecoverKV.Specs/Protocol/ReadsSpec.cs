@@ -320,7 +320,7 @@ public sealed class ReadsSpec
         var scan = new ScanRequest(1, ReadConsistency.Linearizable, default, 2);
         var reversed = KeyRange.OfBounds("b"u8.ToArray(), "a"u8.ToArray());
         Assert.Equal(
-            (ReadStatus.Invalid, "a range ends before its begin"),
+            (ReadStatus.Invalid, "a range must not end before it starts"),
             (Page(kit, scan with { Range = reversed }).Status, Page(kit, scan with { Range = reversed }).Text));
         // What stands next behind the longest key has a byte more than that.
         var behindTheLongest = KeyRange.Prefix(new byte[kit.Core.Options.MaxKeyBytes + 1]);

@@ -10,7 +10,7 @@ namespace RecoverKV.Specs.Protocol;
 /// always.</summary>
 public sealed class RoomSpec
 {
-    private const string NoMemory = "the memory of n1 is full (recoverkv.quota.memory)";
+    private const string NoMemory = "the memory quota of n1 is used up (recoverkv.quota.memory)";
 
     // Each of the keys that are put here, with a value of two bytes, takes at most so much.
     private const long KeyBytes = 44 + 13 + 2 + 2 + 50;
@@ -81,7 +81,7 @@ public sealed class RoomSpec
         kit.DiskRoom(null, most: 2 * PageUse.MostTimes * KeyBytes).Nothing();
         kit.Submit(Ann, R(2), R(3));
         kit.Submit(Bob, R(4)).Exactly(Refuses(
-            Bob, R(4), WriteStatus.Full, "the disk of n1 is full: a checkpoint with more would not fit"));
+            Bob, R(4), WriteStatus.Full, "the disk of n1 is full: a larger checkpoint would not fit"));
         kit.Submit(Ann, Delete(5));
         var follower = Follower(2, log: 3, committed: 3);
         follower.DiskRoom(null, most: follower.Core.State.FileBytes + 1);
@@ -97,7 +97,7 @@ public sealed class RoomSpec
         kit.DiskRoom(null, most: 100 * PageUse.MostTimes * KeyBytes).Nothing();
         Assert.Null(kit.Trouble);
         kit.DiskRoom(null, most: kit.Core.State.FileBytes - 1).Nothing();
-        Assert.Contains("a checkpoint with more would not fit", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("a larger checkpoint would not fit", kit.Trouble, StringComparison.Ordinal);
     }
 
     /// <summary>What a deletion of many keys leaves in history is given up behind the next revision only.</summary>
@@ -117,7 +117,7 @@ public sealed class RoomSpec
         var ack = Ack(kit, 2, round: 1, contiguous: 42);
         kit.Receive(2, ack with { Lacks = Lack.Memory | Lack.Disk });
         kit.Submit(Ann, R(43)).Exactly(Refuses(
-            Ann, R(43), WriteStatus.Full, "the memory of n2 is full (recoverkv.quota.memory)"));
+            Ann, R(43), WriteStatus.Full, "the memory quota of n2 is used up (recoverkv.quota.memory)"));
         kit.Receive(2, ack with { Lacks = Lack.Disk });
         Assert.DoesNotContain(kit.Submit(Ann, R(43)), e => e is Effect.AnswerWrite);
         kit.Receive(2, ack);
@@ -126,7 +126,7 @@ public sealed class RoomSpec
     }
 
     [Theory]
-    [InlineData(Lack.Memory, "the memory of n2 is full (recoverkv.quota.memory)")]
+    [InlineData(Lack.Memory, "the memory quota of n2 is used up (recoverkv.quota.memory)")]
     [InlineData(Lack.Disk, "the disk of n2 is full")]
     [InlineData(Lack.Memory | Lack.Disk, "the disk of n2 is full")]
     public void An_in_sync_member_without_room_counts(Lack lack, string reason)
@@ -153,7 +153,7 @@ public sealed class RoomSpec
         Assert.Equal(Lack.Memory, Told(kit));
         kit.DiskRoom("1 MiB is left").Nothing();
         Assert.Equal(Lack.Memory | Lack.Disk, Told(kit));
-        Assert.Equal("has no room on its disk: 1 MiB is left", kit.Trouble);
+        Assert.Equal("its disk is full: 1 MiB is left", kit.Trouble);
     }
 
     private static Lack Told(CoreKit kit) =>

@@ -56,7 +56,7 @@ public sealed class TransfersSpec
         Assert.DoesNotContain(kit.Wait(40_000), Sends<FetchState>);
         Take(kit).Exactly(new Effect.TakeState(U(7), false, Chunk(At("d"))), Asks(1, 6, At("d")));
         Assert.Contains(
-            "takes the state at uid 7 from n1: 0 of 3 keys, 0 %, 0.0 MB", kit.Trouble, StringComparison.Ordinal);
+            "receiving the state at uid 7 from n1: 0 of 3 keys, 0 %, 0.0 MB", kit.Trouble, StringComparison.Ordinal);
         kit.Receive(1, Page(6, null)).Nothing();
         Take(kit).Exactly(new Effect.TakeState(U(7), false, Chunk(null)));
         var install = Assert.IsType<Effect.InstallState>(Assert.Single(Take(kit)));
@@ -193,7 +193,7 @@ public sealed class TransfersSpec
         kit.Receive(1, Page(4, At("c")));
         kit.Receive(1, Page(5, At("d"))).Nothing();
         Assert.Empty(Take(kit, isWritten: false));
-        Assert.Contains("could not be written here", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("could not be written to disk", kit.Trouble, StringComparison.Ordinal);
         // Meanwhile somebody may have the entries again.
         var begun = kit.Now;
         for (var asked = 0; ; asked++)

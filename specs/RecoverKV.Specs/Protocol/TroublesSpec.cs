@@ -16,11 +16,11 @@ public sealed class TroublesSpec
         // Epoch 1 was made once more, by another sequencer.
         kit.Receive(3, new Synchronize(E(3), View(1, 3, 3, [1, 3], (1, 1)), U(4), Node(3))).Nothing();
         Assert.Equal(U(5), kit.Core.Contiguous);
-        Assert.Contains("with different writes", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("have different writes", kit.Trouble, StringComparison.Ordinal);
     }
 
     private const string Full = "the disk is full";
-    private const string SequencersDisk = "the disk of the sequencer, n1, takes nothing: the disk is full";
+    private const string SequencersDisk = "the disk of the sequencer, n1, is not accepting writes: the disk is full";
 
     private static ProtocolOptions Impatient(ProtocolOptions options) =>
         options with { SilenceLimit = Ms(300), BatchRequests = 1, BatchesInFlight = 1 };
@@ -35,7 +35,7 @@ public sealed class TroublesSpec
         kit.Submit(Bob, R(4)).Exactly(Refuses(Bob, R(4), WriteStatus.Busy, SequencersDisk));
         // A retry of what is under way only changes who gets the answer.
         kit.Submit(Bob, R(2)).Nothing();
-        Assert.Equal("its disk takes nothing for now: the disk is full", kit.Trouble);
+        Assert.Equal("its disk is not accepting writes: the disk is full", kit.Trouble);
 
         kit.DiskTrouble(null);
         Assert.Null(kit.Trouble);
@@ -97,9 +97,10 @@ public sealed class TroublesSpec
         var refused = kit.RunUntil(e => e is Effect.AnswerWrite, contiguous: 1, 2, 3)
             .OfType<Effect.AnswerWrite>().Single();
         Assert.Equal(
-            Text.Of(Refuses(Ann, R(3), WriteStatus.Busy, "the disks of n2, n3 take nothing")),
+            Text.Of(Refuses(Ann, R(3), WriteStatus.Busy, "the disks of n2, n3 are not accepting writes")),
             Text.Of((Effect)refused));
-        kit.Submit(Bob, R(4)).Exactly(Refuses(Bob, R(4), WriteStatus.Busy, "the disks of n2, n3 take nothing"));
+        kit.Submit(Bob, R(4))
+            .Exactly(Refuses(Bob, R(4), WriteStatus.Busy, "the disks of n2, n3 are not accepting writes"));
 
         kit.Receive(2, Appended(2, 2));
         Assert.Contains(Text.Of(Answers(Ann, 2)), kit.Receive(3, Appended(2, 2)).Select(Text.Of));
@@ -121,7 +122,7 @@ public sealed class TroublesSpec
                 kit.Receive(3, new CanvassReply(canvass.Epoch, false, E(1)));
         }
 
-        Assert.Equal("there is no majority of the members: n1 does not answer, n3 does not vote for it", kit.Trouble);
+        Assert.Equal("no quorum: n1 is not responding, n3 does not vote for this node", kit.Trouble);
         kit.Receive(1, Beat(1));
         Assert.Null(kit.Trouble);
     }
@@ -142,9 +143,9 @@ public sealed class TroublesSpec
             }
         }
 
-        Assert.Contains("n3 has another disk than it had", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("n3 has lost or replaced its data directory", kit.Trouble, StringComparison.Ordinal);
         Assert.Equal(
-            pointsToIt, kit.Trouble!.Contains("`recoverkv rescue` makes a new store", StringComparison.Ordinal));
+            pointsToIt, kit.Trouble!.Contains("`recoverkv rescue` creates a new cluster", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -159,7 +160,7 @@ public sealed class TroublesSpec
         kit.Wait(1100);
         Assert.StartsWith(
             "no sequencer can be elected: writes up to uid 3 were committed, "
-            + "but n1 has them up to 2, n3 has them up to 1. ",
+            + "but n1 has them only up to 2, n3 has them only up to 1. ",
             kit.Trouble, StringComparison.Ordinal);
     }
 
@@ -168,14 +169,14 @@ public sealed class TroublesSpec
     {
         var kit = Follower(2, log: 3);
         kit.Receive(3, Beat(1)).Exactly(To(3, new Refuse(E(1), E(1))));
-        Assert.StartsWith("n3 and this node know epoch 1 with different writes", kit.Trouble, StringComparison.Ordinal);
+        Assert.StartsWith("n3 and this node have different writes for epoch 1", kit.Trouble, StringComparison.Ordinal);
 
         var other = Sequencer(log: 3);
         other.Receive(2, new Refuse(E(2), E(1)));
         Assert.Null(other.Trouble);
         other.Receive(2, new Refuse(E(2), E(2))).Nothing();
         Assert.StartsWith(
-            "n2 and this node know epoch 2 with different writes", other.Trouble, StringComparison.Ordinal);
+            "n2 and this node have different writes for epoch 2", other.Trouble, StringComparison.Ordinal);
     }
 
     public static TheoryData<View> OtherHistories => new(
@@ -195,7 +196,7 @@ public sealed class TroublesSpec
         var kit = CoreKit.Start(2, 3, [.. Journal(View1(), Batch(1, 1, 2)), .. Journal(own, Batch(4, 3, 5))]);
         kit.Receive(1, new Commit(E(4), U(4)));
         kit.Receive(1, new InstallView(other)).Exactly(To(1, new Refuse(other.Epoch, other.Epoch)));
-        Assert.Contains("with different writes", kit.Trouble, StringComparison.Ordinal);
+        Assert.Contains("have different writes", kit.Trouble, StringComparison.Ordinal);
         Assert.Equal(U(5), kit.Core.Contiguous);
 
         // One whose history does not reach back to the first uid says nothing of it.

@@ -70,7 +70,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
             .WaitAsync(Patience);
         await removed;
         while (warnings.Reader.TryRead(out var warning))
-            Assert.DoesNotContain("dropped", ((Warning)warning).Message.ToString(), StringComparison.Ordinal);
+            Assert.DoesNotContain("dropped", ((Warning)warning).Message.ToString(), StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>The other node is the spec, which sees all that comes.</summary>
@@ -181,7 +181,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         var filter = new PeerFilter("node1", _members["node1"], c => complaints.Add(c));
         var next = peer.NextAsync();
         var wanted = new[] { AkkaFrames.Json, 2, 3, AkkaFrames.Misc, AkkaFrames.SystemMessages }
-            .Select(id => $"(of serializer {id},");
+            .Select(id => $"(serializer {id},");
         using var limit = new CancellationTokenSource(Patience);
         while (!wanted.All(w => complaints.Any(c => c.Contains(w, StringComparison.Ordinal))))
         {

@@ -62,7 +62,8 @@ public sealed class FoundDifferencesSpec
     public void A_watch_of_a_range_without_keys_is_refused()
     {
         string? Check(KeyRange range) => _state.Check(new WatchRequest(1, range));
-        Assert.Contains("no key", Check(KeyRange.Between("a", "a")), StringComparison.Ordinal);
+        Assert.Contains(
+            "range of a watch must not be empty", Check(KeyRange.Between("a", "a")), StringComparison.Ordinal);
         Assert.Contains("empty", Check(KeyRange.Only(default)), StringComparison.Ordinal);
         Assert.Null(Check(KeyRange.Only("a")));
         Assert.Null(Check(KeyRange.All));

@@ -54,7 +54,7 @@ public sealed class RequestLimitsSpec
         var wrong = (Limits with { Transaction = 10 }).Check(
             WriteRequestCodec.Create(1, 1, 0, [], command: transaction));
         return wrong is null ? false
-            : wrong == "a transaction changes a key twice" ? true
+            : wrong == "a transaction must not change a key twice" ? true
             : throw new FormatException(wrong);
     }
 
@@ -63,7 +63,7 @@ public sealed class RequestLimitsSpec
     {
         var read = ARead(KeyRange.All);
         Assert.Null(Check(read, read, read));
-        Assert.Contains("at most 3 conditions, or operations", Check(read, read, read, read), StringComparison.Ordinal);
+        Assert.Contains("exceed 3 conditions or operations", Check(read, read, read, read), StringComparison.Ordinal);
         Assert.Null(Check(new Transaction([.. Enumerable.Repeat(Condition.Exists("k"), 3)], [read], [read, read])));
         Assert.NotNull(Check(new Transaction([.. Enumerable.Repeat(Condition.Exists("k"), 4)], [], [])));
         Assert.Null(Check(Nested(read, read)));
@@ -82,28 +82,29 @@ public sealed class RequestLimitsSpec
 
         var put = APut("k");
         RefusedPut("a key must not be empty", put with { Key = default });
-        RefusedPut("a key has at most 10 bytes, this one has 11", APut(new string('k', 11)));
-        RefusedPut("a value has at most 20 bytes, this one has 21", APut("k", new string('v', 21)));
-        RefusedPut("a value is given, and to be kept", put with { KeepValue = true });
-        RefusedPut("a lease is given, and to be kept", put with { KeepLease = true, Lease = 7 });
-        RefusedPut("a lease is given, and to be kept", put with { KeepLease = true, TimeToLive = 7 });
-        RefusedPut("the id of a lease is above 0", put with { Lease = -4097 });
-        RefusedPut("a key has a lease or a time to live", put with { Lease = 7, TimeToLive = 7 });
-        RefusedPut("a time to live is 1 to 9000000000000 milliseconds", put with { TimeToLive = -1 });
+        RefusedPut("a key must not exceed 10 bytes, got 11", APut(new string('k', 11)));
+        RefusedPut("a value must not exceed 20 bytes, got 21", APut("k", new string('v', 21)));
+        RefusedPut("a put cannot both set a value and keep the current one", put with { KeepValue = true });
+        RefusedPut("a put cannot both set a lease and keep", put with { KeepLease = true, Lease = 7 });
+        RefusedPut("a put cannot both set a lease and keep", put with { KeepLease = true, TimeToLive = 7 });
+        RefusedPut("a lease id must be positive", put with { Lease = -4097 });
+        RefusedPut("a put cannot have both a lease and a time to live", put with { Lease = 7, TimeToLive = 7 });
+        RefusedPut("a time to live must be 1 to 9000000000000 milliseconds", put with { TimeToLive = -1 });
         Refused("a key must not be empty", Then(ARead(KeyRange.Only(""))));
-        Refused("a bound of a range has at most 10 bytes", Then(ADelete(KeyRange.Only(new string('k', 11)))));
-        Refused("a range ends before its begin", Then(ARead(KeyRange.OfBounds("b"u8.ToArray(), "a"u8.ToArray()))));
+        Refused("a range bound must not exceed 10 bytes", Then(ADelete(KeyRange.Only(new string('k', 11)))));
+        Refused(
+            "a range must not end before it starts", Then(ARead(KeyRange.OfBounds("b"u8.ToArray(), "a"u8.ToArray()))));
         Refused("a revision or limit is negative", Then(ARead(KeyRange.All, -1)));
         Refused("a revision or limit is negative", Then(
             new TransactionOperation.Read(new RangeQuery { Limit = -1 })));
         Refused("a key must not be empty", new Transaction([Condition.Exists("")], [], []));
-        Refused("a key has at most 10 bytes", new Transaction([], [], [Nested(APut(new string('k', 11)))]));
-        Refused("the id of a lease is above 0", new GrantLease(-1, 1000));
-        Refused("the id of a lease is above 0", new RevokeLease(0));
-        Refused("a time to live is 1 to 9000000000000 milliseconds", new GrantLease(1, 0));
-        Refused("a time to live is 1 to 9000000000000 milliseconds", new GrantLease(1, 9_000_000_000_001));
-        Refused("there are no revisions below 1", new Compact(0));
-        Refused("only the sequencer says that leases were not kept alive", new EndLeases([(1, 2)]));
+        Refused("a key must not exceed 10 bytes", new Transaction([], [], [Nested(APut(new string('k', 11)))]));
+        Refused("a lease id must be positive", new GrantLease(-1, 1000));
+        Refused("a lease id must be positive", new RevokeLease(0));
+        Refused("a time to live must be 1 to 9000000000000 milliseconds", new GrantLease(1, 0));
+        Refused("a time to live must be 1 to 9000000000000 milliseconds", new GrantLease(1, 9_000_000_000_001));
+        Refused("a revision must be at least 1", new Compact(0));
+        Refused("only the sequencer can expire leases", new EndLeases([(1, 2)]));
         Assert.Null(Check(new GrantLease(0, 9_000_000_000_000)));
         Assert.Null(Check(APut(new string('k', 10), new string('v', 20))));
     }
@@ -115,11 +116,11 @@ public sealed class RequestLimitsSpec
             Limits.Check(WriteRequestCodec.Create(1, 1, 0, operations));
         var add = new WriteOperation(OperationKind.Increment, "n", "1"u8.ToArray());
         Assert.Null(Check(add, add with { Key = "m" }, new WriteOperation(OperationKind.Put, "k", default)));
-        Assert.Equal("a counter is changed twice in one write", Check(add, add));
+        Assert.Equal("a write must not change a counter twice", Check(add, add));
         Assert.Equal(
-            "a counter is changed twice in one write",
+            "a write must not change a counter twice",
             Check(new WriteOperation(OperationKind.Delete, "n", default), add));
-        Assert.Equal("what is to be added is no number of 64 bits", Check(add with { Value = "one"u8.ToArray() }));
-        Assert.Equal("an operation is of unknown kind", Check(add with { Kind = (OperationKind)9 }));
+        Assert.Equal("the increment is not a 64-bit integer", Check(add with { Value = "one"u8.ToArray() }));
+        Assert.Equal("unknown operation kind", Check(add with { Kind = (OperationKind)9 }));
     }
 }

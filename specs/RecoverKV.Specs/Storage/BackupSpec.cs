@@ -116,9 +116,9 @@ public sealed class BackupSpec : IDisposable
         Directory.CreateDirectory(Restored);
         Directory.CreateSymbolicLink(Path.Combine(Restored, "node1"), _folder.File("nowhere"));
         var refused = Assert.Throws<BadBackupException>(() => Backup.Restore(File, Restored, ["node1"]));
-        Assert.Contains("is a link to", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("is a symbolic link to", refused.Message, StringComparison.Ordinal);
         refused = Assert.Throws<BadBackupException>(() => Backup.Verify(Restored));
-        Assert.Contains("is a folder", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("is a directory", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class BackupSpec : IDisposable
                 "replica-n1", Cluster, _totals, LogBase.None with { Applied = _state.Applied }));
         }
 
-        Refused("is the checkpoint of replica-n1, and no backup");
+        Refused("is the checkpoint of replica-n1, not a backup");
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class BackupSpec : IDisposable
         Directory.CreateDirectory(Path.Combine(Restored, "b"));
         System.IO.File.WriteAllText(Path.Combine(Restored, "b", "identity"), "x");
         var error = Assert.Throws<BadBackupException>(() => Backup.Restore(File, Restored, ["a", "b"]));
-        Assert.Contains("has data", error.Message, StringComparison.Ordinal);
+        Assert.Contains("already contains data", error.Message, StringComparison.Ordinal);
         Assert.Equal(["b"], Directory.GetDirectories(Restored).Select(Path.GetFileName));
         // Empty folders are no data, nor is what a restore left that was killed.
         System.IO.File.Delete(Path.Combine(Restored, "b", "identity"));
@@ -202,7 +202,7 @@ public sealed class BackupSpec : IDisposable
         System.IO.File.WriteAllBytes(File, []);
         Refused("damaged");
         System.IO.File.Delete(File);
-        Refused("there is no such file");
+        Refused("no such file");
     }
 
     [Fact]
@@ -216,17 +216,17 @@ public sealed class BackupSpec : IDisposable
             Assert.Throws<BadBackupException>(() => Backup.Finish(file, Info with { At = U(3) }));
         }
 
-        Refused("not whole");
+        Refused("is incomplete");
     }
 
     [Theory]
-    [InlineData("PRAGMA user_version = 4", "of another build")]
-    [InlineData("PRAGMA application_id = 1", "is no backup")]
-    [InlineData("DELETE FROM blocks WHERE start > x''", " keys of 300")]
+    [InlineData("PRAGMA user_version = 4", "an incompatible version")]
+    [InlineData("PRAGMA application_id = 1", "is not a RecoverKV backup")]
+    [InlineData("DELETE FROM blocks WHERE start > x''", " of 300 keys")]
     [InlineData("UPDATE blocks SET records = CAST(replace(records, 'k3', 'kx') AS BLOB)", "damaged")]
     [InlineData("UPDATE sessions SET used = used + 1", "damaged")]
     [InlineData("UPDATE checkpoint SET uid = uid + 1, log = zeroblob(30)", "damaged")]
-    [InlineData("DELETE FROM checkpoint", "not whole")]
+    [InlineData("DELETE FROM checkpoint", "is incomplete")]
     [InlineData("DROP TABLE blocks", "damaged")]
     [InlineData("UPDATE checkpoint SET replica = 'replica-n1'", "damaged")]
     public void One_that_was_altered_is_refused(string change, string says)

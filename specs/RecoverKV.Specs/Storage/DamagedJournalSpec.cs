@@ -219,7 +219,7 @@ public sealed class DamagedJournalSpec : IDisposable
         Assert.NotNull(error);
         Assert.Contains($"{Journal} is damaged", error.Message, StringComparison.Ordinal);
         Assert.Contains(says, error.Message, StringComparison.Ordinal);
-        Assert.Contains($"Move the folder {_folder.Path} away", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"Move the data directory {_folder.Path} away", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
     }
 }

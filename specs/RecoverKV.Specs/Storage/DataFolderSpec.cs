@@ -20,7 +20,7 @@ public sealed class DataFolderSpec : IDisposable
         using var folder = new TemporaryFolder();
         File.WriteAllText(Path.Combine(folder.Path, StoreFile.Name), "x");
         var refused = Assert.Throws<NodeFailedException>(() => DataFolder.Open(folder.Path, new NodeId("n1")));
-        Assert.Contains("is there, but", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("exists, but", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public sealed class DataFolderSpec : IDisposable
         var before = Directory.GetFileSystemEntries(_folder.Path).Order().ToArray();
         var refused = Assert.Throws<NodeFailedException>(
             () => DataFolder.Open(_folder.Path, Node, setDamagedAside: true));
-        Assert.StartsWith($"{_folder.File(name)} is a folder", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"{_folder.File(name)} is a directory", refused.Message, StringComparison.Ordinal);
         Assert.Equal(before, Directory.GetFileSystemEntries(_folder.Path).Order());
     }
 
@@ -115,7 +115,7 @@ public sealed class DataFolderSpec : IDisposable
     {
         Make();
         File.WriteAllBytes(_folder.File(JournalFile.Name), []);
-        Refused("journal.db is damaged: it is empty", "Move the folder");
+        Refused("journal.db is damaged: it is empty", "Move the data directory");
         using var folder = DataFolder.Open(_folder.Path, Node, setDamagedAside: true);
         Assert.True(folder is { IsNew: true, IsSuccessor: true });
         Assert.Contains("it is empty", folder.Notice, StringComparison.Ordinal);
@@ -167,7 +167,7 @@ public sealed class DataFolderSpec : IDisposable
     {
         Make();
         var error = Assert.ThrowsAny<NodeFailedException>(() => DataFolder.Open(_folder.Path, new NodeId("node2")));
-        Assert.Contains("of the node node1, not of node2", error.Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to node node1, not to node2", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class DataFolderSpec : IDisposable
     {
         await JournalHarness.WriteAsync(_folder.Path, JournalHarness.Entries(1, 1));
         File.Delete(_folder.File("identity"));
-        Refused("identity is missing", "Move the folder");
+        Refused("identity is missing", "Move the data directory");
         Assert.True(File.Exists(_folder.File("journal.db")));
     }
 
@@ -191,7 +191,7 @@ public sealed class DataFolderSpec : IDisposable
     {
         Make();
         File.Delete(_folder.File("journal.db"));
-        Refused("journal.db is missing", "Move the folder");
+        Refused("journal.db is missing", "Move the data directory");
     }
 
     [Theory]
@@ -203,7 +203,7 @@ public sealed class DataFolderSpec : IDisposable
     {
         Make();
         File.WriteAllText(_folder.File("identity"), text);
-        Untouched(Node, "identity is damaged", "nobody knows whose", "Move the folder");
+        Untouched(Node, "identity is damaged", "unknown which node", "Move the data directory");
     }
 
     [Theory]
@@ -260,9 +260,9 @@ public sealed class DataFolderSpec : IDisposable
     {
         MakeUsed();
         SetIdentity(text);
-        Untouched(new NodeId("node2"), "of the node node1, not of node2");
+        Untouched(new NodeId("node2"), "belongs to node node1, not to node2");
         File.WriteAllText(_folder.File("journal.db"), new string('x', 8192));
-        Untouched(Node, "identity is", "nobody knows whose", "Move the folder");
+        Untouched(Node, "identity is", "unknown which node", "Move the data directory");
     }
 
     [Fact]
@@ -272,7 +272,7 @@ public sealed class DataFolderSpec : IDisposable
         SetIdentity(null);
         File.WriteAllText(_folder.File("journal.db"), "");
         File.WriteAllText(_folder.File("store.db"), "whatever it has");
-        Untouched(Node, "identity is missing", "nobody knows whose");
+        Untouched(Node, "identity is missing", "unknown which node");
     }
 
     [Fact]
@@ -280,7 +280,7 @@ public sealed class DataFolderSpec : IDisposable
     {
         MakeUsed();
         SetIdentity("recoverkv-data 3\nwhatever it has\n");
-        Untouched(Node, "identity is of a newer version");
+        Untouched(Node, "identity was written by a newer version");
     }
 
     [Fact]
@@ -290,7 +290,7 @@ public sealed class DataFolderSpec : IDisposable
         MakeUsed();
         SetIdentity(null);
         File.CreateSymbolicLink(_folder.File("identity"), _folder.File("identity"));
-        Untouched(Node, "cannot be used");
+        Untouched(Node, "Cannot use the data directory");
     }
 
     [Fact]
@@ -309,7 +309,7 @@ public sealed class DataFolderSpec : IDisposable
         using var other = new TemporaryFolder();
         using (DataFolder.Open(other.Path, Node)) { }
         File.Copy(other.File("identity"), _folder.File("identity"), overwrite: true);
-        Refused("of another replica", "Move the folder");
+        Refused("does not belong to the replica", "Move the data directory");
     }
 
     [Fact]
@@ -338,7 +338,7 @@ public sealed class DataFolderSpec : IDisposable
             Assert.ThrowsAny<NodeFailedException>(() => DataFolder.Open(_folder.File("file"), Node)).Message,
             StringComparison.Ordinal);
         var below = Assert.ThrowsAny<NodeFailedException>(() => DataFolder.Open(_folder.File("file", "below"), Node));
-        Assert.Contains("cannot be used", below.Message, StringComparison.Ordinal);
+        Assert.Contains("Cannot use the data directory", below.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', below.Message);
     }
 

@@ -31,7 +31,7 @@ public sealed class DiskRoomSpec : IDisposable
         File("retired-1/journal.db", 22 * MiB);
         Assert.Null(room.Look(0));
         // A checkpoint may take the size of its file twice: in its log, and there.
-        Assert.Equal("2 MiB of recoverkv.quota.disk are left, and checkpoints may take 3 MiB", room.Look(MiB));
+        Assert.Equal("2 MiB of recoverkv.quota.disk are left, and checkpoints may need 3 MiB", room.Look(MiB));
         // What the file has already it does not take once more; but all of it may change.
         System.IO.File.Delete(Path.Combine(_folder.Path, "retired-1", "journal.db"));
         File("store.db", 11 * MiB);

@@ -127,7 +127,7 @@ public sealed class JournalSpec : IDisposable
 
         await using var node = JournalHarness.Start(_folder.Path);
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => node.Recovered);
-        Assert.Contains("event 9 is of an earlier run", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("event 9 was written by an earlier run", failure.Message, StringComparison.Ordinal);
         Assert.NotNull(JournalFile.Damage(_folder.File("journal.db"), failure));
     }
 

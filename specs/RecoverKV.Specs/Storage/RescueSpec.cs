@@ -138,9 +138,9 @@ public sealed class RescueSpec : IDisposable
         Fact[] facts = [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20)];
         string[] all = [.. new[] { 1, 2, 3 }.Select(n => Folder(n, facts, checkpointOf: n - 1))];
         Assert.Equal(all[0], Rescued(all).From);
-        Says($"{all[1]}: n2, store {Store:D}, in-sync in view 1, epoch 1 promised, ");
+        Says($"{all[1]}: n2, cluster {Store:D}, in-sync in view 1, epoch 1 promised, ");
         Says("committed 20, uids up to 40, 39 keys");
-        Says("nothing is missing that was acknowledged");
+        Says("no acknowledged write is missing");
         Assert.Equal(5, _lines.Count);
         Has(40);
     }
@@ -169,9 +169,9 @@ public sealed class RescueSpec : IDisposable
     public void One_whole_folder_has_all_that_was_acknowledged_in_its_view_and_tells_nothing_of_later_ones()
     {
         Rescued(Folder(3, [Accepted(First), Entries(1, 1, 20, 10)]));
-        Says("nothing is known to be missing");
-        Says("whether there was a later view than 1, with writes that are missing here");
-        Says("whole folders of 1 more of n1, n2 would tell");
+        Says("no write is known to be missing");
+        Says("whether there was a view after 1 whose writes are missing");
+        Says("intact data directories from 1 more of n1, n2");
         Has(20);
     }
 
@@ -183,10 +183,11 @@ public sealed class RescueSpec : IDisposable
         // Its entries have a gap.
         var three = Folder(3, [Accepted(First), Entries(1, 1, 10, 10), Entries(1, 36, 40, 35)]);
         Assert.Equal(two, Rescued(one, two, three).From);
-        Says($"{three} knows that uids up to 35 were committed; ");
-        Says("the best folder has them up to 30: 5 writes are missing");
-        Says($"{three} had uids up to 40, and those behind 35 cannot be used");
-        NeverSays("nothing is");
+        Says($"{three} records that uids up to 35 were committed, ");
+        Says("the best data directory has them only up to 30: 5 writes are missing");
+        Says($"{three} had uids up to 40, but those after 35 are unusable");
+        NeverSays("no acknowledged write is missing");
+        NeverSays("no write is known");
         Has(30);
     }
 
@@ -197,7 +198,8 @@ public sealed class RescueSpec : IDisposable
         var one = Folder(1, [Accepted(First), Entries(1, 1, 40, 10)]);
         var three = Folder(3, [Accepted(First), Entries(1, 1, 10, 10), Accepted(Second(25))]);
         Assert.Equal(one, Rescued(one, three).From);
-        Says($"{one}: n1, store {Store:D}, in-sync in view 1, epoch 1 promised, committed 10, uids up to 24, 23 keys");
+        Says(
+            $"{one}: n1, cluster {Store:D}, in-sync in view 1, epoch 1 promised, committed 10, uids up to 24, 23 keys");
         Has(24);
     }
 
@@ -207,7 +209,7 @@ public sealed class RescueSpec : IDisposable
         var three = Folder(
             3, [Accepted(First), Entries(1, 1, 10, 10), Accepted(Second(25)), new Promised(E(4), Node(2))]);
         Rescued(three);
-        Says("view 2 began with uids up to 24, the best folder has them up to 10");
+        Says("view 2 began with uids up to 24, but the best data directory has them only up to 10");
         Says($"{three} has promised epoch 4");
         Has(10);
     }
@@ -242,14 +244,15 @@ public sealed class RescueSpec : IDisposable
             return;
         }
 
-        Says($"{JournalFile.Name} cannot be used behind fact ");
+        Says($"{JournalFile.Name} cannot be used after event ");
         if (what == "file")
         {
             Assert.InRange(rescued.Backup.At.Value, 1, 399);
             return;
         }
 
-        Says("knows that uids up to 390 were committed; the best folder has them up to 100: 290 writes are missing");
+        Says("records that uids up to 390 were committed, but the best data directory has "
+            + "them only up to 100: 290 writes are missing");
         Has(100);
     }
 
@@ -267,11 +270,11 @@ public sealed class RescueSpec : IDisposable
         var one = Folder(1, [Accepted(First), Entries(1, 1, 10), Entries(1, 11, 20, 10), Entries(1, 21, 30, 20)]);
         Execute(JournalOf(one), "UPDATE journal SET message = zeroblob(20) WHERE sequence_number = 3");
         Rescued(one);
-        Says("cannot be used behind fact 2 of 4: The checksum of an event is wrong");
-        Says($"{one} knows that uids up to 20 were committed; ");
-        Says("the best folder has them up to 10: 10 writes are missing");
-        Says("had uids up to 30, and those behind 20 cannot be used");
-        Says("no in-sync member of view 1 (n1, n2, n3) is here with a whole folder");
+        Says("cannot be used after event 2 of 4: A journal event has a wrong checksum");
+        Says($"{one} records that uids up to 20 were committed, ");
+        Says("the best data directory has them only up to 10: 10 writes are missing");
+        Says("had uids up to 30, but those after 20 are unusable");
+        Says("no intact data directory of an in-sync member of view 1 (n1, n2, n3) was given");
         Has(10);
     }
 
@@ -305,7 +308,7 @@ public sealed class RescueSpec : IDisposable
     public void A_checkpoint_whose_history_alone_is_damaged_counts_without_it(string damage)
     {
         var rescued = Rescued(WithDamagedHistory(Entries(1, 41, 50, 40), damage));
-        Says($"the history of {StoreFile.Name} cannot be used, and is given up: ");
+        Says($"the key history in {StoreFile.Name} is unusable and is discarded: ");
         Assert.Equal(rescued.Backup.Totals.Revision, rescued.Backup.Totals.Compacted);
         Has(50);
     }
@@ -326,7 +329,7 @@ public sealed class RescueSpec : IDisposable
         var rescued = Rescued(WithDamagedHistory(new EntriesAppended(new Batch(E(1), U(41), [request]), U(40))));
 
         Assert.Equal((U(last), last - 1), (rescued.Backup.At, rescued.Backup.Totals.Keys));
-        if (last == 40) Says("cannot be used behind fact 3 of 4: a transaction in it reads history");
+        if (last == 40) Says("cannot be used after event 3 of 4: a transaction in it reads the key history");
     }
 
     [Fact]
@@ -352,8 +355,8 @@ public sealed class RescueSpec : IDisposable
     public void Of_a_whole_folder_that_was_not_in_sync_nobody_is_told_that_nothing_is_known_to_be_missing()
     {
         Rescued(Folder(1, [Accepted(First), Entries(1, 1, 20, 20), Accepted(Second(21))]));
-        Says("more may have been acknowledged behind uid 20");
-        NeverSays("nothing is known");
+        Says("writes that were acknowledged after uid 20 are missing");
+        NeverSays("no write is known");
     }
 
     [Fact]
@@ -363,8 +366,8 @@ public sealed class RescueSpec : IDisposable
         File.Delete(Path.Combine(one, JournalFile.Name));
         Rescued(one);
         Says($"{JournalFile.Name} is missing");
-        Says("no in-sync member of view 1 (n1, n2, n3) is here with a whole folder");
-        Assert.DoesNotContain(_lines, l => l.Contains("nothing is known", StringComparison.Ordinal));
+        Says("no intact data directory of an in-sync member of view 1 (n1, n2, n3) was given");
+        Assert.DoesNotContain(_lines, l => l.Contains("no write is known", StringComparison.Ordinal));
         Has(20);
     }
 
@@ -385,11 +388,12 @@ public sealed class RescueSpec : IDisposable
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 30)]);
         Execute(JournalOf(one), "DELETE FROM journal WHERE sequence_number < 3");
-        Refused<BadBackupException>("none of the folders has a write that can be used", one);
-        Says("it begins with fact 3, and needs its checkpoint");
+        Refused<BadBackupException>("none of the data directories contains a usable write", one);
+        Says("it begins at event 3 and needs its checkpoint");
         var two = Folder(2, [Accepted(First), Entries(1, 1, 25, 10)]);
         Assert.Equal(two, Rescued(one, two).From);
-        Says($"{one} knows that uids up to 30 were committed; the best folder has them up to 25: 5 writes are missing");
+        Says($"{one} records that uids up to 30 were committed, but the best data directory has "
+            + "them only up to 25: 5 writes are missing");
         Has(25);
     }
 
@@ -399,8 +403,8 @@ public sealed class RescueSpec : IDisposable
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20, 10), Entries(1, 21, 40, 20)]);
         Execute(JournalOf(one), "DELETE FROM journal WHERE sequence_number = 3");
         Rescued(one);
-        Says($"{JournalFile.Name} ends at fact 2, and had 3");
-        Says("no in-sync member of view 1 (n1, n2, n3) is here with a whole folder");
+        Says($"{JournalFile.Name} ends at event 2, but it had reached event 3");
+        Says("no intact data directory of an in-sync member of view 1 (n1, n2, n3) was given");
         Has(20);
     }
 
@@ -412,7 +416,7 @@ public sealed class RescueSpec : IDisposable
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20, 10)], withCheckpoint ? 2 : 0);
         File.Delete(Path.Combine(one, "identity"));
         Rescued(one);
-        Says($"{one}: n1, store {Store:D}, in-sync in view 1");
+        Says($"{one}: n1, cluster {Store:D}, in-sync in view 1");
         Says("identity is missing");
         Has(20);
     }
@@ -423,7 +427,8 @@ public sealed class RescueSpec : IDisposable
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20, 10)]);
         var other = Guid.Parse("00000000-0000-0000-0000-000000000008");
         var two = Folder(2, [Accepted(First with { Cluster = other }), Entries(1, 1, 30, 10)]);
-        Refused<BadBackupException>($"{one} is of store {Store:D}, {two} of store {other:D}", one, two);
+        Refused<BadBackupException>(
+            $"{one} belongs to cluster {Store:D}, but {two} belongs to cluster {other:D}", one, two);
     }
 
     [Fact]
@@ -432,10 +437,10 @@ public sealed class RescueSpec : IDisposable
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20, 10)]);
         var other = View(1, 2, 3, [1, 2, 3], (1, 1)) with { Cluster = Store };
         var two = Folder(2, [Accepted(other), Entries(1, 1, 30, 10)]);
-        Refused<BadBackupException>("know different writes of one epoch", one, two);
+        Refused<BadBackupException>("have different writes for the same epoch", one, two);
         // A view that began below what an older one had committed.
         var three = Folder(3, [Accepted(Second(5)), Entries(2, 5, 9, 3)]);
-        Refused<BadBackupException>("know different writes of one epoch", one, three);
+        Refused<BadBackupException>("have different writes for the same epoch", one, three);
     }
 
     [Fact]
@@ -458,13 +463,14 @@ public sealed class RescueSpec : IDisposable
     public void It_is_made_in_new_folders_of_data_folders_only()
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20, 10)]);
-        Refused<BadBackupException>("there is no such folder", one, _folder.File("none"));
-        Refused<BadBackupException>("is no data folder", _folder.Path);
+        Refused<BadBackupException>("no such directory", one, _folder.File("none"));
+        Refused<BadBackupException>("is not a data directory", _folder.Path);
         Directory.CreateDirectory(Path.Combine(Out, "b"));
         File.WriteAllText(Path.Combine(Out, "b", "identity"), "x");
         Assert.Contains(
-            "has data", Assert.Throws<BadBackupException>(() => Rescued(one)).Message, StringComparison.Ordinal);
-        Assert.Contains("has data", Assert.Throws<BadBackupException>(
+            "already contains data",
+            Assert.Throws<BadBackupException>(() => Rescued(one)).Message, StringComparison.Ordinal);
+        Assert.Contains("already contains data", Assert.Throws<BadBackupException>(
             () => Rescue.Run(Path.Combine(Out, "b"), [one], ["a"], _lines.Add)).Message, StringComparison.Ordinal);
         Assert.Equal(["b"], Directory.EnumerateFileSystemEntries(Out).Select(Path.GetFileName));
         // Empty folders are no data, nor is what a rescue left that was killed.
