@@ -13,6 +13,7 @@ internal sealed class HoconShape
     private readonly string _text;
     private readonly Stack<(char Bracket, int Line, string Path)> _open = new();
     private readonly HoconReferences _references = new();
+    private readonly List<Range> _comments = [];
     private int _position;
     private int _line = 1;
     private bool _assigned;
@@ -25,20 +26,29 @@ internal sealed class HoconShape
     /// <exception cref="InvalidSettingsException">Something is wrong, in the line that the message names.</exception>
     public static void Check(string text) => new HoconShape(text).Run();
 
+    /// <summary>The positions of the comments in a text, in order.</summary>
+    /// <exception cref="InvalidSettingsException">As for <see cref="Check"/>.</exception>
+    public static IReadOnlyList<Range> Comments(string text)
+    {
+        var shape = new HoconShape(text);
+        shape.Run();
+        return shape._comments;
+    }
+
     private bool InList => _open.TryPeek(out var innermost) && innermost.Bracket == '[';
 
     private void Run()
     {
         while (_position < _text.Length)
         {
-            if (At("#") || At("//")) SkipTo("\n", wanted: false);
+            if (At("#") || At("//")) SkipComment();
             else if (At("\"\"\"")) SkipText("\"\"\"");
             else if (At("\"")) SkipText("\"");
             else if (At("${")) TakeReference();
             else Take(_text[_position++]);
         }
 
-        if (_open.TryPop(out var open)) throw Wrong(open.Line, $"the '{open.Bracket}' here is never closed");
+        if (_open.TryPop(out var open)) throw Wrong(open.Line, $"'{open.Bracket}' is never closed");
         if (_references.Wrong() is var (line, what)) throw Wrong(line, what);
     }
 
@@ -56,7 +66,7 @@ internal sealed class HoconShape
             case '{' or '[':
                 if (!_assigned) EndKey();
                 if (_open.Count == MostDepth)
-                    throw Wrong(_line, $"more than {MostDepth} blocks or lists within each other");
+                    throw Wrong(_line, $"blocks or lists are nested more than {MostDepth} levels deep");
                 _open.Push((c, _line, Here));
                 BeginKey();
                 break;
@@ -65,20 +75,20 @@ internal sealed class HoconShape
                 BeginKey();
                 break;
             case '=' or ':':
-                if (InList) throw Wrong(_line, $"'{c}' in a list must stand in quotes");
+                if (InList) throw Wrong(_line, $"a list item that contains '{c}' must be quoted");
                 if (_assigned)
                     throw Wrong(
-                        _line, $"a second '{c}' for one key: one key per line, and quotes around values with '{c}'");
+                        _line, $"unexpected second '{c}'; write one key per line, and quote values that contain '{c}'");
                 EndKey();
                 _assigned = true;
                 break;
             case '.' when !_assigned && !InList:
-                if (++_dots > MostDots) throw Wrong(_line, $"a key of more than {MostDots} parts");
+                if (++_dots > MostDots) throw Wrong(_line, $"a key has more than {MostDots} parts");
                 break;
             default:
                 if (char.IsControl(c) && c is not '\t' and not '\r')
-                    throw Wrong(_line, $"a character of the code {(int)c}");
-                if (NeedQuotes.Contains(c, StringComparison.Ordinal)) throw Wrong(_line, $"'{c}' must stand in quotes");
+                    throw Wrong(_line, $"unexpected control character U+{(int)c:X4}");
+                if (NeedQuotes.Contains(c, StringComparison.Ordinal)) throw Wrong(_line, $"'{c}' must be quoted");
                 break;
         }
     }
@@ -109,7 +119,7 @@ internal sealed class HoconShape
         if (InList
             && !(EndsItem(_text.AsSpan(0, begin).TrimEnd(" \t\r"), ^1)
                 && EndsItem(_text.AsSpan(_position).TrimStart(" \t\r"), 0)))
-            throw Wrong(_line, "a substitution in a list stands alone");
+            throw Wrong(_line, "a substitution in a list must be an item of its own");
         if (!_references.TryAdd(Here, _text[start..(_position - 1)], _line))
             throw Wrong(_line, "too many substitutions");
     }
@@ -118,9 +128,16 @@ internal sealed class HoconShape
 
     private void Close(char c)
     {
-        if (!_open.TryPop(out var open)) throw Wrong(_line, $"the '{c}' here closes nothing");
+        if (!_open.TryPop(out var open)) throw Wrong(_line, $"unmatched '{c}'");
         if ((open.Bracket, c) is not (('{', '}') or ('[', ']')))
-            throw Wrong(_line, $"the '{c}' here does not close the '{open.Bracket}' of line {open.Line}");
+            throw Wrong(_line, $"'{c}' does not match the '{open.Bracket}' on line {open.Line}");
+    }
+
+    private void SkipComment()
+    {
+        var start = _position;
+        SkipTo("\n", wanted: false);
+        _comments.Add(start.._position);
     }
 
     private void SkipText(string quote)
@@ -130,13 +147,14 @@ internal sealed class HoconShape
         while (_position < _text.Length && !At(quote))
         {
             var c = _text[_position];
-            if (c == '\n' && quote.Length == 1) throw Wrong(start, "a text in quotes does not end in its line");
+            if (c == '\n' && quote.Length == 1)
+                throw Wrong(start, "a quoted string is not closed before the end of the line");
             if (c == '\n') _line++;
-            else if (c == '\0') throw Wrong(_line, "a character of the code 0");
+            else if (c == '\0') throw Wrong(_line, "unexpected control character U+0000");
             _position += c == '\\' && quote.Length == 1 ? 2 : 1;
         }
 
-        if (_position >= _text.Length) throw Wrong(start, "a text in quotes never ends");
+        if (_position >= _text.Length) throw Wrong(start, "a quoted string is never closed");
         _position += quote.Length;
     }
 
@@ -150,5 +168,6 @@ internal sealed class HoconShape
 
     private bool At(string what) => string.CompareOrdinal(_text, _position, what, 0, what.Length) == 0;
 
-    private static InvalidSettingsException Wrong(int line, string what) => new($"Line {line} is not HOCON: {what}.");
+    private static InvalidSettingsException Wrong(int line, string what) =>
+        new($"Line {line} is not valid HOCON: {what}.");
 }

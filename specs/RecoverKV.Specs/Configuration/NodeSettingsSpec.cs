@@ -166,8 +166,8 @@ public class NodeSettingsSpec
     [Theory]
     [InlineData(
         "\"\"",
-        "recoverkv.secret is \"\": 16 to 1024 characters that nobody can guess are wanted, the same on all nodes")]
-    [InlineData("abc", "recoverkv.secret is a text of 3 characters: 16 to 1024")]
+        "recoverkv.secret: expected 16 to 1024 characters, got no value. Use the same random secret on all nodes")]
+    [InlineData("abc", "recoverkv.secret: expected 16 to 1024 characters, got 3 characters")]
     public void A_secret_that_is_none_is_refused_and_not_repeated(string secret, string what) => Assert.StartsWith(
         what, Assert.Throws<InvalidSettingsException>(() => With($"secret = {secret}")).Message,
         StringComparison.Ordinal);
@@ -182,19 +182,19 @@ public class NodeSettingsSpec
     public void The_secret_of_chaos_is_read() => Assert.Equal("a b", With("chaos-secret = \"a b\"").ChaosSecret);
 
     [Theory]
-    [InlineData("", "recoverkv is missing")]
-    [InlineData("recoverkv = 1", "recoverkv is", "block")]
+    [InlineData("", "The recoverkv block is missing")]
+    [InlineData("recoverkv = 1", "recoverkv: expected a block")]
     [InlineData(
-        "recoverkv { members = [\"a@h:1\"], data = x }", "recoverkv.node is empty: the id of this node is wanted")]
-    [InlineData("recoverkv { node = a, data = x }", "recoverkv.members is a list of 0: 1 to 9 nodes are wanted")]
-    [InlineData("recoverkv { node = a, members = [\"a@h:1\"] }", "recoverkv.data is empty: the folder")]
+        "recoverkv { members = [\"a@h:1\"], data = x }", "recoverkv.node: expected this node's id")]
+    [InlineData("recoverkv { node = a, data = x }", "recoverkv.members: expected 1 to 9 nodes", "got 0")]
+    [InlineData("recoverkv { node = a, members = [\"a@h:1\"] }", "recoverkv.data: expected the path", "got no value")]
     public void What_must_be_there_is_asked_for(string hocon, params string[] says) => Refused(hocon, says);
 
     [Theory]
-    [InlineData("node = d", "recoverkv.node is \"d\"", "one of a, b, c")]
-    [InlineData("node { x = 1 }", "recoverkv.node is a block", "a single value")]
+    [InlineData("node = d", "recoverkv.node: expected", "got \"d\"", "(a, b, c)")]
+    [InlineData("node { x = 1 }", "recoverkv.node: expected a single value, got a block")]
     [InlineData("members = a", "recoverkv.members", "a list of \"id@host:port\"")]
-    [InlineData("members = [\"b\"]", "recoverkv.members is a list with \"b\"", "id@host:port")]
+    [InlineData("members = [\"b\"]", "recoverkv.members: expected entries", "got \"b\"", "id@host:port")]
     [InlineData("members = [\"b@h\"]", "\"b@h\"")]
     [InlineData("members = [\"b@h:0\"]", "\"b@h:0\"")]
     [InlineData("members = [\"b@h:65536\"]", "\"b@h:65536\"")]
@@ -202,89 +202,96 @@ public class NodeSettingsSpec
     [InlineData("members = [\"b@[::1:1\"]", "\"b@[::1:1\"")]
     [InlineData("members = [\"b c@h:1\"]", "\"b c@h:1\"", "letters, digits, - and _")]
     [InlineData("members = [\"@h:1\"]", "\"@h:1\"")]
-    [InlineData("members = [\"a123456789012345678901234567890123@h:1\"]", "of up to 32")]
-    [InlineData("members = [\"b@h:1\", \"b@h:2\"]", "recoverkv.members is a list with b in it twice")]
-    [InlineData("members = [\"b@h:1\", \"c@H:1\"]", "b and c need addresses of their own")]
+    [InlineData("members = [\"a123456789012345678901234567890123@h:1\"]", "id: up to 32")]
+    [InlineData("members = [\"b@h:1\", \"b@h:2\"]", "recoverkv.members: expected unique ids, got b twice")]
+    [InlineData("members = [\"b@h:1\", \"c@H:1\"]", "expected different addresses for b and c")]
     [InlineData(
         "members = [\"b@h:1\",\"1@h:2\",\"2@h:3\",\"3@h:4\",\"4@h:5\","
         + "\"5@h:6\",\"6@h:7\",\"7@h:8\",\"8@h:9\",\"9@h:10\"]",
-        "a list of 10: 1 to 9")]
-    [InlineData("nodes = 3", "recoverkv.nodes is no setting", "members")]
-    [InlineData("batch.size = 3", "recoverkv.batch.size is no setting: known there are requests, bytes, in-flight")]
-    [InlineData("batch = 3", "recoverkv.batch is \"3\": a block")]
-    [InlineData("durability = none", "recoverkv.durability is \"none\": one of full, os is wanted")]
-    [InlineData("durability = Full", "recoverkv.durability is \"Full\"")]
-    [InlineData("chaos = true", "recoverkv.chaos is \"true\": one of on, off is wanted")]
-    [InlineData("log-level = LOUD", "recoverkv.log-level is \"LOUD\"", "DEBUG, INFO, WARNING, ERROR, OFF")]
-    [InlineData("frame-size = 1KiB", "recoverkv.frame-size is \"1KiB\": a size from 64KiB to 64MiB is wanted")]
-    [InlineData("frame-size = 4194304", "recoverkv.frame-size is \"4194304\"", "such as 64KiB")]
-    [InlineData("frame-size = 1MiB", "recoverkv.limits.value is \"1MiB\": a size from 1B to ")]
-    [InlineData("limits.value = 3MiB", "recoverkv.limits.value is \"3MiB\": a size from 1B to ")]
-    [InlineData("limits.value = 0B", "recoverkv.limits.value is \"0B\"")]
-    [InlineData("limits.key = 1MiB", "recoverkv.limits.key is \"1MiB\": a size from 1B to 64KiB is wanted")]
+        "expected 1 to 9 nodes", "got 10")]
+    [InlineData("nodes = 3", "recoverkv.nodes: unknown setting", "members")]
+    [InlineData("batch.size = 3", "recoverkv.batch.size: unknown setting", "are requests, bytes, in-flight")]
+    [InlineData("batch = 3", "recoverkv.batch: expected a block, got \"3\"")]
+    [InlineData("durability = none", "recoverkv.durability: expected full or os", "got \"none\"")]
+    [InlineData("durability = Full", "recoverkv.durability: expected", "got \"Full\"")]
+    [InlineData("chaos = true", "recoverkv.chaos: expected on or off, got \"true\"")]
     [InlineData(
-        "limits.transaction = 0", "recoverkv.limits.transaction is \"0\": a number from 1 to 1024 is wanted")]
-    [InlineData("limits.transaction = 1025", "recoverkv.limits.transaction is \"1025\"")]
+        "log-level = LOUD", "recoverkv.log-level: expected", "got \"LOUD\"", "DEBUG, INFO, WARNING, ERROR or OFF")]
+    [InlineData("frame-size = 1KiB", "recoverkv.frame-size: expected a size from 64KiB to 64MiB", "got \"1KiB\"")]
     [InlineData(
-        "history.keep-time = 0s", "recoverkv.history.keep-time is \"0s\": a duration from 1ms to 8760h is wanted")]
-    [InlineData("history.keep-time = 300", "recoverkv.history.keep-time is \"300\"")]
+        "frame-size = 4194304", "recoverkv.frame-size: expected", "got \"4194304\"",
+        "with a unit (B, KiB, MiB or GiB)")]
+    [InlineData("frame-size = 1MiB", "recoverkv.limits.value: expected a size from 1B to ", "got \"1MiB\"")]
+    [InlineData("limits.value = 3MiB", "recoverkv.limits.value: expected a size from 1B to ", "got \"3MiB\"")]
+    [InlineData("limits.value = 0B", "recoverkv.limits.value: expected", "got \"0B\"")]
+    [InlineData("limits.key = 1MiB", "recoverkv.limits.key: expected a size from 1B to 64KiB", "got \"1MiB\"")]
     [InlineData(
-        "history.keep-bytes = 1", "recoverkv.history.keep-bytes is \"1\": a size from 0B to 65536MiB is wanted")]
-    [InlineData("history = 5m", "recoverkv.history is \"5m\": a block")]
-    [InlineData("batch.bytes = 4MiB", "recoverkv.batch.bytes is \"4MiB\"")]
-    [InlineData("batch.requests = 65536\nbatch.bytes = 3800KiB", "recoverkv.batch.bytes is \"3800KiB\"")]
-    [InlineData("fetch.bytes = 4MiB", "recoverkv.fetch.bytes is \"4MiB\"")]
-    [InlineData("batch.requests = 0", "recoverkv.batch.requests is \"0\": a number from 1 to 65536 is wanted")]
-    [InlineData("batch.requests = 1.5", "recoverkv.batch.requests is \"1.5\"")]
-    [InlineData("batch.requests = many", "recoverkv.batch.requests is \"many\"")]
-    [InlineData("batch.requests = []", "recoverkv.batch.requests is a list")]
-    [InlineData("lease = 1", "recoverkv.lease is \"1\": a duration from 1ms to 1h is wanted, such as 200ms or 2s")]
-    [InlineData("lease = -1s", "recoverkv.lease is \"-1s\"")]
-    [InlineData("lease = 0ms", "recoverkv.lease is \"0ms\"")]
-    [InlineData("lease = soon", "recoverkv.lease is \"soon\"")]
-    [InlineData("lease = 2h", "recoverkv.lease is \"2h\"")]
+        "limits.transaction = 0", "recoverkv.limits.transaction: expected an integer from 1 to 1024", "got \"0\"")]
+    [InlineData("limits.transaction = 1025", "recoverkv.limits.transaction: expected", "got \"1025\"")]
     [InlineData(
-        "lease = 200ms", "recoverkv.lease is 200ms: at least 3 times recoverkv.heartbeat-interval = 100ms is wanted")]
+        "history.keep-time = 0s", "recoverkv.history.keep-time: expected a duration from 1ms to 8760h", "got \"0s\"")]
+    [InlineData("history.keep-time = 300", "recoverkv.history.keep-time: expected", "got \"300\"")]
     [InlineData(
-        "silence-limit = 150ms", "recoverkv.silence-limit is 150ms: at least twice recoverkv.heartbeat-interval")]
-    [InlineData("bind.host = \"a b\"", "recoverkv.bind.host is \"a b\"")]
-    [InlineData("grpc.host = \"a b\"", "recoverkv.grpc.host is \"a b\"")]
-    [InlineData("grpc.port = 0", "recoverkv.grpc.port is \"0\": a number from 1 to 65535 is wanted")]
-    [InlineData("grpc.servers = a", "recoverkv.grpc.servers", "a list of \"id@host:port\" is wanted")]
-    [InlineData("grpc.servers = [\"a=h:1\"]", "recoverkv.grpc.servers is a list with \"a=h:1\"", "id@host:port")]
-    [InlineData("grpc.servers = [\"d@h:1\"]", "recoverkv.grpc.servers is a list with d: one of a, b, c is wanted")]
-    [InlineData("grpc.servers = [\"a@h:1\", \"b@H:1\"]", "recoverkv.grpc.servers is a list with H:1 in it twice")]
-    [InlineData("bind.port = 70000", "recoverkv.bind.port is \"70000\": a number from 0 to 65535 is wanted")]
+        "history.keep-bytes = 1", "recoverkv.history.keep-bytes: expected a size from 0B to 65536MiB", "got \"1\"")]
+    [InlineData("history = 5m", "recoverkv.history: expected a block, got \"5m\"")]
+    [InlineData("batch.bytes = 4MiB", "recoverkv.batch.bytes: expected", "got \"4MiB\"")]
+    [InlineData("batch.requests = 65536\nbatch.bytes = 3800KiB", "recoverkv.batch.bytes: expected", "got \"3800KiB\"")]
+    [InlineData("fetch.bytes = 4MiB", "recoverkv.fetch.bytes: expected", "got \"4MiB\"")]
+    [InlineData("batch.requests = 0", "recoverkv.batch.requests: expected an integer from 1 to 65536", "got \"0\"")]
+    [InlineData("batch.requests = 1.5", "recoverkv.batch.requests: expected", "got \"1.5\"")]
+    [InlineData("batch.requests = many", "recoverkv.batch.requests: expected", "got \"many\"")]
+    [InlineData("batch.requests = []", "recoverkv.batch.requests: expected a single value, got a list")]
+    [InlineData("lease = 1", "recoverkv.lease: expected a duration from 1ms to 1h with a unit", "got \"1\"")]
+    [InlineData("lease = -1s", "recoverkv.lease: expected", "got \"-1s\"")]
+    [InlineData("lease = 0ms", "recoverkv.lease: expected", "got \"0ms\"")]
+    [InlineData("lease = soon", "recoverkv.lease: expected", "got \"soon\"")]
+    [InlineData("lease = 2h", "recoverkv.lease: expected", "got \"2h\"")]
+    [InlineData(
+        "lease = 200ms", "recoverkv.lease: expected at least 3 times recoverkv.heartbeat-interval (100ms), got 200ms")]
+    [InlineData(
+        "silence-limit = 150ms", "recoverkv.silence-limit: expected at least twice recoverkv.heartbeat-interval",
+        "got 150ms")]
+    [InlineData("bind.host = \"a b\"", "recoverkv.bind.host: expected", "got \"a b\"")]
+    [InlineData("grpc.host = \"a b\"", "recoverkv.grpc.host: expected", "got \"a b\"")]
+    [InlineData("grpc.port = 0", "recoverkv.grpc.port: expected an integer from 1 to 65535", "got \"0\"")]
+    [InlineData("grpc.servers = a", "recoverkv.grpc.servers", "a list of \"id@host:port\"")]
+    [InlineData(
+        "grpc.servers = [\"a=h:1\"]", "recoverkv.grpc.servers: expected entries", "got \"a=h:1\"", "id@host:port")]
+    [InlineData(
+        "grpc.servers = [\"d@h:1\"]", "recoverkv.grpc.servers: expected an id from recoverkv.members (a, b, c), got d")]
+    [InlineData(
+        "grpc.servers = [\"a@h:1\", \"b@H:1\"]", "recoverkv.grpc.servers: expected unique addresses, got H:1 twice")]
+    [InlineData("bind.port = 70000", "recoverkv.bind.port: expected an integer from 0 to 65535", "got \"70000\"")]
     public void What_makes_no_sense_is_refused_in_one_line(string line, params string[] says) =>
         Refused($"{Minimal}\nrecoverkv {{\n{line}\n}}", says);
 
     [Theory]
-    [InlineData("recoverkv {", "Line 1", "'{' here is never closed")]
-    [InlineData("recoverkv {\n node = [\n}", "Line 3", "'}' here does not close the '[' of line 2")]
+    [InlineData("recoverkv {", "Line 1", "'{' is never closed")]
+    [InlineData("recoverkv {\n node = [\n}", "Line 3", "'}' does not match the '[' on line 2")]
     [InlineData("recoverkv { node = [ }", "Line 1")]
-    [InlineData("}", "Line 1", "'}' here closes nothing")]
-    [InlineData("a = \"x\nb = 1", "Line 1", "a text in quotes does not end")]
-    [InlineData("a = \"x\\\"", "Line 1", "a text in quotes never ends")]
-    [InlineData("\n\na = \"\"\"x\n\"", "Line 3", "a text in quotes never ends")]
+    [InlineData("}", "Line 1", "unmatched '}'")]
+    [InlineData("a = \"x\nb = 1", "Line 1", "a quoted string is not closed")]
+    [InlineData("a = \"x\\\"", "Line 1", "a quoted string is never closed")]
+    [InlineData("\n\na = \"\"\"x\n\"", "Line 3", "a quoted string is never closed")]
     [InlineData("a = 1 b = 2", "Line 1", "one key per line")]
-    [InlineData("# [{\n// [{\nrecoverkv { members = [b@h:1] }", "Line 3", "'@' must stand in quotes")]
-    [InlineData("recoverkv { members = [h:1] }", "Line 1", "':' in a list must stand in quotes")]
-    [InlineData("recoverkv { data = C:/x }", "Line 1", "quotes around values with ':'")]
+    [InlineData("# [{\n// [{\nrecoverkv { members = [b@h:1] }", "Line 3", "'@' must be quoted")]
+    [InlineData("recoverkv { members = [h:1] }", "Line 1", "a list item that contains ':' must be quoted")]
+    [InlineData("recoverkv { data = C:/x }", "Line 1", "quote values that contain ':'")]
     [InlineData("a = ${b", "Line 1", "'}' is missing")]
-    [InlineData("a = ${b}", "This is not HOCON", "b")]
-    [InlineData("a = ${a}", "Line 1", "the substitution of a leads back to itself")]
-    [InlineData("recoverkv {\n node = ${b}\n}\nb = ${c}\nc = ${b}", "Line 2", "leads back to itself")]
-    [InlineData("b = ${c}\nc = ${b}\nd = ${b.x}", "Line 1", "leads back to itself")]
-    [InlineData("a {\n b = ${a}\n}", "Line 2", "leads back to itself")]
-    [InlineData("a {\n b = [\n ${?a.\"b\"}\n ]\n}", "Line 3", "leads back to itself")]
+    [InlineData("a = ${b}", "The configuration is not valid HOCON", "b")]
+    [InlineData("a = ${a}", "Line 1", "the substitution of a is circular")]
+    [InlineData("recoverkv {\n node = ${b}\n}\nb = ${c}\nc = ${b}", "Line 2", "is circular")]
+    [InlineData("b = ${c}\nc = ${b}\nd = ${b.x}", "Line 1", "is circular")]
+    [InlineData("a {\n b = ${a}\n}", "Line 2", "is circular")]
+    [InlineData("a {\n b = [\n ${?a.\"b\"}\n ]\n}", "Line 3", "is circular")]
     [InlineData(
         "a = ${b}${b}\nb = ${c}${c}\nc = ${d}${d}\nd = ${e}${e}\ne = ${f}${f}\nf = ${g}${g}\ng = x",
         "Line 1", "more than 100")]
-    [InlineData("include \"x\"", "there is no include")]
-    [InlineData("recoverkv {\n include \"x\"\n}", "there is no include")]
-    [InlineData("recoverkv {\n node = \"a\0b\"\n}", "Line 2", "a character of the code 0")]
-    [InlineData("recoverkv {\n node = a\u0001b\n}", "Line 2", "a character of the code 1")]
-    [InlineData("a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a = 1", "Line 1", "a key of more than 20 parts")]
+    [InlineData("include \"x\"", "include statements are not supported")]
+    [InlineData("recoverkv {\n include \"x\"\n}", "include statements are not supported")]
+    [InlineData("recoverkv {\n node = \"a\0b\"\n}", "Line 2", "control character U+0000")]
+    [InlineData("recoverkv {\n node = a\u0001b\n}", "Line 2", "control character U+0001")]
+    [InlineData("a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a = 1", "Line 1", "a key has more than 20 parts")]
     public void What_is_no_hocon_is_refused_with_the_name_of_the_file_and_the_line(string text, params string[] says)
     {
         using var folder = new TemporaryFolder();
@@ -301,14 +308,14 @@ public class NodeSettingsSpec
     {
         var config = NodeSettings.Parse($"{Minimal}\nakka = 5");
         var error = Assert.Throws<InvalidSettingsException>(() => NodeSettings.Load(config));
-        Assert.StartsWith("akka is \"5\"", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("akka: expected a block, got \"5\"", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("{a ", "}", "more than 32 blocks or lists within each other")]
-    [InlineData("[", "]", "more than 32 blocks or lists within each other")]
-    [InlineData("x = 1\n", "", "longer than 256KiB")]
-    [InlineData(",", "", "This is not HOCON")]
+    [InlineData("{a ", "}", "nested more than 32 levels deep")]
+    [InlineData("[", "]", "nested more than 32 levels deep")]
+    [InlineData("x = 1\n", "", "larger than 256KiB")]
+    [InlineData(",", "", "The configuration is not valid HOCON")]
     public void What_goes_on_and_on_is_refused_in_a_short_line(string repeated, string end, string says)
     {
         using var folder = new TemporaryFolder();
@@ -337,7 +344,7 @@ public class NodeSettingsSpec
         var file = folder.File("n.conf");
         File.WriteAllBytes(file, [0xFF, 0xFE, (byte)'a']);
         var error = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load(file, []));
-        Assert.Contains("no text in UTF-8", error.Message, StringComparison.Ordinal);
+        Assert.Contains("not valid UTF-16", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
