@@ -83,9 +83,9 @@ internal static partial class Program
         };
         moments.SetAction(MomentsAsync);
         root.Add(moments);
-        var figures = new Command("figures", "Measures the figures of the README, by the program's own benchmarks.")
+        var figures = new Command("figures", "Measures the headline figures; see specs/compare-with-etcd.sh.")
         {
-            Runs, Results,
+            Runs, MeasuredProgram, EtcdBench, Results,
         };
         figures.SetAction(FiguresAsync);
         root.Add(figures);
@@ -225,7 +225,9 @@ internal static partial class Program
         try
         {
             if (parsed.GetValue(Results) is { } file) ResultsPage.Check(file, FiguresRun.Section);
-            var text = await new FiguresRun(parsed.GetValue(Runs), Console.Out).RunAsync(cancellation);
+            var run = new FiguresRun(
+                parsed.GetValue(Runs), parsed.GetValue(MeasuredProgram), parsed.GetValue(EtcdBench), Console.Out);
+            var text = await run.RunAsync(cancellation);
             Console.WriteLine(text);
             if (parsed.GetValue(Results) is { } page) ResultsPage.Write(page, FiguresRun.Section, text);
             return 0;

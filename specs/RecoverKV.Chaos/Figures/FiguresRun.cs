@@ -4,53 +4,71 @@ using System.Text.Json;
 
 namespace RecoverKV.Chaos.Figures;
 
-/// <summary>Measures the figures of the README: each command so many times, in turns, so that what the machine does
-/// meanwhile is spread over all.</summary>
-internal sealed class FiguresRun(int runs, TextWriter output)
+/// <summary>Measures the headline figures. The workloads and the two stores take turns, so that a change in the
+/// machine's speed affects all of them alike.</summary>
+/// <param name="runs">How often each workload runs.</param>
+/// <param name="program">The recoverkv program to measure; null for the one built with this one.</param>
+/// <param name="etcdBench">The program built from specs/etcd-bench; null to leave etcd out.</param>
+/// <param name="output">Receives the progress.</param>
+internal sealed class FiguresRun(int runs, string? program, string? etcdBench, TextWriter output)
 {
     /// <summary>The section of the page.</summary>
     public const string Section = "figures";
 
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.CamelCase };
 
-    /// <summary>Runs it; the section's text.</summary>
-    /// <exception cref="ChaosException">A command failed, or lost a write.</exception>
+    /// <summary>Runs the workloads and returns the section's text.</summary>
+    /// <exception cref="ChaosException">A benchmark failed, or lost a write.</exception>
     public async Task<string> RunAsync(CancellationToken cancellation)
     {
-        var measured = FigureTable.All.ToDictionary(b => b, _ => new List<Measured>());
+        string[] recoverkv = program is null ? Commands.Program("recoverkv") : [program];
+        var ours = FigureTable.All.ToDictionary(b => b, _ => new List<Measured>());
+        var etcd = FigureTable.All.ToDictionary(b => b, _ => new List<Measured>());
         for (var run = 1; run <= runs; run++)
         {
             foreach (var bench in FigureTable.All)
             {
                 cancellation.ThrowIfCancellationRequested();
                 await output.WriteLineAsync($"run {run} of {runs}: bench {bench.Arguments}");
-                var json = await Commands.RunAsync(
-                    Commands.Program("recoverkv", ["bench", .. bench.Arguments.Split(' '), "--json", "-"]));
-                measured[bench].Add(JsonSerializer.Deserialize<Measured>(json, Json)!);
+                ours[bench].Add(
+                    await MeasureAsync([.. recoverkv, "bench", .. bench.Arguments.Split(' '), "--json", "-"]));
+                if (etcdBench is not null && bench.EtcdArguments is { } arguments)
+                    etcd[bench].Add(await MeasureAsync([etcdBench, .. arguments.Split(' ')]));
             }
         }
 
-        return Text(measured);
+        var versions = "RecoverKV " + (await Commands.RunAsync([.. recoverkv, "--version"])).Split('+')[0].Trim();
+        if (etcdBench is not null)
+            versions += ", etcd " + (await Commands.RunAsync("etcd", "--version")).Split('\n')[0].Split(' ')[^1];
+        return Text(versions, ours, etcd);
     }
 
-    private string Text(Dictionary<Bench, List<Measured>> measured)
+    private static async Task<Measured> MeasureAsync(string[] command) =>
+        JsonSerializer.Deserialize<Measured>(await Commands.RunAsync(command), Json)!;
+
+    private string Text(string versions, Dictionary<Bench, List<Measured>> ours, Dictionary<Bench, List<Measured>> etcd)
     {
-        var machine = measured.Values.First()[0].Machine;
+        var machine = ours.Values.First()[0].Machine;
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"""
-            Measured on {DateTime.UtcNow:yyyy-MM-dd} by
-            `dotnet run --project specs/RecoverKV.Chaos -c Release -- figures --runs {runs} --results README.md`
-            on a machine of {machine.Cores} cores ({machine.Processor}, {machine.Runtime}): three node processes
-            and the load on it. Medians of {runs} runs, with their range.
+            Measured on {DateTime.UtcNow:yyyy-MM-dd} with {versions} and {machine.Runtime}.
+            One machine with {machine.Cores} cores ({machine.Processor}) runs the three nodes and the load.
+            Each figure is the median of {runs} runs, followed by their range.
 
-            | what | figure | `recoverkv bench ...` |
-            |---|---|---|
+            | Figure | RecoverKV | etcd | `recoverkv bench ...` |
+            |---|---|---|---|
 
             """);
-        foreach (var (bench, of) in measured)
+        foreach (var bench in FigureTable.All)
+        {
             foreach (var figure in bench.Figures)
-                text.Append(CultureInfo.InvariantCulture,
-                    $"| {figure.What} | {FigureTable.Cell(figure, of)} | `{bench.Arguments}` |\n");
+            {
+                var command = figure == bench.Figures[0] ? $"`{bench.Arguments}`" : "the same runs";
+                var (left, right) = (FigureTable.Cell(figure, ours[bench]), FigureTable.Cell(figure, etcd[bench]));
+                text.Append(CultureInfo.InvariantCulture, $"| {figure.What} | {left} | {right} | {command} |\n");
+            }
+        }
+
         return text.ToString();
     }
 }

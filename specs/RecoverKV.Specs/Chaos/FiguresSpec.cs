@@ -2,12 +2,11 @@ using RecoverKV.Chaos.Figures;
 
 namespace RecoverKV.Specs.Chaos;
 
-/// <summary>The figures of the README, as they are made of what the benchmarks measured.</summary>
+/// <summary>The headline figures, as they are computed from the benchmarks' reports.</summary>
 public sealed class FiguresSpec
 {
-    private static Measured Run(double alive, double resident = 0) => new(
-        [], [new Node((long)resident, 0), new Node(1, 0)], [new Recovery(alive), new Recovery(0.5)], null, "",
-        new Machine("", 2, ""));
+    private static Measured Run(double alive) => new(
+        [], [], [new Recovery(alive), new Recovery(0.5)], null, new Machine("", 2, ""));
 
     private static readonly Figure Alive = new("until ALIVE", m => m.Recoveries.Max(r => r.Alive), "0.0", " s");
 
@@ -20,22 +19,13 @@ public sealed class FiguresSpec
     }
 
     [Fact]
-    public void What_else_is_said_of_it_is_a_median_too()
-    {
-        var figure = Alive with { Beside = [("{0} MB", m => m.Nodes.Max(n => n.ResidentBytes) / 1e6, "N0")] };
-        Assert.Equal(
-            "2.0 s (1.0 to 3.0), 20 MB",
-            FigureTable.Cell(figure, [Run(1, 10e6), Run(2, 20e6), Run(3, 30e6)]));
-    }
-
-    [Fact]
     public void A_run_that_has_none_is_said()
     {
-        var kill = new Figure("after a kill", m => m.Kill?.BackAfterSeconds, "0.0", " s");
-        Assert.Equal("none", FigureTable.Cell(kill, [Run(1)]));
+        var kill = new Figure("after a kill", m => m.Kill?.LongestPauseSeconds, "0.0", " s");
+        Assert.Equal("not measured", FigureTable.Cell(kill, [Run(1)]));
         Assert.Equal(
-            "4.0 s; not within the load in 1 of 2",
-            FigureTable.Cell(kill, [Run(1), Run(1) with { Kill = new Kill(1, 4) }]));
+            "4.0 s; no value in 1 of 2",
+            FigureTable.Cell(kill, [Run(1), Run(1) with { Kill = new Kill(4) }]));
     }
 
     [Fact]

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+)
+
+const members = 3
+
+// cluster is three etcd processes with default settings, and a client for each.
+type cluster struct {
+	dir       string
+	port      int
+	processes [members]*exec.Cmd
+	clients   [members]*clientv3.Client
+}
+
+func startCluster(port int) (*cluster, error) {
+	dir, err := os.MkdirTemp("", "etcd-bench-")
+	if err != nil {
+		return nil, err
+	}
+	c := &cluster{dir: dir, port: port}
+	for i := 0; i < members && err == nil; i++ {
+		if err = c.start(i); err == nil {
+			c.clients[i], err = connect(c.clientURL(i))
+		}
+	}
+	if err != nil {
+		c.stop()
+		return nil, err
+	}
+	return c, nil
+}
+
+// connect reconnects every 20 ms, so that gRPC's backoff does not count as etcd's restart time.
+func connect(url string) (*clientv3.Client, error) {
+	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1, MaxDelay: 20 * time.Millisecond}
+	option := grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: time.Second})
+	return clientv3.New(clientv3.Config{Endpoints: []string{url}, DialOptions: []grpc.DialOption{option}})
+}
+
+func (c *cluster) clientURL(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", c.port+i) }
+func (c *cluster) peerURL(i int) string   { return fmt.Sprintf("http://127.0.0.1:%d", c.port+members+i) }
+
+func (c *cluster) start(i int) error {
+	var peers []string
+	for j := 0; j < members; j++ {
+		peers = append(peers, fmt.Sprintf("n%d=%s", j, c.peerURL(j)))
+	}
+	name := fmt.Sprintf("n%d", i)
+	process := exec.Command("etcd", "--name", name, "--data-dir", filepath.Join(c.dir, name),
+		"--listen-client-urls", c.clientURL(i), "--advertise-client-urls", c.clientURL(i),
+		"--listen-peer-urls", c.peerURL(i), "--initial-advertise-peer-urls", c.peerURL(i),
+		"--initial-cluster", strings.Join(peers, ","), "--logger", "zap", "--log-level", "error")
+	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := process.Start(); err != nil {
+		return err
+	}
+	c.processes[i] = process
+	return nil
+}
+
+func (c *cluster) kill(i int) {
+	if process := c.processes[i]; process != nil {
+		_ = process.Process.Kill()
+		_ = process.Wait()
+		c.processes[i] = nil
+	}
+}
+
+func (c *cluster) stop() {
+	for i := range c.processes {
+		c.kill(i)
+	}
+	_ = os.RemoveAll(c.dir)
+}
+
+func (c *cluster) leader() (int, error) {
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+		for i, client := range c.clients {
+			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+			status, err := client.Status(ctx, c.clientURL(i))
+			cancel()
+			if err == nil && status.Leader == status.Header.MemberId {
+				return i, nil
+			}
+		}
+	}
+	return 0, errors.New("no leader after 30 s; are the ports free?")
+}
+
+func (c *cluster) residentBytes(i int) (int64, error) {
+	statm, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", c.processes[i].Process.Pid))
+	if err != nil {
+		return 0, err
+	}
+	var size, resident int64
+	_, err = fmt.Sscan(string(statm), &size, &resident)
+	return resident * int64(os.Getpagesize()), err
+}

@@ -1,0 +1,70 @@
+// etcd-bench runs the workloads of `recoverkv bench` against three etcd processes on this machine, through etcd's own
+// Go client, and prints the same JSON fields. The `figures` command of RecoverKV.Chaos builds and runs it.
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"time"
+)
+
+type report struct {
+	Operations []operation `json:"operations"`
+	Nodes      []node      `json:"nodes"`
+	Recoveries []recovery  `json:"recoveries"`
+	Kill       *kill       `json:"kill"`
+}
+
+type node struct {
+	ResidentBytes int64 `json:"residentBytes"`
+}
+
+type recovery struct {
+	Alive float64 `json:"alive"`
+}
+
+type kill struct {
+	LongestPauseSeconds float64 `json:"longestPauseSeconds"`
+}
+
+func main() {
+	workload := flag.String("workload", "put-get", "put-get, fail-over or restart")
+	callers := flag.Int("callers", 256, "concurrent callers")
+	count := flag.Int("count", 50000, "keys")
+	warmup := flag.Duration("warmup", 2*time.Second, "time of puts and gets before the measurement")
+	port := flag.Int("port", 23790, "the first of six ports on loopback")
+	flag.Parse()
+
+	result, err := run(*workload, *callers, *count, *warmup, *port)
+	if err == nil {
+		err = json.NewEncoder(os.Stdout).Encode(result)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "etcd-bench:", err)
+		os.Exit(1)
+	}
+}
+
+func run(workload string, callers, count int, warmup time.Duration, port int) (*report, error) {
+	c, err := startCluster(port)
+	if err != nil {
+		return nil, err
+	}
+	defer c.stop()
+	leader, err := c.leader()
+	if err != nil {
+		return nil, err
+	}
+	switch workload {
+	case "put-get":
+		// Talking to the leader alone saves etcd a forwarding hop.
+		return putGet(c.clients[leader], callers, count, warmup)
+	case "fail-over":
+		return failOver(c, leader, callers)
+	case "restart":
+		return restart(c, leader, count)
+	}
+	return nil, fmt.Errorf("unknown workload %q", workload)
+}
