@@ -91,15 +91,17 @@ public sealed class FoundInputsSpec
     {
         var valid = ControlCodec.Encode(new Synchronize(new Epoch(4), View, new Uid(7), new NodeId("node1")));
         for (var length = 0; length < valid.Length; length++) Refused(valid[..length]);
-        Assert.Contains("longer", Refused([.. valid, 0]), StringComparison.Ordinal);
+        Assert.Contains("trailing bytes", Refused([.. valid, 0]), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_control_message_has_no_nulls()
     {
-        Assert.Contains("lacks", Refused(ControlCodec.Encode(new Promise(new Epoch(1), null!, new Uid(1), new Uid(1)))),
+        Assert.Contains(
+            "is incomplete", Refused(ControlCodec.Encode(new Promise(new Epoch(1), null!, new Uid(1), new Uid(1)))),
             StringComparison.Ordinal);
-        Assert.Contains("lacks", Refused(ControlCodec.Encode(new Synchronize(new Epoch(1), View, new Uid(1), default))),
+        Assert.Contains(
+            "is incomplete", Refused(ControlCodec.Encode(new Synchronize(new Epoch(1), View, new Uid(1), default))),
             StringComparison.Ordinal);
     }
 
@@ -172,7 +174,7 @@ public sealed class FoundInputsSpec
     public void A_dollar_that_begins_no_substitution_needs_quotes()
     {
         var wrong = Assert.Throws<InvalidSettingsException>(() => NodeSettings.Parse("a = [\"b\",$\"c\"]"));
-        Assert.Contains("'$' must stand in quotes", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("'$' must be quoted", wrong.Message, StringComparison.Ordinal);
     }
 
     /// <summary>The parser never came back.</summary>
@@ -182,7 +184,7 @@ public sealed class FoundInputsSpec
     public void A_substitution_in_a_list_stands_alone(string text)
     {
         var wrong = Assert.Throws<InvalidSettingsException>(() => NodeSettings.Parse(text));
-        Assert.Contains("stands alone", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("an item of its own", wrong.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -190,7 +192,8 @@ public sealed class FoundInputsSpec
     {
         var wrong = Assert.Throws<InvalidSettingsException>(
             () => NodeSettings.Parse("recoverkv {\n data = \"/tmp/n\0m\"\n}"));
-        Assert.Contains("Line 2 is not HOCON: a character of the code 0", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Line 2 is not valid HOCON: unexpected control character U+0000", wrong.Message, StringComparison.Ordinal);
     }
 
     private static string Refused(byte[] bytes) =>

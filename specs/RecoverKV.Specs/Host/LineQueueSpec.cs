@@ -39,7 +39,9 @@ public sealed class LineQueueSpec
         Assert.True(lines.Flush(Patience));
         lines.Add("last");
         Assert.True(lines.Flush(Patience));
-        Assert.Equal(["first", "0", "1", "2", "(7 lines are missing here: nobody read them in time)", "last"], written);
+        Assert.Equal(
+            ["first", "0", "1", "2", "(7 lines were dropped because the output was not read fast enough)", "last"],
+            written);
     }
 
     [Fact]

@@ -168,7 +168,7 @@ public sealed class LocalClusterSpec : IDisposable
     [Fact]
     public void The_table_has_errors_in_red_and_not_what_a_node_says_of_itself()
     {
-        const string progress = "it takes the state";
+        const string progress = "receiving the state";
         var taker = Node("node1", NodeMode.Zombie, error: progress);
         NodeSnapshot[] nodes =
         [

@@ -15,8 +15,9 @@ public sealed class NodeConfigSpec : IDisposable
     [InlineData("recoverkv {\n node = a\n", "Line 1")]
     [InlineData("recoverkv {\n node = \"a\n}", "Line 2")]
     [InlineData("recoverkv { a = 1 b=2 }", "Line 1")]
-    [InlineData("", "recoverkv is missing")]
-    [InlineData("recoverkv { node = a\n members = [\"b@127.0.0.1:1\"] }", "recoverkv.node is \"a\"")]
+    [InlineData("", "The recoverkv block is missing")]
+    [InlineData("recoverkv { node = a\n members = [\"b@127.0.0.1:1\"] }",
+        "recoverkv.node: expected an id from recoverkv.members (b), got \"a\"")]
     public void A_wrong_file_is_refused_with_its_name_and_what_is_wrong(string text, string error)
     {
         File.WriteAllText(_file, text);
@@ -88,7 +89,7 @@ public sealed class NodeConfigSpec : IDisposable
     {
         var file = Path.Combine(Root(AppContext.BaseDirectory), "docker", "node.conf");
         var failure = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Load(file, ["recoverkv.node=node3"]));
-        Assert.Contains("recoverkv.secret is \"\": 16 to 1024", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("recoverkv.secret: expected 16 to 1024", failure.Message, StringComparison.Ordinal);
         var settings = NodeConfig.Load(file, ["recoverkv.node=node3", "recoverkv.secret=0123456789abcdef"]);
         Assert.Equal(("node3", 4051), (settings.Self.Host, settings.Self.Port));
         Assert.Equal("0.0.0.0", settings.BindHost);

@@ -18,8 +18,8 @@ public sealed class ProgramSpec : IDisposable
 
     [Theory]
     [InlineData(
-        "\"$@\" --help > /dev/full", 3, "recoverkv: cannot write the standard output: No space left on device\n")]
-    [InlineData("\"$@\" --help >&-", 3, "recoverkv: cannot write the standard output: it is closed\n")]
+        "\"$@\" --help > /dev/full", 3, "recoverkv: cannot write to standard output: No space left on device\n")]
+    [InlineData("\"$@\" --help >&-", 3, "recoverkv: cannot write to standard output: it is closed\n")]
     [InlineData("\"$@\" get 2> /dev/full", 2, "")]
     [InlineData("\"$@\" get 2>&-", 2, "")]
     public async Task Output_that_cannot_be_written_is_an_error_and_no_crash(string script, int code, string error)
@@ -37,7 +37,7 @@ public sealed class ProgramSpec : IDisposable
         await shell.StandardInput.WriteLineAsync("begin");
         Assert.Equal(3, await CodeAsync(shell));
         Assert.Equal(
-            "recoverkv: cannot write the standard output: Broken pipe\n",
+            "recoverkv: cannot write to standard output: Broken pipe\n",
             await shell.StandardError.ReadToEndAsync(_patience.Token));
     }
 

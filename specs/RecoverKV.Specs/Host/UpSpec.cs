@@ -58,7 +58,7 @@ public sealed class UpSpec : IDisposable
         Assert.Equal(0, (await up.RunAsync(["put", "a", "b", .. tls])).Code);
         Assert.Equal((0, "b\n", ""), await up.RunAsync(["get", "a", .. tls]));
         foreach (var (options, what) in
-            new (string[], string)[] { ([], "speaks TLS only"), (tls[..2], "clients must show a certificate") })
+            new (string[], string)[] { ([], "requires TLS"), (tls[..2], "requires a client certificate") })
         {
             var (code, _, error) = await up.RunAsync(["get", "a", "--timeout", "2", .. options]);
             Assert.Equal(3, code);
