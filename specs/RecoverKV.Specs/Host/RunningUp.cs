@@ -64,7 +64,8 @@ internal sealed class RunningUp : IAsyncDisposable
     public static Task<RunningUp> StartWithSettingsAsync(string data, params string[] settings) =>
         StartAsync(data, _ => ["--no-grpc", .. settings.SelectMany(s => new[] { "--set", "recoverkv." + s })]);
 
-    private static async Task<RunningUp> StartAsync(string data, Func<int, string[]> options)
+    /// <summary>The same with these options, which may use the spare port.</summary>
+    public static async Task<RunningUp> StartAsync(string data, Func<int, string[]> options)
     {
         var port = FreePorts();
         var up = new RunningUp(data, port, options(port + 3));
