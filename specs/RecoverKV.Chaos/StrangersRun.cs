@@ -139,7 +139,7 @@ internal sealed class StrangersRun(int idle, int noisy, int files, bool tls, Tex
             var began = Environment.TickCount64;
             try
             {
-                await client.PutAsync($"{worker}/{i % 1000}", $"{i}", CancellationToken.None);
+                await client.PutAsync($"{worker}/{i % 1000}", $"{i}", returnPrevious: false, CancellationToken.None);
                 Interlocked.Increment(ref _puts);
             }
             catch (RecoverKvException e)

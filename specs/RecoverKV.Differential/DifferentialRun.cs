@@ -122,7 +122,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
     {
         var (expected, told) = KnownDifferences.Rest(
             await watch.Etcd.TakeAsync(revision), await watch.Other.TakeAsync(revision), watch.Compacted);
-        tally.Add("changes told by watches", expected.Changes.Count);
+        tally.Add("watch events", expected.Changes.Count);
         if (Words.Of(expected) == Words.Of(told)) return;
         var same = expected.Changes.Zip(told.Changes, (a, b) => Words.Of(a) == Words.Of(b)).TakeWhile(s => s).Count();
         string Next(Told all) => Words.Of(all with { Changes = [.. all.Changes.Skip(same).Take(2)] });
@@ -148,6 +148,6 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
             _ => "transactions",
         },
         Request.Order { Command: Compact } => "compactions",
-        _ => "questions and orders about leases",
+        _ => "lease requests",
     };
 }

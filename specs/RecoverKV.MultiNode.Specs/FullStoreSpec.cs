@@ -38,7 +38,8 @@ public sealed class FullStoreSpec : IDisposable
         Assert.Contains(whose, full.Message, StringComparison.Ordinal);
         Assert.Contains(which, full.Message, StringComparison.Ordinal);
         Assert.Equal(3, put.Code);
-        Assert.StartsWith("recoverkv: store full: The write was not done: ", put.Error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "recoverkv: store full: The write was not applied: ", put.Error, StringComparison.Ordinal);
         Assert.Equal(value.Length, (await client.GetAsync(keys[0])).Version!.Value.Length);
 
         foreach (var key in keys) await client.DeleteAsync(key);

@@ -46,9 +46,9 @@ public sealed class TlsSpec
         {
             (null, "requires TLS"),
             (new TlsOptions { Authority = own.Authority }, "requires a client certificate"),
-            (stranger, "n1) was rejected: it is of no authority that is known here"),
+            (stranger, "n1) was rejected: it is not signed by a trusted CA"),
             (stranger with { Authority = own.Authority },
-                "client) was rejected: it is of no authority that is known here"),
+                "client) was rejected: it is not signed by a trusted CA"),
         })
         {
             var options = new RecoverKvClientOptions { Tls = tls, ConnectTimeout = TimeSpan.FromSeconds(2) };

@@ -70,7 +70,7 @@ internal static class MutationReport
         : $"{mistake,-24} seed {found.Seed,4}  {Seconds(found),8}  {What(found)}";
 
     private static string What(FoundMistake found) => found.WithoutIt is { } violation
-        ? $"NO PROOF: without the mistake, too: {violation.Property}"
+        ? $"NO PROOF: also fails without the bug: {violation.Property}"
         : found.Property;
 
     private static string Seconds(FoundMistake found) =>

@@ -33,17 +33,17 @@ internal static class MomentKinds
     /// <summary>For people.</summary>
     public static string Describe(this MomentKind kind) => kind switch
     {
-        MomentKind.CheckpointKilled => "checkpoint: kill -9 of its node",
-        MomentKind.CompactionKilled => "the journal forgets: kill -9 of its node",
-        MomentKind.TakerKilled => "a state is taken: kill -9 of the taker",
-        MomentKind.GiverKilled => "a state is taken: kill -9 of the giver",
+        MomentKind.CheckpointKilled => "checkpoint: kill -9 of the node",
+        MomentKind.CompactionKilled => "journal truncation: kill -9 of the node",
+        MomentKind.TakerKilled => "state transfer: kill -9 of the receiver",
+        MomentKind.GiverKilled => "state transfer: kill -9 of the sender",
         MomentKind.BackupKilled => "backup: kill -9 of the command",
-        MomentKind.BackedUpNodeKilled => "backup: kill -9 of the node that it reads",
+        MomentKind.BackedUpNodeKilled => "backup: kill -9 of the source node",
         MomentKind.RestoreKilled => "restore: kill -9 of the command",
         MomentKind.CheckpointFull => "checkpoint: full disk",
-        MomentKind.CompactionFull => "the journal forgets: full disk",
-        MomentKind.TakerFull => "a state is taken: full disk of the taker",
-        MomentKind.GiverFull => "a state is taken: full disk of the giver",
+        MomentKind.CompactionFull => "journal truncation: full disk",
+        MomentKind.TakerFull => "state transfer: full disk at the receiver",
+        MomentKind.GiverFull => "state transfer: full disk at the sender",
         MomentKind.BackupFull => "backup: full disk",
         _ => "restore: full disk",
     };

@@ -113,8 +113,8 @@ internal sealed class NumberedWrites(RecoverKvClient client, int keys, int seed)
         Volatile.Write(ref _called[key], number);
         try
         {
-            if (IsDeletion(number)) await client.DeleteAsync(Words.Key(key));
-            else await client.PutAsync(Words.Key(key), Words.Value(number, ValueBytes));
+            if (IsDeletion(number)) await client.DeleteAsync(Words.Key(key), returnPrevious: false);
+            else await client.PutAsync(Words.Key(key), Words.Value(number, ValueBytes), returnPrevious: false);
             Volatile.Write(ref _done[key], number);
             Interlocked.Increment(ref _acknowledged);
         }

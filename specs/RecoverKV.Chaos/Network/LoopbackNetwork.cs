@@ -27,8 +27,7 @@ internal sealed class LoopbackNetwork : IChaosNetwork
         listeners.ForEach(l => l.Dispose());
     }
 
-    public string Description =>
-        "loopback; links are cut by the nodes themselves (`recoverkv partition`), as this takes no rights";
+    public string Description => "loopback, partitioned with `recoverkv partition`";
 
     public bool CutsOneWay => false;
 

@@ -19,8 +19,7 @@ internal sealed class NamespaceNetwork : IChaosNetwork
 
     private NamespaceNetwork(int nodes) => _nodes = nodes;
 
-    public string Description =>
-        "network namespaces joined by a bridge; links are cut by wrong hardware addresses, throttled by a token bucket";
+    public string Description => "Linux network namespaces joined by a bridge";
 
     public bool CutsOneWay => true;
 

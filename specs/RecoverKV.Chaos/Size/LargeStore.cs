@@ -154,7 +154,7 @@ internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int
 
     private async Task PutAsync(int key)
     {
-        await client.PutAsync(KeyOf(key), Value, cancellation);
+        await client.PutAsync(KeyOf(key), Value, returnPrevious: false, cancellation);
         Interlocked.Increment(ref _puts);
     }
 

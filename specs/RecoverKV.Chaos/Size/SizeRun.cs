@@ -25,7 +25,7 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
     {
         await LargeStore.UseAsync(keys, async store =>
         {
-            _table.Add("memory of the largest node when all keys are put, MB", store.Resident, "N0");
+            _table.Add("peak memory of a node after loading all keys, MB", store.Resident, "N0");
             await RestartAsync(store, "right after all keys were put");
             await store.CheckpointAllAsync();
             for (var i = 0; i < runs; i++) await RestartAsync(store, "after a checkpoint");
@@ -82,9 +82,9 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
         var (clock, folder, resident) = (Stopwatch.StartNew(), 0.0, 0.0);
         do (folder, resident) = (Math.Max(folder, store.Folder), Math.Max(resident, store.Resident));
         while (await Task.WhenAny(load, Task.Delay(250, CancellationToken.None)) != load);
-        _table.Add($"overwrites a second {how}", await load / clock.Elapsed.TotalSeconds, "N0");
-        _table.Add($"largest data folder {when}, MB", folder, "N0");
-        _table.Add($"most memory of a node {when}, MB", resident, "N0");
+        _table.Add($"overwrites per second {how}", await load / clock.Elapsed.TotalSeconds, "N0");
+        _table.Add($"largest data directory {when}, MB", folder, "N0");
+        _table.Add($"peak memory of a node {when}, MB", resident, "N0");
     }
 
     private async Task ScanAsync(RecoverKvClient client)
@@ -127,11 +127,11 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
         var during = await store.P99Async(CheckpointsAsync());
         // Behind them, when no node makes one by itself.
         _table.Add("p99 of steady puts, ms", await store.P99Async(Task.Delay(Steady, cancellation)));
-        _table.Add("the same while one node after the other checkpoints", during);
+        _table.Add("the same while the nodes checkpoint in turn", during);
         var wiped = await store.ReplicaAsync();
         await store.WipeAsync(wiped);
         var back = store.StartAsync(wiped);
-        _table.Add("the same from the start of a wiped node until it is ALIVE", await store.P99Async(back));
-        _table.Add("that takes, s", await back);
+        _table.Add("the same during a state transfer to a wiped node", await store.P99Async(back));
+        _table.Add("time until the wiped node is ALIVE, s", await back);
     }
 }

@@ -244,7 +244,7 @@ internal sealed class StateStore : IStore
         }
         else if (_checkpoint.Next(_state) is { } restored)
         {
-            _tally.Add("states that went on from a checkpoint");
+            _tally.Add("restarts from a checkpoint");
             _state = restored;
             _watches.EndAll();
             _watches = NewWatches();
@@ -256,7 +256,7 @@ internal sealed class StateStore : IStore
     private void Retry()
     {
         var done = _random.Pick(_done);
-        _tally.Add("requests sent again");
+        _tally.Add("retries");
         var answer = Apply(done.Sent);
         // What a transaction read is read again; that can only fail where history was given up since.
         if (answer.Transaction is { IsOmitted: true } && _state.Compacted > done.Compacted) return;

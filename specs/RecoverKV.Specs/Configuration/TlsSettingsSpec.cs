@@ -47,10 +47,10 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData(
         "certificate", "", "recoverkv.tls.certificate: expected the path of the node's certificate, got no value")]
     [InlineData(
-        "certificate", "/no/such.pem", "recoverkv.tls.certificate is \"/no/such.pem\": a file in PEM is wanted")]
-    [InlineData("certificate", "/", "recoverkv.tls.certificate is \"/\": a file in PEM is wanted")]
+        "certificate", "/no/such.pem", "recoverkv.tls.certificate is \"/no/such.pem\": expected a readable PEM file")]
+    [InlineData("certificate", "/", "recoverkv.tls.certificate is \"/\": expected a readable PEM file")]
     [InlineData("key", "", "recoverkv.tls.key is empty")]
-    [InlineData("key", "/no/such.key", "recoverkv.tls.key is \"/no/such.key\": a file in PEM is wanted")]
+    [InlineData("key", "/no/such.key", "recoverkv.tls.key is \"/no/such.key\": expected a readable PEM file")]
     [InlineData("authority", "", "recoverkv.tls.authority is empty")]
     [InlineData("authority", "/no/such.pem", "recoverkv.tls.authority is \"/no/such.pem\"")]
     public void What_is_missing_is_named_with_its_key(string key, string value, string what) =>
@@ -60,9 +60,9 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData(
         "b", "b", "recoverkv.tls.certificate is", "it was issued for b; expected recoverkv://node/a as the only node")]
     [InlineData("client", "client", "recoverkv.tls.certificate is", "it is not a node certificate")]
-    [InlineData("expired", "expired", "recoverkv.tls.certificate is", "it has expired on 20")]
-    [InlineData("early", "early", "recoverkv.tls.certificate is", "it is good from 20")]
-    [InlineData("a", "b", "recoverkv.tls.key is", "the private key, in PEM, of the certificate in ")]
+    [InlineData("expired", "expired", "recoverkv.tls.certificate is", "it expired on 20")]
+    [InlineData("early", "early", "recoverkv.tls.certificate is", "it is not valid before 20")]
+    [InlineData("a", "b", "recoverkv.tls.key is", "the private key, in PEM format, of the certificate in ")]
     public void A_certificate_that_is_not_the_nodes_is_refused(string certificate, string key, string what, string why)
     {
         var own = _certificates.Own;
@@ -103,7 +103,7 @@ public sealed class TlsSettingsSpec : IDisposable
         File.WriteAllText(file, key.ExportEncryptedPkcs8PrivateKeyPem(
             "x", new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000)));
         Assert.Contains(
-            "without a password",
+            "expected an unencrypted private key",
             Refused("recoverkv.tls.key is", "10.0.0.1", $"{_certificates.Settings("a")}\ntls.key = \"{file}\""),
             StringComparison.Ordinal);
     }

@@ -51,10 +51,12 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         await RunAsync("", "put", "k", "two");
         await Prints("one\n", "get", "k", "--revision", "2");
         await Prints("k\tone\n", "scan", "--revision", "2");
-        await Fails(3, "not applied: there is no such revision yet.", "get", "k", "--revision", "9");
+        await Fails(3, "not applied: the revision does not exist yet.", "get", "k", "--revision", "9");
         await Prints("", "compact", "3");
-        await Fails(3, "not applied: history begins with revision 3 now.", "get", "k", "--revision", "2");
-        await Fails(3, "not applied: that part of history was given up already.", "compact", "3");
+        await Fails(
+            3, "not applied: the revision has been compacted; the oldest available is 3.",
+            "get", "k", "--revision", "2");
+        await Fails(3, "not applied: the revision has been compacted.", "compact", "3");
     }
 
     [Fact]
@@ -152,7 +154,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         Assert.StartsWith($"{id} ttl 600 left ", shown, StringComparison.Ordinal);
         await Prints("", "lease", "revoke", id);
         await Fails(1, "absent: k", "get", "k");
-        await Fails(3, "not applied: there is no such lease, or not any more.", "put", "k", "v", "--lease", id);
+        await Fails(3, "not applied: the lease does not exist or has expired.", "put", "k", "v", "--lease", id);
     }
 
     [Fact]

@@ -47,11 +47,11 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     [Theory]
     [InlineData("b", "c", "expected recoverkv://node/c")]
     [InlineData("client", "b", "it is not a node certificate")]
-    [InlineData("expired", "b", "it has expired on 20")]
-    [InlineData("early", "b", "it is good from 20")]
-    [InlineData("self-signed", "b", "it is of no authority that is known here")]
-    [InlineData("foreign", "b", "it is of no authority that is known here")]
-    [InlineData(null, "b", "it shows no certificate")]
+    [InlineData("expired", "b", "it expired on 20")]
+    [InlineData("early", "b", "it is not valid before 20")]
+    [InlineData("self-signed", "b", "it is not signed by a trusted CA")]
+    [InlineData("foreign", "b", "it is not signed by a trusted CA")]
+    [InlineData(null, "b", "it presented no certificate")]
     public async Task Another_certificate_does_not_speak_for_a_node(string? certificate, string node, string why)
     {
         foreach (var role in new[] { Role.Node, Role.Lane })
@@ -83,13 +83,13 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     [InlineData("required", "client", null)]
     [InlineData("required", "b", null)]
     [InlineData("required", null, "--cert")]
-    [InlineData("required", "expired", "it has expired")]
-    [InlineData("required", "foreign", "it is of no authority")]
-    [InlineData("required", "self-signed", "it is of no authority")]
+    [InlineData("required", "expired", "it expired")]
+    [InlineData("required", "foreign", "it is not signed by a trusted CA")]
+    [InlineData("required", "self-signed", "it is not signed by a trusted CA")]
     [InlineData("optional", "client", null)]
     [InlineData("optional", null, null)]
-    [InlineData("optional", "expired", "it has expired")]
-    [InlineData("optional", "foreign", "it is of no authority")]
+    [InlineData("optional", "expired", "it expired")]
+    [InlineData("optional", "foreign", "it is not signed by a trusted CA")]
     public async Task Clients_get_in_as_the_node_has_it(string clients, string? certificate, string? why)
     {
         await StopAsync();
@@ -137,9 +137,9 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
 
     [Theory]
     [InlineData("c", "expected recoverkv://node/b")]
-    [InlineData("expired", "it has expired on 20")]
-    [InlineData("self-signed", "it is of no authority")]
-    [InlineData("foreign", "it is of no authority")]
+    [InlineData("expired", "it expired on 20")]
+    [InlineData("self-signed", "it is not signed by a trusted CA")]
+    [InlineData("foreign", "it is not signed by a trusted CA")]
     public async Task A_node_connects_to_nobody_else_and_both_sides_know_why(string certificate, string why)
     {
         using var listener = Listen();

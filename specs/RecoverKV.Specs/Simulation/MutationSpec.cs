@@ -115,7 +115,7 @@ public class MutationSpec
         Assert.Contains("| NoEpochGate | 6 | Liveness | 2.3 s |", text, StringComparison.Ordinal);
         Assert.Contains("| OrphansKept | none | | |", text, StringComparison.Ordinal);
         Assert.Contains(
-            "| NoLeaseCheck | 6 | NO PROOF: without the mistake, too: Answers | 2.3 s |",
+            "| NoLeaseCheck | 6 | NO PROOF: also fails without the bug: Answers | 2.3 s |",
             text, StringComparison.Ordinal);
     }
 }
