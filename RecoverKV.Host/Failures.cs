@@ -47,7 +47,7 @@ internal static class Failures
     /// <summary>The reason alone, where a text also says that something was not done.</summary>
     private static string WithoutNotDone(string text) =>
         text.Split(": ", 2) is [var outcome, var reason]
-        && outcome.Split(' ', 3) is ["The", _, "was not applied" or "was not done" or "failed"]
+        && outcome.Split(' ', 3) is ["The", _, "was not applied" or "failed"]
             ? reason
             : text;
 
