@@ -46,7 +46,7 @@ public sealed class TlsSpec
         {
             (null, "requires TLS"),
             (new TlsOptions { Authority = own.Authority }, "requires a client certificate"),
-            (stranger, "n1) was rejected: it is not signed by a trusted CA"),
+            (stranger, "n1): it is not signed by a trusted CA"),
             (stranger with { Authority = own.Authority },
                 "client) was rejected: it is not signed by a trusted CA"),
         })
