@@ -47,8 +47,7 @@ public sealed class TlsSpec
             (null, "requires TLS"),
             (new TlsOptions { Authority = own.Authority }, "requires a client certificate"),
             (stranger, "n1): it is not signed by a trusted CA"),
-            (stranger with { Authority = own.Authority },
-                "client) was rejected: it is not signed by a trusted CA"),
+            (stranger with { Authority = own.Authority }, "client): it is not signed by a trusted CA"),
         })
         {
             var options = new RecoverKvClientOptions { Tls = tls, ConnectTimeout = TimeSpan.FromSeconds(2) };
