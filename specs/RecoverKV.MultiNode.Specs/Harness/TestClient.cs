@@ -14,10 +14,14 @@ internal sealed class TestClient(TlsOptions? tls)
     // A write may wait for a majority that is not there, and is tried elsewhere then. All else is answered, however
     // busy the machine is.
     private static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(1);
+
+    // A replica that restarts loses the requests in its mailbox. One lost poll must not use up a spec's whole timeout.
+    private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(15);
     private readonly Strand _strand = new();
     private long _lastId;
 
-    public Task<NodeStatus?> StatusAsync(TestNode node) => AskAsync<NodeStatus>(node, new NodeStatusRequest(NextId()));
+    public Task<NodeStatus?> StatusAsync(TestNode node) =>
+        AskAsync<NodeStatus>(node, new NodeStatusRequest(NextId()), StatusLimit);
 
     public async Task<(WriteAnswer Answer, ClusterView? View)?> WriteAsync(
         TestNode node, WriteRequest request, TimeSpan? limit = null)
