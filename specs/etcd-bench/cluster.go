@@ -18,20 +18,21 @@ import (
 
 const members = 3
 
-// cluster is three etcd processes with default settings, and a client for each.
+// cluster is three etcd processes with default settings except for the given flags, and a client for each.
 type cluster struct {
 	dir       string
 	port      int
+	flags     []string
 	processes [members]*exec.Cmd
 	clients   [members]*clientv3.Client
 }
 
-func startCluster(port int) (*cluster, error) {
+func startCluster(port int, flags []string) (*cluster, error) {
 	dir, err := os.MkdirTemp("", "etcd-bench-")
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{dir: dir, port: port}
+	c := &cluster{dir: dir, port: port, flags: flags}
 	for i := 0; i < members && err == nil; i++ {
 		if err = c.start(i); err == nil {
 			c.clients[i], err = connect(c.clientURL(i))
@@ -64,6 +65,7 @@ func (c *cluster) start(i int) error {
 		"--listen-client-urls", c.clientURL(i), "--advertise-client-urls", c.clientURL(i),
 		"--listen-peer-urls", c.peerURL(i), "--initial-advertise-peer-urls", c.peerURL(i),
 		"--initial-cluster", strings.Join(peers, ","), "--logger", "zap", "--log-level", "error")
+	process.Args = append(process.Args, c.flags...)
 	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := process.Start(); err != nil {
 		return err

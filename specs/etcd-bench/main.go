@@ -48,7 +48,12 @@ func main() {
 }
 
 func run(workload string, callers, count int, warmup time.Duration, port int) (*report, error) {
-	c, err := startCluster(port)
+	var flags []string
+	if workload == "restart" {
+		// etcd counts log entries, 100,000 by default. This takes a snapshot as often as single puts would.
+		flags = []string{"--snapshot-count", fmt.Sprint(100000 / restartBatch)}
+	}
+	c, err := startCluster(port, flags)
 	if err != nil {
 		return nil, err
 	}

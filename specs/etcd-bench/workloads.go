@@ -125,13 +125,14 @@ func failOver(c *cluster, leader, callers int) (*report, error) {
 	return &report{Kill: &kill{longest.Seconds()}}, err
 }
 
+const restartBatch = 10
+
 // restart fills the cluster, kills a follower, writes 1,000 more keys, and measures the time from the follower's start
-// to its first linearizable read. It fills by transactions of 100 puts, because single puts would take minutes. That
-// leaves etcd fewer log entries than single puts would, but more keys to replay from each.
+// to its first linearizable read. It fills by transactions of restartBatch puts, because single puts take minutes.
 func restart(c *cluster, leader, count int) (*report, error) {
-	const batch, more = 100, 1000
+	const batch, more = restartBatch, 1000
 	client, follower := c.clients[leader], (leader+1)%members
-	if _, err := measure("", 16, count/batch, func(ctx context.Context, i int) error {
+	if _, err := measure("", 256, count/batch, func(ctx context.Context, i int) error {
 		puts := make([]clientv3.Op, batch)
 		for j := range puts {
 			puts[j] = clientv3.OpPut(key(i*batch+j), value(i*batch+j))
