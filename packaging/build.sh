@@ -31,7 +31,8 @@ echo "Packing $name.tar.gz"
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 dotnet publish RecoverKV.Host "${release[@]}" -r "$linux" --self-contained -o "$stage/$name/bin"
-cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE packaging/recoverkv.service "$stage/$name"
+cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE "$stage/$name"
+cp packaging/recoverkv.service packaging/THIRD-PARTY-NOTICES.txt "$stage/$name"
 cp packaging/node.conf "$stage/$name/hocon"
 # The service's user must be able to read the files, whoever built them and with whatever umask.
 chmod -R u=rwX,go=rX "$stage/$name"

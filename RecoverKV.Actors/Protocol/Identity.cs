@@ -79,8 +79,8 @@ public sealed partial class ReplicaCore
         {
             _barred = $"the data of {_self.Node} belongs to {Store(Cluster)} with the nodes {string.Join(", ", made)}, "
                 + $"but recoverkv.members lists {string.Join(", ", _options.Nodes)}. Membership is fixed when a "
-                + "cluster is created. Correct recoverkv.members, or dump this cluster and load the dump into a new "
-                + "one";
+                + "cluster is created. Correct recoverkv.members. To change the nodes, restore a backup into a new "
+                + "cluster";
         }
         else if (_view.FrameSize > _options.FrameSize)
         {

@@ -117,7 +117,7 @@ public sealed partial class ReplicaCore
         };
         Notice(
             $"{_self} needs uid {_log.Held.Contiguous.Next}, which its peers have truncated from their journals, and "
-            + $"takes the state at uid {at} from {giver} "
+            + $"copies the state at uid {at} from {giver} "
             + $"instead{(taken is null ? "" : ", resuming an earlier transfer")}");
         AskBehind(_transfer, _transfer.After);
     }

@@ -126,7 +126,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     {
         if (line is null) return;
         if (WroteCheckpoint().IsMatch(line)) Checkpoints++;
-        if (line.Contains("and takes the state at uid", StringComparison.Ordinal)) Transfers++;
+        if (line.Contains("and copies the state at uid", StringComparison.Ordinal)) Transfers++;
         try
         {
             lock (_log) _log.WriteLine(line);
