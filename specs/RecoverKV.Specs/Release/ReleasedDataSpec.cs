@@ -67,7 +67,7 @@ public sealed class ReleasedDataSpec : IDisposable
         await foreach (var change in client.WatchAsync(default, new WatchOptions { FromRevision = 1 }, up.Patience))
         {
             var value = change.Kind == WatchEventKind.Delete ? null : Text(change.Item.Value.Span);
-            events.Add((change.Revision, Text(change.Item.Key.Span), value));
+            events.Add((change.Revision, Text(change.Item.Key.Bytes.Span), value));
             if (change.Revision == revision) break;
         }
 
@@ -88,9 +88,13 @@ public sealed class ReleasedDataSpec : IDisposable
         .Select(changes => (changes.Key, changes.Last().Value)).Where(item => item.Value is not null)
         .OrderBy(item => item.Key, StringComparer.Ordinal);
 
-    private static async Task<List<(string, string?)>> ScanAsync(RecoverKvClient client, long revision) =>
-        await client.ScanAsync(new ScanOptions { Revision = revision })
-            .Select(item => (Text(item.Key.Span), (string?)Text(item.Version.Value.Span))).ToListAsync();
+    private static async Task<List<(string, string?)>> ScanAsync(RecoverKvClient client, long revision)
+    {
+        var items = new List<(string, string?)>();
+        await foreach (var item in client.ScanAsync(new ScanOptions { Revision = revision }))
+            items.Add((Text(item.Key.Bytes.Span), Text(item.Version.Value.Span)));
+        return items;
+    }
 
     // One character per byte, so that binary keys compare too.
     private static string Text(ReadOnlySpan<byte> bytes) => System.Text.Encoding.Latin1.GetString(bytes);
