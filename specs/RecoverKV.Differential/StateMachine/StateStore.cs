@@ -22,10 +22,13 @@ internal sealed class StateStore : IStore
     // By how the text begins.
     private static readonly (string Text, Refusal Refusal)[] Invalid =
     [
-        ("a key must not be empty", Refusal.KeyEmpty), ("a transaction changes a key twice", Refusal.KeyTwice),
-        ("a value is given", Refusal.ValueGiven), ("a lease is given", Refusal.LeaseGiven),
-        ("a transaction has at most", Refusal.TooManyOperations), ("a time to live is", Refusal.LeaseTooLong),
-        ("no key is in the range", Refusal.RangeEmpty),
+        ("a key must not be empty", Refusal.KeyEmpty),
+        ("a transaction must not change a key twice", Refusal.KeyTwice),
+        ("a put cannot both set a value", Refusal.ValueGiven),
+        ("a put cannot both set a lease", Refusal.LeaseGiven),
+        ("a transaction must not exceed", Refusal.TooManyOperations),
+        ("a time to live must", Refusal.LeaseTooLong),
+        ("the range of a watch must not be empty", Refusal.RangeEmpty),
     ];
 
     /// <param name="Compacted">Where history began then.</param>
