@@ -6,6 +6,7 @@ using RecoverKV.Specs.Host;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R10: a data folder grows with the data, and not with the number of writes.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class BoundedFolderSpec : IDisposable
 {
     private const long MiB = 1024 * 1024;

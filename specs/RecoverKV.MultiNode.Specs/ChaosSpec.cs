@@ -1,9 +1,11 @@
 using RecoverKV.Chaos;
+using RecoverKV.Specs;
 using Xunit.Abstractions;
 
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A short run of chaos on real processes; long ones are made with the program of RecoverKV.Chaos.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class ChaosSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -4,6 +4,7 @@ using RecoverKV.Specs.Host;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>Nodes with other frames than the default, and clients that know it from them only.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class FrameSizeSpec : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -7,6 +7,7 @@ namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A store without room for more data: it says so, serves what it has, and goes on when there is
 /// room.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class FullStoreSpec : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

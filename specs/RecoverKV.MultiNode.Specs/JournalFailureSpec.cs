@@ -1,10 +1,12 @@
 using Microsoft.Data.Sqlite;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
+using RecoverKV.Specs;
 
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A journal that takes no more facts: as on a full disk, or on one that does not answer.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class JournalFailureSpec
 {
     [Theory]

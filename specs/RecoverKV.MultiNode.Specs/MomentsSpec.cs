@@ -1,9 +1,11 @@
 using RecoverKV.Chaos.Moments;
+using RecoverKV.Specs;
 using Xunit.Abstractions;
 
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A few rounds on real processes; long runs are made with the program of RecoverKV.Chaos.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class MomentsSpec(ITestOutputHelper output)
 {
     [Fact]

@@ -2,10 +2,12 @@ using System.Text;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
+using RecoverKV.Specs;
 
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A cluster whose nodes and clients know each other by certificates.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class TlsSpec
 {
     [Fact]

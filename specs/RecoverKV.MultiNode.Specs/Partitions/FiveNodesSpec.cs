@@ -1,8 +1,10 @@
 using RecoverKV.MultiNode.Specs.Harness;
+using RecoverKV.Specs;
 
 namespace RecoverKV.MultiNode.Specs.Partitions;
 
 /// <summary>The shapes of partition of five nodes, up to which of the followers they hit.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class FiveNodesSpec(FiveNodesSpec.Fixture fixture)
     : PartitionSpec(fixture), IClassFixture<FiveNodesSpec.Fixture>
 {

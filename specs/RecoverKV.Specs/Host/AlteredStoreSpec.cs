@@ -7,6 +7,7 @@ namespace RecoverKV.Specs.Host;
 
 /// <summary>R11, integrity: a node whose data is not what the others have, although its disk says that all is
 /// well.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class AlteredStoreSpec : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

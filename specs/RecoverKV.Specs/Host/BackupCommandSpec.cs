@@ -4,6 +4,7 @@ using RecoverKV.Host;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>`backup`, `verify` and `restore` as an operator uses them, at a running store.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class BackupCommandSpec : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

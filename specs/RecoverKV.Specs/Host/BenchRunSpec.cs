@@ -7,6 +7,7 @@ using Version = RecoverKV.Client.Contracts.Version;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>Whole benchmarks, against gateways in this process and against nodes of their own.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class BenchRunSpec
 {
     [Theory]

@@ -4,6 +4,7 @@ using RecoverKV.Host.Checks;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>The checks, at stores in memory that do right and wrong.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class CheckSpec
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);

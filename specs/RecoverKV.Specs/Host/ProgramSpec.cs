@@ -5,6 +5,7 @@ using RecoverKV.Host;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>The program as a process, with the outputs, inputs and limits that a shell can give it.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class ProgramSpec : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("recoverkv-program").FullName;

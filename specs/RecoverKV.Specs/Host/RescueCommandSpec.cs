@@ -7,6 +7,7 @@ using RecoverKV.Specs.Storage;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>`rescue` as an operator uses it, when two of three folders are damaged.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class RescueCommandSpec : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

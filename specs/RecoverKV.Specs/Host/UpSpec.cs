@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>The program as a user has it: `up` in a process, three nodes below it, and commands.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class UpSpec : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("recoverkv-e2e").FullName;

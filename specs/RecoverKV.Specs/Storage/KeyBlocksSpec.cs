@@ -6,6 +6,7 @@ using RecoverKV.Actors.Storage;
 namespace RecoverKV.Specs.Storage;
 
 /// <summary>R10: the keys of a checkpoint stand in their order, many in a row.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class KeyBlocksSpec : IDisposable
 {
     private readonly SortedDictionary<string, KeyRecord> _expected = new(StringComparer.Ordinal);

@@ -13,6 +13,7 @@ using RecoverKV.Host.Grpc.Wire;
 namespace RecoverKV.Specs.Host.Original;
 
 /// <summary>The original's clients at `up` as users run it: without --chaos.</summary>
+[Trait(Tier.Name, Tier.Slow)]
 public sealed class UpGrpcSpec : IAsyncLifetime
 {
     private static readonly string[] Servers = ["localhost:50051", "localhost:50052", "localhost:50053"];
