@@ -12,6 +12,16 @@ internal static class Strands
     private static readonly ConditionalWeakTable<ActorSystem, Strand> OfSystems = [];
 
     internal static Strand Of(ActorSystem system) => OfSystems.GetValue(system, _ => new Strand());
+
+    /// <summary>Sends a message once the work that waits on the strand has run. A message that an actor sent to itself
+    /// directly would be handled before the sockets are read.</summary>
+    internal static void TellAfterWaitingWork(ActorSystem system, IActorRef actor, object message) =>
+        Of(system).Execute(new Delivery(actor, message));
+
+    private sealed class Delivery(IActorRef actor, object message) : IThreadPoolWorkItem
+    {
+        public void Execute() => actor.Tell(message, ActorRefs.NoSender);
+    }
 }
 
 /// <summary>Gives a dispatcher the strand of its actor system; named in the configuration.</summary>

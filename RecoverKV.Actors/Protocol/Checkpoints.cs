@@ -14,11 +14,12 @@ public sealed partial class ReplicaCore
     // What the checkpoint on the disk has.
     private LogBase _saved;
 
-    /// <summary>Begins a checkpoint of what is applied; null if this replica may not vouch for its disk. One at a time.
-    /// It may be used once all of it is written, and <see cref="MayFinish"/>.</summary>
+    /// <summary>Begins a checkpoint of what is applied; null if this replica may not vouch for its disk, or
+    /// <see cref="IsPaused"/>. One at a time. It may be used once all of it is written, and
+    /// <see cref="MayFinish"/>.</summary>
     internal Checkpoint? BeginCheckpoint()
     {
-        if (_stopped || _barred is not null || _lost is not null) return null;
+        if (_stopped || _barred is not null || _lost is not null || IsPaused) return null;
         var (settled, index, replayFrom) = _log.Settled(_facts + 1);
         var whole = new LogBase(
             _state.Applied, _facts, replayFrom, settled, index, _promised, _view, _knownCommitted, _rightTo,

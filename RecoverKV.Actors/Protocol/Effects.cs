@@ -87,6 +87,9 @@ public abstract record Effect
     /// journal it needs what the base says.</summary>
     internal sealed record InstallState(LogBase Base, StateTotals Totals) : Effect;
 
+    /// <summary>R4: call <see cref="ReplicaCore.ApplyMore"/> after the inputs that are waiting.</summary>
+    internal sealed record ApplyMore : Effect;
+
     /// <summary>R11: this replica's disk lost facts that it had vouched for. It must stop for good; the node starts
     /// over with an empty data folder and a new incarnation.</summary>
     public sealed record StartOver(string Reason) : Effect;

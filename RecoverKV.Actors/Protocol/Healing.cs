@@ -51,7 +51,7 @@ public sealed partial class ReplicaCore
 
         var limit = message.Epoch == _promised.Epoch || Mutated(Mutations.HealBeyondCommitted)
             ? _log.Durable.Contiguous
-            : _state.Applied;
+            : _applyTo;
         if (message.Range.First <= _log.Compacted)
         {
             Send(from.Node, new Compacted(message.Epoch, message.Id, _saved.Applied));

@@ -44,7 +44,7 @@ public sealed partial class ReplicaCore
 
     private void MarkApplied()
     {
-        if (_marksNext is not { } mark || mark.At != _state.Applied) return;
+        if (_marksNext is not { } mark || mark.At != _state.Applied || _state.IsPaused) return;
         var slice = mark.Slice is null ? 0 : _state.DigestOf(mark.Slice);
         _marked = mark with { Data = new DataMark(mark.At, _state.Digest, mark.Round, slice) };
         _marksNext = null;

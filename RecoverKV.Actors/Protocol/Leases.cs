@@ -17,7 +17,7 @@ public sealed partial class ReplicaCore
 
     private bool HasLease(TimeSpan now) =>
         _promised.Epoch == _view.Epoch && _view.IsInSync(_self) && _leavingSince is null
-        && _state.Applied == _knownCommitted && !_stopped
+        && _applyTo == _knownCommitted && !_stopped
         && (_readLease.Runs(now) || Mutated(Mutations.NoLeaseCheck));
 
     private void EndLease()

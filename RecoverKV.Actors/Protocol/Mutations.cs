@@ -146,6 +146,9 @@ internal enum Mutations : long
     /// <summary>R1: a replica that starts promises at once, as if no run before it had just acknowledged a
     /// heartbeat.</summary>
     SilentBeforeStart = 1L << 44,
+
+    /// <summary>R4: reads see the keys that a partly applied request has changed so far.</summary>
+    PartialDeleteVisible = 1L << 45,
 }
 
 public sealed partial class ReplicaCore

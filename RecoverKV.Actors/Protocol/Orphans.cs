@@ -19,7 +19,7 @@ public sealed partial class ReplicaCore
     {
         if (Mutated(Mutations.OrphansKept)) return [];
         var orphans = new UidSet();
-        foreach (var held in _log.Held.Within(new UidRange(_state.Applied.Next, _log.Held.Highest)))
+        foreach (var held in _log.Held.Within(new UidRange(_applyTo.Next, _log.Held.Highest)))
         {
             for (var uid = held.First; uid <= held.Last; uid = uid.Next)
                 if (!isPart(uid, _log[uid].Epoch)) orphans.Add(new UidRange(uid, uid));
@@ -36,7 +36,7 @@ public sealed partial class ReplicaCore
             // In a replay only, where a checkpoint was taken from a peer (R10): it has what is right.
             if (orphan.Last <= _base.Settled) continue;
             var range = orphan with { First = Uid.Max(orphan.First, _base.Settled.Next) };
-            if (range.First <= _state.Applied)
+            if (range.First <= _applyTo)
                 throw new InvariantViolationException(
                     $"committed uid {range.First} would be dropped; uids up to {_state.Applied} are applied");
             _log.Drop(range);

@@ -123,6 +123,9 @@ public sealed record ProtocolOptions
     /// <summary>R13: about how many bytes of history are kept at most.</summary>
     public long HistoryBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>R4: about how many keys are deleted in one step; a few milliseconds of work.</summary>
+    internal int DeletesPerStep { get; init; } = 2048;
+
     /// <summary>The most conditions, or operations, of a transaction.</summary>
     public int MaxTransactionOperations { get; init; } = 128;
 

@@ -47,7 +47,7 @@ public sealed partial class ReplicaCore
         }
         else
         {
-            var waitFor = _state.WaitsFor(read);
+            var waitFor = Uid.Max(_state.WaitsFor(read), _unexpectedTo);
             if (waitFor <= _state.Applied || Mutated(Mutations.PendingReadsServed)) Answer(caller, read, 0);
             else if (!_blockedReads.TryAdd(caller, read, waitFor))
                 AnswerRead(caller, new ReadAnswer(read.Id, ReadStatus.Busy, []));
@@ -87,7 +87,7 @@ public sealed partial class ReplicaCore
             if (blocked.Read is { } read) Answer(blocked.Caller, read, 0);
             else if (blocked.Watch is { } watch)
             {
-                if (IsStillWanted(blocked.Caller, watch)) _watches.Begin(blocked.Caller, watch);
+                if (IsStillWanted(blocked.Caller, watch)) BeginWatch(blocked.Caller, watch, Uid.Zero);
             }
             else AnswerScan(blocked.Caller, blocked.Scan!);
         }

@@ -10,9 +10,10 @@ namespace RecoverKV.Actors.Protocol;
 /// There is no clock, no randomness and no I/O in here: the same inputs give the same effects. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>One file per rule: Promises (R1), Campaigns and Views (R2), Appends (R3), Commits (R4), Leases and Reads (R5),
-/// Healing and Isolation (R6), Orphans (R7), InSyncSet and Slowness (R8), Sessions (R9, <see cref="SessionTable"/>),
-/// Checkpoints and Transfers (R10), Amnesia, Rescue and Integrity (R11), Identity (R12), Upkeep (R13), Watches (R14).
+/// <para>One file per rule: Promises (R1), Campaigns and Views (R2), Appends (R3), Commits and Applying (R4),
+/// Leases and Reads (R5), Healing and Isolation (R6), Orphans (R7), InSyncSet and Slowness (R8),
+/// Sessions (R9, <see cref="SessionTable"/>), Checkpoints and Transfers (R10), Amnesia, Rescue and Integrity (R11),
+/// Identity (R12), Upkeep (R13), Watches (R14).
 /// Besides: WellFormed (what a message must keep to), Room, and Troubles (who is told what is wrong). What one rule
 /// alone keeps is a value of its own: <see cref="Leading"/>, <see cref="Follower"/>, <see cref="ReadLease"/>,
 /// <see cref="BlockedReads"/>, <see cref="Healer"/>, <see cref="Transfer"/>.</para>
@@ -72,6 +73,7 @@ public sealed partial class ReplicaCore
         (_base, _saved, _state) = (from, from, state);
         (_promised, _view, _rightTo) = (from.Promised, from.View, from.RightTo);
         (_knownCommitted, _toldByView) = (Uid.Max(from.Committed, from.Applied), from.ToldByView);
+        _applyTo = state.Applied;
         _facts = _persisted = from.ReplayFrom - 1;
         _self = options.Self;
         _settings = Fingerprint(options.Agreed);
@@ -257,6 +259,8 @@ public sealed partial class ReplicaCore
         }
 
         MeasureSlowness();
+        // For a host that does not know Effect.ApplyMore.
+        ApplyStep();
         if (_leading is not null) LeadingTick(_leading);
         CanvassTick();
         if (_campaign is not null) CampaignTick(_campaign);

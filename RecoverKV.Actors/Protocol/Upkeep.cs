@@ -108,10 +108,33 @@ public sealed partial class ReplicaCore
         if (_stopped) return;
         _now = now;
         var leads = _leading is not null && (HasLease(now) || Mutated(Mutations.KeepAliveWithoutLease))
-            && _state.Applied >= _view.FirstUid.Previous;
+            && _state.Applied >= _view.FirstUid.Previous && !WaitsForBacklog(request);
         Effects.Add(new Effect.AnswerLeases(caller, new LeaseReply(
             request.Id, leads ? ReadStatus.Done : ReadStatus.NotAlive, leads ? Answer(request) : [])));
         Settle();
+    }
+
+    // Leases must not expire because a large deletion delays their keep-alives. Those are answered at once, unless a
+    // committed entry that is not applied yet grants or ends one of the leases.
+    private bool WaitsForBacklog(LeaseRequest request)
+    {
+        if (_state.Applied == _applyTo) return false;
+        if (request.Question != LeaseQuestion.KeepAlive) return true;
+        var leases = request.Leases.ToHashSet();
+        for (var uid = _state.Applied.Next; uid <= _applyTo; uid = uid.Next)
+        {
+            var concerns = _log[uid].Request.Command switch
+            {
+                GrantLease grant => leases.Contains(grant.Lease == 0 ? uid.Value : grant.Lease),
+                RevokeLease revoke => leases.Contains(revoke.Lease),
+                EndLeases ended => ended.Leases.Any(due => leases.Contains(due.Lease)),
+                _ => false,
+            };
+            if (concerns) return true;
+        }
+
+        // The lease of a key with a TTL ends with any write of that key.
+        return leases.Any(id => id < 0);
     }
 
     private LeaseState[] Answer(LeaseRequest request)

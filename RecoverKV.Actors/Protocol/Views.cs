@@ -95,7 +95,7 @@ public sealed partial class ReplicaCore
     private Uid HeldByAll(Campaign campaign)
     {
         if (campaign.Former is not { } former || former.View.Epoch != campaign.Base!.Epoch) return Uid.Zero;
-        var held = _state.Applied;
+        var held = _applyTo;
         if (Mutated(Mutations.HistoryTrimmedTooFar)) return held;
         foreach (var member in campaign.Members)
             held = Uid.Min(

@@ -96,7 +96,7 @@ internal sealed class CheckpointMaker(
             if (_isWaiting) GoOn(now);
             TellOfJournal();
         }
-        else if (!core.TakesState && now >= _claimedUntil
+        else if (!core.TakesState && !core.IsPaused && now >= _claimedUntil
             && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now))))
         {
             Begin();
@@ -132,7 +132,7 @@ internal sealed class CheckpointMaker(
     public void BeginLast(Action then)
     {
         var isWorth = _isDamaged || _isAnew || _times.IsWorthBeforeStop(Writes, core.KeyCount);
-        if (isWorth && _making is null && !core.TakesState) Begin();
+        if (isWorth && _making is null && !core.TakesState && !core.IsPaused) Begin();
         if (!isWorth || _making is null)
         {
             then();
@@ -178,8 +178,8 @@ internal sealed class CheckpointMaker(
             writer.Tell(new StoreWriter.Write(part, RestBehind(delay)));
         if (_underWay > 0) return;
         // Meanwhile it was found that this one must be in a new file.
-        if (_isDamaged) Begin();
-        else if (!core.MayFinish(making) || IsInTheWay(now)) _isWaiting = true;
+        if (_isDamaged && !core.IsPaused) Begin();
+        else if (_isDamaged || !core.MayFinish(making) || IsInTheWay(now)) _isWaiting = true;
         else
         {
             _hasHurried = _whenLast is null && FallsBehind(delay);

@@ -287,6 +287,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _checkpoints?.Tick(Now);
                 if (_folder.Cluster != _core.Cluster) RememberStore();
                 break;
+            case Effect.ApplyMore:
+                _core.ApplyMore(Now);
+                _checkpoints?.Tick(Now);
+                break;
             case RoomWatch.Look:
                 _room?.Begin();
                 break;
@@ -382,6 +386,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 case Effect.AnswerLeases leases:
                     var leader = leases.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
                     Callers.Send(leases.Caller, leases.Reply with { View = leader }, _gateway);
+                    break;
+                case Effect.ApplyMore:
+                    Strands.TellAfterWaitingWork(Context.System, Self, effect);
                     break;
                 case Effect.ServeFromJournal serve:
                     _reads?.Serve(serve);

@@ -68,7 +68,7 @@ public sealed partial class KeyValueState
         if (ScanCursor.Rest(request) is not { } rest)
             return new ScanReply(request.Id, ReadStatus.CursorLost, [], default);
         var query = request.Query;
-        var (revision, point) = (Revision, KeySpace.Newest);
+        var (revision, point) = (Revision, AppliedPoint);
         if (query is { Revision: > 0 })
         {
             if (query.Revision > Revision)

@@ -17,13 +17,12 @@ public sealed partial class KeyValueState
     /// <summary>R13: the session of requests that the sequencer makes by itself: there is no such one.</summary>
     internal const long OfSequencer = -1;
 
-    // Of history: with each request, beside twice what it adds; and in quiet times, some tenths of a millisecond.
-    private const int SweptChanges = 16;
+    // Changes of history that are freed in one tick: some tenths of a millisecond.
     private const int SweptInQuiet = 4096;
 
     private readonly LeaseTable _leases;
     private readonly KeySpace _keys;
-    private readonly ExpectedWrites _expected = new();
+    private readonly ExpectedWrites _expected;
     private readonly RequestLimits _limits;
 
     /// <summary>An empty state.</summary>
@@ -41,6 +40,7 @@ public sealed partial class KeyValueState
         _limits = requests ?? RequestLimits.None;
         _leases = new LeaseTable(mostGone);
         _keys = new KeySpace(_leases, mostGone);
+        _expected = new ExpectedWrites(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
     }
 
     /// <summary>The uid of the last applied request.</summary>
@@ -69,7 +69,7 @@ public sealed partial class KeyValueState
     internal History History => _keys.History;
 
     /// <summary>How many keys there are.</summary>
-    public int Count => _keys.Keys.Count;
+    public int Count => _paused?.Count ?? _keys.Keys.Count;
 
     /// <summary>Roughly what keys, values and leases take in memory, without what deletions and overwrites leave behind
     /// for a while, which is at most half as much; nor history, which has a bound of its own. Replicas with equal
@@ -81,7 +81,7 @@ public sealed partial class KeyValueState
     /// order in which keys came, and changes with each write at the cost of hashing the old version and the new one.
     /// Replicas with equal <see cref="Applied"/> have equal digests.
     /// </summary>
-    public ulong Digest => _keys.Digest + _leases.Digest;
+    public ulong Digest => _paused?.Digest ?? _keys.Digest + _leases.Digest;
 
     /// <summary>About the most that a checkpoint of it takes.</summary>
     public long FileBytes => _keys.Keys.FileBytes + _keys.HistoryBytes + Sessions.Bytes;
@@ -122,13 +122,7 @@ public sealed partial class KeyValueState
 
     /// <summary>The version of a key, null if it is absent.</summary>
     public Version? Find(Key key) =>
-        _keys.Keys.Find(key) is >= 0 and var slot ? VersionAt(slot) : null;
-
-    private Version VersionAt(int slot)
-    {
-        var record = _keys.Keys.Record(slot);
-        return new Version(record.Value, record.Fields.Uid);
-    }
+        _keys.Find(key, AppliedPoint) is { } record ? new Version(record.Value, record.Fields.Uid) : null;
 
     /// <summary>What is wrong with a write, in one line; null if nothing is.</summary>
     public string? Check(WriteRequest request) => _limits.Check(request);
@@ -151,44 +145,7 @@ public sealed partial class KeyValueState
     /// <summary>R5: the last uid that must be applied before the read is answered; one that is applied if there is
     /// none.
     /// </summary>
-    public Uid WaitsFor(Read read) => _expected.LastOf(read);
-
-    /// <summary>Applies the request at the uid after <see cref="Applied"/>: at most once for each request
-    /// (R9).</summary>
-    /// <param name="uid">Its position.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="forget">Whether its answer is not kept; only for specs.</param>
-    /// <param name="maxBytes">About the most bytes that a transaction reads for its answer, which is no part of the
-    /// state.</param>
-    public WriteAnswer Apply(Uid uid, WriteRequest request, bool forget = false, long maxBytes = long.MaxValue)
-    {
-        if (uid != Applied.Next) throw new InvariantViolationException($"uid {uid} cannot be applied after {Applied}");
-        _expected.Remove(uid, request);
-        Applied = uid;
-        AppliedBytes += request.Encoded.Length;
-        if (request.Session == 0)
-        {
-            Sessions.Open(uid);
-            return new WriteAnswer(0, request.Number, WriteStatus.Done, uid.Value, [], Revision: Revision);
-        }
-
-        var isOfClient = request.Session != OfSequencer;
-        if (isOfClient && Sessions.Settled(uid, request) is { } settled) return AsFirst(request, settled, maxBytes);
-        var last = _keys.History.Last;
-        Version?[] previous = [];
-        TransactionOutcome? outcome = null;
-        var status = request.Command is { } command
-            ? Execute(uid, command, maxBytes, out outcome)
-            : Execute(uid, request, out previous);
-        // All changes of a request are one revision.
-        if (_keys.History.Last > last) Revision++;
-        if (LacksPast) ForgetPast();
-        var answer = new WriteAnswer(
-            request.Session, request.Number, status, uid.Value, previous, Revision: Revision, Transaction: outcome);
-        _keys.Sweep(SweptChanges + 2 * (int)(_keys.History.Last - last));
-        if (isOfClient && !forget) Sessions.Keep(answer);
-        return answer;
-    }
+    public Uid WaitsFor(Read read) => _expected.LastOf(read, Applied);
 
     /// <summary>R13: takes some of the history that is given up out of memory. Changes nothing that can be
     /// read.</summary>
@@ -210,24 +167,12 @@ public sealed partial class KeyValueState
         var run = new TransactionRun(
             _keys, _leases, new Uid(answer.Uid), before + 1,
             Mutated(Mutations.RetryReadsAnew) ? _keys.History.Last : _keys.History.LastOf(before), true, maxBytes);
-        return run.Run(transaction, Compacted, out var outcome) == WriteStatus.Done
-            ? answer with { Transaction = outcome }
-            : answer;
-    }
-
-    private WriteStatus Execute(Uid uid, Command command, long maxBytes, out TransactionOutcome? outcome)
-    {
-        outcome = null;
-        return command switch
+        foreach (var _ in run.Steps(transaction, Compacted))
         {
-            Transaction m => new TransactionRun(
-                _keys, _leases, uid, Revision + 1, _keys.History.Last, false, maxBytes).Run(m, Compacted, out outcome),
-            GrantLease m => Grant(uid, m),
-            RevokeLease m => Revoke(m),
-            EndLeases m => End(m),
-            Compact m => Compact(m.Revision),
-            _ => throw new InvariantViolationException("unknown command kind"),
-        };
+            // A retry only reads, and the number of keys that it may look at is limited.
+        }
+
+        return run.Status == WriteStatus.Done ? answer with { Transaction = run.Outcome } : answer;
     }
 
     private WriteStatus Execute(Uid uid, WriteRequest request, out Version?[] previous)
@@ -273,42 +218,6 @@ public sealed partial class KeyValueState
                     break;
             }
         }
-    }
-
-    private WriteStatus Grant(Uid uid, GrantLease grant)
-    {
-        var id = grant.Lease == 0 ? uid.Value : grant.Lease;
-        if (_leases.Find(id) is not null) return WriteStatus.LeaseExists;
-        _leases.Grant(new LeaseRecord(id, uid.Value, grant.TimeToLive));
-        return WriteStatus.Done;
-    }
-
-    private WriteStatus Revoke(RevokeLease revoke)
-    {
-        if (_leases.Find(revoke.Lease) is not { } lease) return WriteStatus.LeaseUnknown;
-        if (revoke.Granted != 0 && revoke.Granted != lease.Record.Granted) return WriteStatus.LeaseUnknown;
-        End(lease);
-        return WriteStatus.Done;
-    }
-
-    private WriteStatus End(EndLeases ended)
-    {
-        foreach (var (id, granted) in ended.Leases)
-            if (_leases.Find(id) is { } lease
-                && (lease.Record.Granted == granted || Mutated(Mutations.EndOfAnotherLease)))
-                End(lease);
-        return WriteStatus.Done;
-    }
-
-    private void End(Lease lease)
-    {
-        // In the order of their keys: slots may be others on other replicas.
-        var slots = Mutated(Mutations.KeysOutliveLease) ? null : lease.Slots;
-        var keys = (slots ?? []).Select(s => _keys.Keys.Key(s)).ToArray();
-        Array.Sort(keys, static (a, b) => a.Span.SequenceCompareTo(b.Span));
-        foreach (var key in keys) _keys.Delete(_keys.Keys.Find(new Key(key)), Revision + 1);
-        // That of a single key went with it.
-        if (_leases.Find(lease.Record.Id) is not null) _leases.Remove(lease);
     }
 
     /// <summary>R13: this state comes from a build without history: where that begins is for the log to say, once all

@@ -23,6 +23,8 @@ internal sealed class TransactionRun(
     /// replicas do nothing else meanwhile. What is found by its place in the order does not count.</summary>
     internal const int MostLookedAt = 100_000;
 
+    private const int DeletedAtOnce = 256;
+
     private readonly long _before = point;
     private readonly Queue<bool> _path = new();
     private long _point = point;
@@ -34,21 +36,24 @@ internal sealed class TransactionRun(
     /// <summary>Whether it has changed anything.</summary>
     public bool Changed => _point > _before;
 
-    /// <summary>Does it, or says why it cannot be done; then nothing is changed.</summary>
+    /// <summary>The result, once all steps have run. Unless it is Done, nothing was changed.</summary>
+    public WriteStatus Status { get; private set; }
+
+    /// <summary>The outcome, once all steps have run; null unless the status is Done.</summary>
+    public TransactionOutcome? Outcome { get; private set; }
+
+    /// <summary>Runs the transaction. Yields 1 after each deleted key, where it may be paused.</summary>
     /// <param name="transaction">The transaction.</param>
     /// <param name="compacted">The first revision that can be read.</param>
-    /// <param name="outcome">How it went.</param>
-    public WriteStatus Run(Transaction transaction, long compacted, out TransactionOutcome? outcome)
+    public IEnumerable<int> Steps(Transaction transaction, long compacted)
     {
-        outcome = null;
         Decide(transaction);
-        if (_looked > MostLookedAt) return WriteStatus.Invalid;
-        var refusal = (isRetry ? null : Refusal(transaction, new Queue<bool>(_path), OfPut))
-            ?? Refusal(transaction, new Queue<bool>(_path), o => OfRead(o, compacted));
-        if (refusal is { } status) return status;
-        outcome = Run(transaction);
-        outcome = outcome with { Changed = Changed };
-        return WriteStatus.Done;
+        Status = _looked > MostLookedAt ? WriteStatus.Invalid
+            : (isRetry ? null : Refusal(transaction, new Queue<bool>(_path), OfPut))
+            ?? Refusal(transaction, new Queue<bool>(_path), o => OfRead(o, compacted))
+            ?? WriteStatus.Done;
+        if (Status != WriteStatus.Done) return [];
+        return Run(transaction, outcome => Outcome = outcome with { Changed = Changed });
     }
 
     private void Decide(Transaction transaction)
@@ -142,25 +147,37 @@ internal sealed class TransactionRun(
             MaxCreateRevision: 0,
         };
 
-    private TransactionOutcome Run(Transaction transaction)
+    private IEnumerable<int> Run(Transaction transaction, Action<TransactionOutcome> done)
     {
         var holds = _path.Dequeue();
         var operations = holds ? transaction.Then : transaction.Else;
-        var outcomes = new OperationOutcome[operations.Count];
-        for (var i = 0; i < outcomes.Length; i++)
+        var outcomes = new List<OperationOutcome>(operations.Count);
+        foreach (var operation in operations)
         {
             _operation++;
-            outcomes[i] = operations[i] switch
+            IEnumerable<int> steps = [];
+            switch (operation)
             {
-                TransactionOperation.Put put => Do(put),
-                TransactionOperation.Delete delete => Do(delete),
-                TransactionOperation.Read read => Do(read.Query),
-                TransactionOperation.Nested nested => new OperationOutcome([], Transaction: Run(nested.Transaction)),
-                _ => throw new InvariantViolationException("unknown operation kind in a transaction"),
-            };
+                case TransactionOperation.Put put:
+                    outcomes.Add(Do(put));
+                    break;
+                case TransactionOperation.Read read:
+                    outcomes.Add(Do(read.Query));
+                    break;
+                case TransactionOperation.Delete delete:
+                    steps = Do(delete, outcomes);
+                    break;
+                case TransactionOperation.Nested nested:
+                    steps = Run(nested.Transaction, its => outcomes.Add(new OperationOutcome([], Transaction: its)));
+                    break;
+                default:
+                    throw new InvariantViolationException("unknown kind of operation in a transaction");
+            }
+
+            foreach (var cost in steps) yield return cost;
         }
 
-        return new TransactionOutcome(holds, outcomes);
+        done(new TransactionOutcome(holds, [.. outcomes]));
     }
 
     private OperationOutcome Do(TransactionOperation.Put put)
@@ -183,15 +200,29 @@ internal sealed class TransactionRun(
         leases.Grant(
             new LeaseRecord(-(uid.Value * CommandCodec.Elements + _operation), uid.Value, timeToLive)).Record.Id;
 
-    private OperationOutcome Do(TransactionOperation.Delete delete)
+    private IEnumerable<int> Do(TransactionOperation.Delete delete, List<OperationOutcome> outcomes)
     {
-        var records = Existing(delete.Range, false).Where(r => !IsKept(r, delete.Range)).ToList();
-        if (!isRetry)
-            foreach (var record in records) keys.Delete(keys.Keys.Find(new Key(record.Key)), revision);
-        _point += records.Count;
-        return delete.ReturnPrevious
-            ? Fit(records, records.Count)
-            : new OperationOutcome([], records.Count);
+        var range = delete.Range;
+        IEnumerable<KeyRecord> Deleted(KeyRange rest) => Existing(rest, false).Where(r => !IsKept(r, range));
+        var outcome = delete.ReturnPrevious ? Fit(Deleted(range), 0) : new OperationOutcome([]);
+        var before = _point;
+        if (isRetry) _point += Deleted(range).Count();
+        for (var rest = range; !isRetry;)
+        {
+            // The key table must not change while it is enumerated.
+            var next = Deleted(rest).Take(DeletedAtOnce).Select(r => new Key(r.Key)).ToList();
+            foreach (var key in next)
+            {
+                keys.Delete(keys.Keys.Find(key), revision);
+                _point++;
+                yield return 1;
+            }
+
+            if (next.Count < DeletedAtOnce) break;
+            rest = range.After(next[^1], reverse: false);
+        }
+
+        outcomes.Add(outcome with { Count = _point - before });
     }
 
     // The gRPC endpoint's own keys are nobody else's, and not meant by a range around them.

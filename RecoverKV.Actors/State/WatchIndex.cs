@@ -47,15 +47,43 @@ internal sealed class WatchIndex
     /// <summary>Adds to a list who watches the key.</summary>
     public void Find(Key key, List<Watch> watches)
     {
+        FindHashed(key, watches);
+        foreach (var watch in _ranges)
+            if (watch.Range.Contains(key)) watches.Add(watch);
+    }
+
+    /// <summary>Removes and returns the watches of any of these keys. May reorder the keys.</summary>
+    public List<Watch> Take(List<Key> keys)
+    {
+        var taken = new List<Watch>();
+        foreach (var key in keys)
+        {
+            var next = taken.Count;
+            FindHashed(key, taken);
+            while (next < taken.Count) Remove(taken[next++]);
+        }
+
+        if (_ranges.Count > 0) keys.Sort();
+        foreach (var watch in _ranges.ToArray())
+        {
+            var at = keys.BinarySearch(new Key(watch.Range.From));
+            if (at < 0) at = ~at;
+            if (at == keys.Count || !watch.Range.Contains(keys[at])) continue;
+            Remove(watch);
+            taken.Add(watch);
+        }
+
+        return taken;
+    }
+
+    private void FindHashed(Key key, List<Watch> watches)
+    {
         if (_keys.TryGetValue(key, out var exact)) watches.AddRange(exact);
         foreach (var (length, table) in _prefixes)
         {
             if (length > key.Length) break;
             if (table.TryGetValue(new Key(key.Bytes[..length]), out var found)) watches.AddRange(found);
         }
-
-        foreach (var watch in _ranges)
-            if (watch.Range.Contains(key)) watches.Add(watch);
     }
 
     /// <summary>Whether a watch of this range would be looked at for each key.</summary>

@@ -77,12 +77,15 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     // begins again with who is furthest behind: else those who are ahead would wait for ever for others who begin.
     private long _reader;
 
+    // The last change that PartlyApplied has looked at.
+    private long _checked;
+
     /// <summary>How many there are.</summary>
     public int Count => _present.Count + _late.Count;
 
     private History History => state.Keys.History;
 
-    /// <summary>Begins a watch, or says why not.</summary>
+    /// <summary>Begins a watch, or says why not. The state must not be paused.</summary>
     public void Begin(ICaller caller, WatchRequest request)
     {
         var from = request.From == 0 ? state.Revision + 1 : request.From;
@@ -141,14 +144,9 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     public void Applied(long first)
     {
         if (_present.Count == 0 || first > History.Last) return;
-        if (History.Last - first >= MostAtOnce)
+        if (_checked >= first || History.Last - first >= MostAtOnce)
         {
-            foreach (var watch in _watches.Values.SelectMany(w => w.Values).Where(w => !w.IsLate).ToArray())
-            {
-                _present.Remove(watch);
-                BeLate(watch, first);
-            }
-
+            PartlyApplied(first);
             return;
         }
 
@@ -169,11 +167,25 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         _told.Clear();
     }
 
+    /// <summary>A large revision has more changes. The watches that they concern will read it from history, and may
+    /// lose it to a compaction. All other watches stay up to date.</summary>
+    /// <param name="first">The number of the revision's first change.</param>
+    public void PartlyApplied(long first)
+    {
+        var from = Math.Max(first, _checked + 1);
+        _checked = History.Last;
+        if (_present.Count == 0) return;
+        var keys = new List<Key>();
+        for (var number = from; number <= History.Last; number++) keys.Add(History[number].Key);
+        foreach (var watch in _present.Take(keys)) BeLate(watch, first);
+    }
+
     /// <summary>Tells who is late of the next changes that history has.</summary>
     public void CatchUp()
     {
         _bytesTold = 0;
-        if (_allLate.Count == 0) return;
+        // History ends in the middle of a revision while the state is paused.
+        if (_allLate.Count == 0 || state.IsPaused) return;
         var reading = _allLate.Where(w => w.Caller.TakesMore).ToArray();
         if (reading.Length == 0) return;
         foreach (var watch in reading.Where(w => w.Next < History.First).ToArray())

@@ -207,6 +207,7 @@ public sealed record Scenario
                 MaxValueBytes = small ? 24 * 1024 : 1024 * 1024,
                 MaxRequestBytes = small ? 32 * 1024 : 2 * 1024 * 1024,
                 AnswerBytes = Math.Min(small ? 32 * 1024 : 2 * 1024 * 1024, coordination.AnswerBytes),
+                DeletesPerStep = new Prng(seed ^ 0xDE1E).OneOf(1, 2, 2048, 2048, 2048),
                 HistoryBytes = coordination.HistoryBytes,
                 HistoryTime = coordination.HistoryTime,
                 LogBytesInMemory = random.OneOf(0L, 1000L, 10_000L, 32L * 1024 * 1024),

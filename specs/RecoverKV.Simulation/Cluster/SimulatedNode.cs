@@ -262,6 +262,9 @@ internal sealed class SimulatedNode
                 if (!IsForeign) foreach (var property in _cluster.Properties) property.OnSend(this, send.Message);
                 _cluster.Deliver(this, core.HeaderTo(send.To, send.Message), send.Message);
                 break;
+            case Effect.ApplyMore:
+                After(() => Input(next => next.ApplyMore(Clock)));
+                break;
             case Effect.ServeFromJournal serve:
                 Serve(serve);
                 break;

@@ -15,6 +15,8 @@ internal sealed class EqualUidsEqualStates(SimulatedCluster cluster) : Property(
     public override void AfterStep(SimulatedNode node, ReplicaCore core)
     {
         var state = core.State;
+        // A request has used its session before it is complete.
+        if (state.IsPaused) return;
         var seen = (state.Digest, state.Revision, state.Sessions.Count, state.Sessions.Bytes);
         if (_states.TryAdd(core.Applied, seen)) return;
         Hold(_states[core.Applied] == seen,

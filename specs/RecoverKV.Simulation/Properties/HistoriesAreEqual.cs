@@ -27,7 +27,7 @@ internal sealed class HistoriesAreEqual(SimulatedCluster cluster) : Property(clu
             $"{node.Id} has revisions {core.State.Compacted} to {core.State.Revision} at uid {core.Applied}, the log "
             + $"{point.Compacted} to {point.Revision}");
         // Numbers of changes are a replica's own.
-        var offset = point.Changes - 1 - history.Last;
+        var offset = point.Changes - 1 - core.State.LastAppliedChange;
         var first = (int)(history.First + offset);
         Hold(first >= 0 && (first == 0 || changes[first - 1].Revision < point.Compacted)
                 && (first == point.Changes || changes[first].Revision >= point.Compacted),

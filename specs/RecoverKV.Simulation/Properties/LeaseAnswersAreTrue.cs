@@ -12,10 +12,12 @@ internal sealed class LeaseAnswersAreTrue(SimulatedCluster cluster) : Property(c
     public override void OnLeaseAnswer(SimulatedNode node, LeaseAsk ask, LeaseReply reply)
     {
         if (reply.Status != ReadStatus.Done) return;
-        var applied = node.Core!.Applied.Value;
+        // A keep-alive does not wait until a large deletion is applied; it must still agree with all that is committed.
+        var applied = (ask.Request.Question == LeaseQuestion.KeepAlive ? node.Core!.Committed : node.Core!.Applied)
+            .Value;
         Hold(applied >= ask.Floor, $"{node.Id} answers at uid {applied}, {ask.Floor} had been answered");
         var state = Cluster.Committed.State;
-        Hold(applied == Cluster.Committed.Top, $"{node.Id} answers at uid {applied} of {Cluster.Committed.Top}");
+        Hold(applied >= Cluster.Committed.Top, $"{node.Id} answers at uid {applied} of {Cluster.Committed.Top}");
         foreach (var told in reply.Leases.Where(l => l.TimeToLive > 0))
         {
             Hold(state.Leases.TryGetValue(told.Lease, out var lease) && lease.TimeToLive == told.TimeToLive

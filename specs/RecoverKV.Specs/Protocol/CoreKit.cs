@@ -208,6 +208,18 @@ internal sealed class CoreKit
         return Take();
     }
 
+    public Effect[] ApplyMore()
+    {
+        Core.ApplyMore(Now);
+        return Take();
+    }
+
+    public Effect[] Watch(Caller caller, WatchRequest request)
+    {
+        Core.Watch(Now, caller, request);
+        return Take();
+    }
+
     public Effect[] Leave()
     {
         Core.Leave(Now);

@@ -1,0 +1,100 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Contracts;
+using Version = RecoverKV.Client.Contracts.Version;
+
+namespace RecoverKV.Actors.State;
+
+// How requests are applied. One that deletes many keys is applied in steps and is paused between them.
+//
+// For example, uid 9 deletes a and b, and the last change before it is number 40. After the first step, a is gone from
+// the key table and change 41 holds its old record. Applied is still 8, the revision has not moved, and reads use point
+// 40, where history still shows a. The second step deletes b and completes the request: both keys vanish at once.
+public sealed partial class KeyValueState
+{
+    // Changes of history that are freed with each step, beside twice the number that the step adds.
+    private const int SweptChanges = 16;
+
+    private PausedCommand? _paused;
+
+    /// <summary>A command that is partly applied, and what readers see until it is complete.</summary>
+    private sealed record PausedCommand(CommandRun Run, long Point, int Count, ulong Digest);
+
+    /// <summary>Whether the request after <see cref="Applied"/> is partly applied.</summary>
+    internal bool IsPaused => _paused is not null;
+
+    /// <summary>The number of the last change of the requests up to <see cref="Applied"/>.</summary>
+    internal long LastAppliedChange => _paused?.Point ?? _keys.History.Last;
+
+    private long AppliedPoint =>
+        _paused is null || Mutated(Mutations.PartialDeleteVisible) ? KeySpace.Newest : _paused.Point;
+
+    /// <summary>Applies the request at the uid after <see cref="Applied"/>: at most once for each request
+    /// (R9).</summary>
+    /// <param name="uid">Its position.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="forget">Whether its answer is not kept; only for specs.</param>
+    /// <param name="maxBytes">About the most bytes that a transaction reads for its answer, which is no part of the
+    /// state.</param>
+    public WriteAnswer Apply(Uid uid, WriteRequest request, bool forget = false, long maxBytes = long.MaxValue)
+    {
+        var budget = long.MaxValue;
+        return ApplyStep(uid, request, forget, maxBytes, ref budget)!;
+    }
+
+    /// <summary>Like <see cref="Apply"/>, but a command spends the budget on the keys that it deletes. Returns null if
+    /// the budget ran out; the same request must then be passed again.</summary>
+    internal WriteAnswer? ApplyStep(Uid uid, WriteRequest request, bool forget, long maxBytes, ref long budget)
+    {
+        if (uid != Applied.Next) throw new InvariantViolationException($"uid {uid} cannot be applied after {Applied}");
+        var changes = _keys.History.Last;
+        var answer = _paused is not null ? Continue(_paused, uid, request, forget, ref budget)
+            : Begin(uid, request, forget, maxBytes, ref budget);
+        _keys.Sweep(SweptChanges + 2 * (int)(_keys.History.Last - changes));
+        if (answer is null) return null;
+        _expected.Remove(uid, request);
+        Applied = uid;
+        AppliedBytes += request.Encoded.Length;
+        return answer;
+    }
+
+    private WriteAnswer? Begin(Uid uid, WriteRequest request, bool forget, long maxBytes, ref long budget)
+    {
+        if (request.Session == 0)
+        {
+            Sessions.Open(uid);
+            return new WriteAnswer(0, request.Number, WriteStatus.Done, uid.Value, [], Revision: Revision);
+        }
+
+        if (request.Session != OfSequencer && Sessions.Settled(uid, request) is { } settled)
+            return AsFirst(request, settled, maxBytes);
+        var point = _keys.History.Last;
+        if (request.Command is { } command)
+        {
+            var run = new CommandRun(this, uid, command, maxBytes);
+            return Continue(new PausedCommand(run, point, Count, Digest), uid, request, forget, ref budget);
+        }
+
+        var status = Execute(uid, request, out var previous);
+        return Complete(uid, request, forget, point, status, previous, null);
+    }
+
+    private WriteAnswer? Continue(PausedCommand command, Uid uid, WriteRequest request, bool forget, ref long budget)
+    {
+        var run = command.Run;
+        _paused = run.Advance(ref budget) ? null : command;
+        return IsPaused ? null : Complete(uid, request, forget, command.Point, run.Status, [], run.Outcome);
+    }
+
+    private WriteAnswer Complete(
+        Uid uid, WriteRequest request, bool forget, long point, WriteStatus status, Version?[] previous,
+        TransactionOutcome? outcome)
+    {
+        // All changes of a request are one revision.
+        if (_keys.History.Last > point) Revision++;
+        if (LacksPast) ForgetPast();
+        var answer = new WriteAnswer(
+            request.Session, request.Number, status, uid.Value, previous, Revision: Revision, Transaction: outcome);
+        if (request.Session != OfSequencer && !forget) Sessions.Keep(answer);
+        return answer;
+    }
+}
