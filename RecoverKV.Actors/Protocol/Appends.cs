@@ -39,7 +39,8 @@ public sealed partial class ReplicaCore
                 AnswerWrite(caller, request, WriteStatus.Busy);
             else if (request.NeedsNewBuild && OlderMember(_leading!) is { } older)
                 AnswerWrite(caller, request, WriteStatus.Busy, older);
-            else if (Full(_state.RoomFor(request)) is { } full) AnswerWrite(caller, request, WriteStatus.Full, full);
+            else if (Refusal(_state.RoomFor(request)) is var (status, reason))
+                AnswerWrite(caller, request, status, reason);
             else if (Blocked is { } why) AnswerWrite(caller, request, WriteStatus.Busy, why);
             else if (IsBusy || HasItsShare(caller.Share)) AnswerWrite(caller, request, WriteStatus.Busy);
             else

@@ -261,6 +261,7 @@ public sealed partial class ReplicaCore
         MeasureSlowness();
         // For a host that does not know Effect.ApplyMore.
         ApplyStep();
+        _recentWrites.Note(now, _state.AppliedBytes);
         if (_leading is not null) LeadingTick(_leading);
         CanvassTick();
         if (_campaign is not null) CampaignTick(_campaign);

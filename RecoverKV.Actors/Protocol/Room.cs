@@ -1,4 +1,5 @@
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -20,6 +21,7 @@ public enum Lack
 // that no replica must agree on it; all that has one is stored and applied. Deletions are taken always: they make room.
 public sealed partial class ReplicaCore
 {
+    private readonly RecentWrites _recentWrites = new();
     private string? _diskFull;
     private long _mostOnDisk = long.MaxValue;
 
@@ -42,27 +44,38 @@ public sealed partial class ReplicaCore
         (_state.Bytes >= _options.MemoryQuota ? Lack.Memory : Lack.None)
         | (_diskFull is not null || _state.FileBytes >= _mostOnDisk ? Lack.Disk : Lack.None);
 
-    // Why this sequencer cannot take what needs so much room; null if it can. What is under way counts as if all of it
-    // was new: so the state never needs more than the quota, where all members have the same one.
-    private string? Full(long room) => Full(room, PageUse.MostTimes * (_waiterRoom + room));
-
-    // The latter in its checkpoint.
-    private string? Full(long room, long inFile)
+    // The response to a write that needs this much space and cannot be accepted now; null if it can. It is Busy, which
+    // clients retry, if the space may come back by itself: when writes in flight complete, or when a checkpoint
+    // truncates the journal after heavy writing.
+    private (WriteStatus Status, string Reason)? Refusal(long room)
     {
         if (room == 0 || Mutated(Mutations.QuotaIgnored)) return null;
-        if (_state.Bytes + _waiterRoom + room > _options.MemoryQuota) return NoMemory(_self.Node);
+        // Writes in flight count as if all were new, so the state never exceeds a quota that all members share.
+        if (Shortage(_waiterRoom + room) is null) return null;
+        if (Shortage(room) is not var (lack, reason)) return (WriteStatus.Busy, "waiting for writes in flight");
+        return lack == Lack.Disk && _recentWrites.MayFreeSpace(_now)
+            ? (WriteStatus.Busy, $"waiting for a checkpoint to free space, because {reason}")
+            : (WriteStatus.Full, reason);
+    }
+
+    private (Lack Lack, string Reason)? Shortage(long room) => Shortage(room, PageUse.MostTimes * room);
+
+    // What an in-sync member lacks for so many more bytes in memory, and in its checkpoint.
+    private (Lack Lack, string Reason)? Shortage(long room, long inFile)
+    {
+        if (_state.Bytes + room > _options.MemoryQuota) return (Lack.Memory, NoMemory(_self.Node));
         var gives = GivesRoom(room);
-        if (_diskFull is { } disk && !gives) return $"the disk of {_self.Node} is full: {disk}";
+        if (_diskFull is { } disk && !gives) return (Lack.Disk, $"the disk of {_self.Node} is full: {disk}");
         if (_state.FileBytes > _mostOnDisk - inFile && !gives)
-            return $"the disk of {_self.Node} is full: a larger checkpoint would not fit";
+            return (Lack.Disk, $"the disk of {_self.Node} is full: a larger checkpoint would not fit");
         if (_leading is not { } leading) return null;
         foreach (var follower in leading.Followers.Values)
         {
             var lacks = gives ? follower.Lacks & ~Lack.Disk : follower.Lacks;
             if (lacks == Lack.None || !_view.IsInSync(follower.Member)) continue;
             return lacks.HasFlag(Lack.Disk)
-                ? $"the disk of {follower.Member.Node} is full"
-                : NoMemory(follower.Member.Node);
+                ? (Lack.Disk, $"the disk of {follower.Member.Node} is full")
+                : (Lack.Memory, NoMemory(follower.Member.Node));
         }
 
         return null;
@@ -71,15 +84,20 @@ public sealed partial class ReplicaCore
     // R13: the last revision is not given up before there is another one. Where it changed much, as one does that
     // deletes many keys, the next write gives more room than it takes; and nobody else would.
     private bool GivesRoom(long room) =>
-        _state.Compacted == _state.Revision && _state.History.KeptBytes > PageUse.MostTimes * (_waiterRoom + room);
+        _state.Compacted == _state.Revision && _state.History.KeptBytes > PageUse.MostTimes * room;
 
     private static string NoMemory(NodeId node) => $"the memory quota of {node} is used up (recoverkv.quota.memory)";
 
     // For the operator, also where something small would still be taken.
     private string? FullAlready =>
         _leading is not null
-            ? Full(Math.Max(1, _options.MemoryQuota / 64), _mostOnDisk / 64) is { } full
-                ? $"the store is full: {full}" : null
+            ? Shortage(Math.Max(1, _options.MemoryQuota / 64), _mostOnDisk / 64) switch
+            {
+                null => null,
+                (Lack.Disk, var reason) when _recentWrites.MayFreeSpace(_now) =>
+                    $"writes wait for a checkpoint to free space, because {reason}",
+                var (_, reason) => $"the store is full: {reason}",
+            }
         : _diskFull is not null ? $"its disk is full: {_diskFull}"
         : Lacks != Lack.None ? $"it cannot store more data: {NoMemory(_self.Node)}" : null;
 }

@@ -49,6 +49,28 @@ public sealed class FullStoreSpec : IDisposable
         Assert.Equal("again", (await client.GetAsync("more")).Text);
     }
 
+    [Theory]
+    [InlineData("quota.disk=128MiB", 3, 500_000)]
+    [InlineData("quota.disk=128MiB", 100, 5_000)]
+    [InlineData("quota.memory=16MiB", 3, 500_000)]
+    public async Task Fast_overwrites_of_a_small_data_set_are_slowed_and_not_refused(string setting, int keys, int size)
+    {
+        await using var up = await RunningUp.StartWithSettingsAsync(_folder.File("data"), setting);
+        await using var client = await RecoverKvClient.ConnectAsync(
+            up.Contact.Split(','), new RecoverKvClientOptions { Deadline = TimeSpan.FromSeconds(60) });
+        var value = new byte[size];
+
+        // Each caller overwrites one key; together they write 200 MB.
+        var callers = Math.Max(keys, 50);
+        await Task.WhenAll(Enumerable.Range(0, callers).Select(async caller =>
+        {
+            for (var i = 0; i < 200_000_000 / size / callers; i++)
+                await client.PutAsync($"key{caller % keys}", value, returnPrevious: false);
+        }));
+
+        Assert.Equal(keys, (await client.RangeAsync(new() { CountOnly = true })).Count);
+    }
+
     private static async Task<StoreFullException> FillAsync(RecoverKvClient client, List<string> keys, byte[] value)
     {
         while (true)

@@ -12,6 +12,8 @@ public sealed class RoomSpec
 {
     private const string NoMemory = "the memory quota of n1 is used up (recoverkv.quota.memory)";
 
+    private const string InFlight = "waiting for writes in flight";
+
     // Each of the keys that are put here, with a value of two bytes, takes at most so much.
     private const long KeyBytes = 44 + 13 + 2 + 2 + 50;
 
@@ -25,7 +27,7 @@ public sealed class RoomSpec
     {
         var kit = Sequencer(log: 1, options: Quota(2 * KeyBytes));
         kit.Submit(Ann, R(2), R(3));
-        kit.Submit(Bob, R(4)).Exactly(Refuses(Bob, R(4), WriteStatus.Full, NoMemory));
+        kit.Submit(Bob, R(4)).Exactly(Refuses(Bob, R(4), WriteStatus.Busy, InFlight));
         kit.AllAcknowledge(2);
         kit.AllAcknowledge(3);
         // What it takes in truth is less than the most that it could.
@@ -80,6 +82,9 @@ public sealed class RoomSpec
         var kit = Sequencer(log: 1);
         kit.DiskRoom(null, most: 2 * PageUse.MostTimes * KeyBytes).Nothing();
         kit.Submit(Ann, R(2), R(3));
+        kit.Submit(Bob, R(4)).Exactly(Refuses(Bob, R(4), WriteStatus.Busy, InFlight));
+        kit.AllAcknowledge(3);
+        kit.DiskRoom(null, most: kit.Core.State.FileBytes + KeyBytes);
         kit.Submit(Bob, R(4)).Exactly(Refuses(
             Bob, R(4), WriteStatus.Full, "the disk of n1 is full: a larger checkpoint would not fit"));
         kit.Submit(Ann, Delete(5));
@@ -88,6 +93,32 @@ public sealed class RoomSpec
         Assert.Equal(Lack.None, Told(follower));
         follower.DiskRoom(null, most: follower.Core.State.FileBytes);
         Assert.Equal(Lack.Disk, Told(follower));
+    }
+
+    [Theory]
+    [InlineData(1, "the disk of n1 is full: 1 MiB is left")]
+    [InlineData(2, "the disk of n2 is full")]
+    public void After_heavy_writing_a_full_disk_slows_writes_and_refuses_them_only_if_it_stays_full(
+        int node, string reason)
+    {
+        var kit = Sequencer(log: 1);
+        kit.Wait(10);
+        kit.Submit(Ann, Write(1, 100, Put("large", new string('v', 1024 * 1024))));
+        kit.AllAcknowledge(2);
+        Effect[] SubmitWhenFull()
+        {
+            if (node == 1) kit.DiskRoom("1 MiB is left");
+            else kit.Receive(2, Ack(kit, 2, round: 1000, contiguous: 2) with { Lacks = Lack.Disk });
+            return kit.Submit(Ann, R(3));
+        }
+
+        kit.Run(20, 2, 2, 3);
+        SubmitWhenFull().Exactly(
+            Refuses(Ann, R(3), WriteStatus.Busy, $"waiting for a checkpoint to free space, because {reason}"));
+        Assert.StartsWith("writes wait for a checkpoint", kit.Trouble, StringComparison.Ordinal);
+
+        kit.Later((int)RecentWrites.Window.TotalMilliseconds);
+        SubmitWhenFull().Exactly(Refuses(Ann, R(3), WriteStatus.Full, reason));
     }
 
     [Fact]
