@@ -17,7 +17,7 @@ internal static class BackupSeal
         using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         var seal = Of(file, file.Length);
         file.Write(seal);
-        file.Flush(flushToDisk: true);
+        FileSync.Flush(file);
     }
 
     /// <summary>Whether a file has its seal, and is as it was sealed.</summary>

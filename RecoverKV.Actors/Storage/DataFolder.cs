@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
@@ -165,7 +166,7 @@ public sealed class DataFolder : IDisposable
                 throw;
             }
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException || JournalFile.IsPassing(e))
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
         {
             var message = $"Cannot use the data directory {path}: {e.OneLine()}";
             throw DurableFiles.IsFull(e) || JournalFile.IsPassing(e)
@@ -291,6 +292,8 @@ public sealed class DataFolder : IDisposable
                 JournalFile.HowToStartOver(Journal), null);
         DurableFacts = JournalCount.Read(CountFile, PersistenceId) ?? (File.Exists(UsedFile) ? 1 : 0);
         JournalFile.Check(Journal, PersistenceId);
+        // The previous run may have ended before it synced the names, and SQLite ignores a failed sync of a directory.
+        DurableFiles.FlushFolder(Path);
     }
 
     private void Become(Identity identity)

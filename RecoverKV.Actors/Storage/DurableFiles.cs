@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using System.Runtime.InteropServices;
 using System.Text;
 
 namespace RecoverKV.Actors.Storage;
@@ -17,7 +15,7 @@ internal static class DurableFiles
         using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.None))
         {
             file.Write(content);
-            file.Flush(flushToDisk: true);
+            FileSync.Flush(file);
         }
 
         Move(temporary, path);
@@ -42,6 +40,24 @@ internal static class DurableFiles
         File.Move(from, to, overwrite: true);
         FlushFolder(Path.GetDirectoryName(to)!);
         if (Path.GetDirectoryName(from) != Path.GetDirectoryName(to)) FlushFolder(Path.GetDirectoryName(from)!);
+    }
+
+    /// <summary>Syncs a complete file that is no longer open, and then gives it its final name. If the file cannot be
+    /// synced, it is deleted, and an existing file with the final name stays as it is.</summary>
+    public static void Publish(string draft, string path, bool overwrite = true)
+    {
+        try
+        {
+            FileSync.Flush(draft);
+        }
+        catch (IOException)
+        {
+            File.Delete(draft);
+            throw;
+        }
+
+        File.Move(draft, path, overwrite);
+        FlushFolder(Path.GetDirectoryName(path)!);
     }
 
     /// <summary>Creates a folder and those above it.</summary>
@@ -75,38 +91,6 @@ internal static class DurableFiles
         }
     }
 
-    /// <summary>Makes the names in a folder durable. Windows does so by itself.</summary>
-    public static void FlushFolder(string path)
-    {
-        if (OperatingSystem.IsWindows()) return;
-        var descriptor = Native.Open(path, 0);
-        if (descriptor < 0) throw NativeError(path);
-        try
-        {
-            // Some file systems cannot sync a folder (EINVAL): they have no more to offer.
-            if (Native.Sync(descriptor) != 0 && Marshal.GetLastPInvokeError() != 22) throw NativeError(path);
-        }
-        finally
-        {
-            _ = Native.Close(descriptor);
-        }
-    }
-
-    private static IOException NativeError(string path) =>
-        new($"{path}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
-
-    private static class Native
-    {
-        [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
-
-        [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Sync(int descriptor);
-
-        [DllImport("libc", EntryPoint = "close", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Close(int descriptor);
-    }
+    /// <inheritdoc cref="FileSync.FlushDirectory"/>
+    public static void FlushFolder(string path) => FileSync.FlushDirectory(path);
 }

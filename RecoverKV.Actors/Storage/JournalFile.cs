@@ -39,6 +39,9 @@ public static class JournalFile
     // write-ahead log, 1 for a file without one, as tools make it that copy a database.
     private const int WriteVersion = 18, ReadVersion = 19;
 
+    // On macOS, SQLite flushes the drive's cache only with these. They have no effect on other systems.
+    private const string FullSync = "PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON";
+
     /// <summary>The plugin's table without the indexes that only its queries by tag and time want, and without a page
     /// that each commit would write for a count that nobody asks for.</summary>
     private const string Schema = """
@@ -86,11 +89,23 @@ public static class JournalFile
     /// the former only.</summary>
     internal static SqliteConnection ConnectForWriting(string path, Durability durability, string pragmas)
     {
-        var connection = new SqliteConnection(ConnectionString(path, pooling: false));
+        var setUp = $"{SetUp(durability, pragmas)}; PRAGMA wal_autocheckpoint = 0";
+        return Open(ConnectionString(path, pooling: false), setUp);
+    }
+
+    /// <summary>Opens a connection. Even one that only reads may sync: the last one to close copies the write-ahead log
+    /// into the database.</summary>
+    internal static SqliteConnection Connect(
+        string path, SqliteOpenMode mode = SqliteOpenMode.ReadWrite, bool pooling = true) =>
+        Open(ConnectionString(path, mode, pooling), FullSync);
+
+    private static SqliteConnection Open(string connectionString, string pragmas)
+    {
+        var connection = new SqliteConnection(connectionString);
         try
         {
             connection.Open();
-            Execute(connection, $"{SetUp(durability, pragmas)}; PRAGMA wal_autocheckpoint = 0");
+            Execute(connection, pragmas);
             return connection;
         }
         catch
@@ -103,7 +118,7 @@ public static class JournalFile
     // full: each commit waits for the disk. os: each commit is written, and only moving the write-ahead log into the
     // file waits for the disk, so that a power loss takes the last events, but never damages the file.
     private static string SetUp(Durability durability, string pragmas) =>
-        $"PRAGMA synchronous = {(durability == Durability.Full ? "FULL" : "NORMAL")}; "
+        $"{FullSync}; PRAGMA synchronous = {(durability == Durability.Full ? "FULL" : "NORMAL")}; "
         + $"PRAGMA wal_autocheckpoint = 2000; PRAGMA journal_size_limit = 67108864; {pragmas}";
 
     /// <summary>What an exception of the journal means to the operator, if it means that the file is damaged.</summary>
@@ -149,6 +164,11 @@ public static class JournalFile
             or SqliteException { SqliteExtendedErrorCode: SqliteIoWrite }
         || IsReadOnly(exception);
 
+    /// <summary>Whether a sync or another disk operation failed in a way that may have lost earlier writes.</summary>
+    internal static bool IsIoError(Exception exception) =>
+        exception is SyncFailedException
+        || exception is SqliteException { SqliteErrorCode: SqliteIo } && !IsPassing(exception);
+
     /// <summary>Whether a connection may only read, and always will, though the file may be written by then. (Of one
     /// that somebody has moved away SQLite says so, too.)</summary>
     internal static bool IsReadOnly(Exception exception) =>
@@ -171,10 +191,8 @@ public static class JournalFile
     {
         var temporary = path + ".new";
         Delete(temporary);
-        using (var connection = new SqliteConnection(
-            ConnectionString(temporary, SqliteOpenMode.ReadWriteCreate, pooling: false)))
+        using (var connection = Connect(temporary, SqliteOpenMode.ReadWriteCreate, pooling: false))
         {
-            connection.Open();
             // Space of facts that are forgotten can be given back.
             Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
             Execute(connection, Schema);
@@ -182,9 +200,7 @@ public static class JournalFile
             Execute(connection, "PRAGMA journal_mode = WAL");
         }
 
-        using (var file = new FileStream(temporary, FileMode.Open, FileAccess.ReadWrite, FileShare.None))
-            file.Flush(flushToDisk: true);
-        DurableFiles.Move(temporary, path);
+        DurableFiles.Publish(temporary, path);
     }
 
     /// <summary>Whether there is an event in it.</summary>
@@ -305,8 +321,7 @@ public static class JournalFile
     {
         try
         {
-            using var connection = new SqliteConnection(ConnectionString(path, pooling: keepOpen));
-            connection.Open();
+            using var connection = Connect(path, pooling: keepOpen);
             return read(connection);
         }
         catch (SqliteException e)

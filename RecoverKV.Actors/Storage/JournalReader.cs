@@ -1,4 +1,3 @@
-using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
@@ -31,8 +30,7 @@ public sealed class JournalReader
     {
         try
         {
-            using var connection = new SqliteConnection(JournalFile.ConnectionString(journal));
-            connection.Open();
+            using var connection = JournalFile.Connect(journal);
             using var table = new JournalTable(connection);
             var facts = new List<Fact>();
             foreach (var row in table.Read(persistenceId, first, last))

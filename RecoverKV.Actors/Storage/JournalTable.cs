@@ -70,6 +70,9 @@ internal sealed class JournalTable : IDisposable
         return bytes;
     }
 
+    /// <inheritdoc cref="WriteAheadLog.Recover"/>
+    public void Recover() => _log?.Recover();
+
     /// <summary>Moves the write-ahead log into the file if it is time; seldom waits for the disk.</summary>
     public void MoveLog() => _log?.Run();
 

@@ -1,6 +1,4 @@
-using System.ComponentModel;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace RecoverKV.Actors.Storage;
@@ -43,9 +41,8 @@ internal sealed class PacedSync(string path) : IDisposable
         for (; from < end; from += Step)
         {
             var begun = Stopwatch.GetTimestamp();
-            if (SyncRange(Opened, from, Step, WaitWriteWait) != 0)
-                throw new IOException(
-                    $"{path} cannot be synced: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
+            // Without this call, Finish syncs the file in one step.
+            if (!FileSync.TryWriteBack(Opened, path, from, Step)) break;
             var took = Stopwatch.GetElapsedTime(begun);
             if (took <= Nothing) continue;
             if (rests && from + Step < end) Rest(took);
@@ -84,16 +81,20 @@ internal sealed class PacedSync(string path) : IDisposable
     public void Finish(bool rests = true)
     {
         Sync(0, long.MaxValue, rests);
-        RandomAccess.FlushToDisk(Opened);
+        FileSync.Flush(Opened, path);
+    }
+
+    /// <summary>Writes the file onto itself. After a failed sync the system may consider pages clean that never reached
+    /// the disk; this makes the next sync write them, also in another process. Nobody else may be writing.</summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public void Rewrite()
+    {
+        var buffer = new byte[64 * 1024];
+        for (long at = 0; RandomAccess.Read(Opened, buffer, at) is > 0 and var read; at += read)
+            RandomAccess.Write(Opened, buffer.AsSpan(0, read), at);
     }
 
     /// <summary>Closes the file. Of a file that SQLite has locked this lets go of its locks: that must be closed
     /// first.</summary>
     public void Dispose() => _file?.Dispose();
-
-    private const uint WaitWriteWait = 7;
-
-    [DllImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int SyncRange(SafeFileHandle file, long offset, long count, uint flags);
 }

@@ -20,11 +20,15 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="logRoom">Bytes that its write-ahead log may take.</param>
 internal sealed class ReplicaJournalSetup(string path, Durability durability, string pragmas, long logRoom) : Setup
 {
-    public JournalTable OpenTable()
+    /// <summary>Opens the journal for writing.</summary>
+    /// <param name="hadIoError">Whether an earlier connection had an I/O error.</param>
+    /// <param name="report">Receives the errors of copying the write-ahead log.</param>
+    public JournalTable OpenTable(bool hadIoError, Action<SqliteException> report)
     {
         var connection = Connect();
-        return new JournalTable(
-            connection, new WriteAheadLog(connection, Connect, logRoom), new JournalCount(JournalCount.PathOf(path)));
+        var log = new WriteAheadLog(connection, Connect, logRoom, report);
+        if (hadIoError) log.Distrust();
+        return new JournalTable(connection, log, new JournalCount(JournalCount.PathOf(path)));
     }
 
     /// <summary>The SQLite file.</summary>
@@ -55,8 +59,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
     private readonly Strand _strand = Strands.Of(Context.System);
     private readonly ActorRefWithCell _self = (ActorRefWithCell)Context.Self;
+    private readonly ILoggingAdapter _logger = Context.GetLogger();
     private JournalTable? _table;
     private bool _pluginStarted;
+    private bool _hadIoError;
 
     // The write that is tried again and again.
     private WriteMessages? _held;
@@ -138,11 +144,11 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     {
         var bytes = 0L;
         var failure = Try(table => bytes = table.Append(Events(request)));
-        if (failure is not null && JournalFile.IsPassing(failure))
+        if (failure is not null && IsRetried(failure))
         {
             if (_held is null)
             {
-                Context.GetLogger().Warning(
+                _logger.Warning(
                     "Cannot write to {0}: {1}. Pending writes will be retried", _setup.Path,
                     JournalFile.InWords(failure));
                 request.PersistentActor.Tell(new JournalTrouble(JournalFile.InWords(failure)), Self);
@@ -155,7 +161,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
         if (_held is not null)
         {
-            if (failure is null) Context.GetLogger().Warning("{0} is accepting writes again", _setup.Path);
+            if (failure is null) _logger.Warning("{0} is accepting writes again", _setup.Path);
             request.PersistentActor.Tell(new JournalTrouble(null), Self);
             _held = null;
         }
@@ -174,10 +180,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         _held = null;
         var (highest, sent) = (0L, 0L);
         var failure = Try(table => highest = Replay(table, request, ref sent));
-        if (failure is not null && sent == 0 && JournalFile.IsPassing(failure))
+        if (failure is not null && sent == 0 && IsRetried(failure))
         {
             if (!_replayHeld)
-                Context.GetLogger().Warning(
+                _logger.Warning(
                     "Cannot read {0} (will retry): {1}", _setup.Path, JournalFile.InWords(failure));
             _replayHeld = true;
             Later(request, Sender);
@@ -207,7 +213,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
         });
         if (failure is not null && !_forgetFailed)
-            Context.GetLogger().Warning(
+            _logger.Warning(
                 "Cannot truncate {0} at the moment: {1}", _setup.Path, JournalFile.InWords(failure));
         _forgetFailed = failure is not null;
         if (failure is not null && JournalFile.IsPassing(failure))
@@ -240,8 +246,14 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     {
         try
         {
-            action(_table ??= _setup.OpenTable());
+            _table ??= _setup.OpenTable(_hadIoError, ReportFailedCopy);
+            _table.Recover();
+            action(_table);
             return null;
+        }
+        catch (WalNotCopiedException e)
+        {
+            return e;
         }
         catch (SqliteException e) when (JournalFile.IsPassing(e))
         {
@@ -254,10 +266,17 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 #pragma warning restore CA1031
         {
             // What the failed connection thinks is in the file may be wrong: the next one reads it again.
+            _hadIoError |= JournalFile.IsIoError(e);
             Close();
             return e;
         }
     }
+
+    private static bool IsRetried(Exception failure) =>
+        failure is WalNotCopiedException || JournalFile.IsPassing(failure);
+
+    private void ReportFailedCopy(SqliteException failure) => _logger.Warning(
+        "Cannot copy the write-ahead log into {0} (will retry): {1}", _setup.Path, failure.OneLine());
 
     private void Close()
     {

@@ -101,8 +101,7 @@ internal sealed class StoreFile : IDisposable
         JournalFile.Delete(temporary);
         using (var connection = StoreReader.Connect(temporary, SqliteOpenMode.ReadWriteCreate))
             JournalFile.Execute(connection, StoreSchema.New);
-        using (var file = new FileStream(temporary, FileMode.Open, FileAccess.ReadWrite, FileShare.None))
-            file.Flush(flushToDisk: true);
+        FileSync.Flush(temporary);
         // SQLite would take the log of another file, which somebody has deleted alone, for this one's.
         JournalFile.Delete(path);
         DurableFiles.Move(temporary, path);

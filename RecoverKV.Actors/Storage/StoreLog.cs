@@ -17,16 +17,50 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
     /// <summary>How long that of a file is; 0 if there is none.</summary>
     public static long LengthOf(string path) => new FileInfo(path + "-wal") is { Exists: true } log ? log.Length : 0;
 
-    /// <summary>A long one stays as it is when this connection is closed: else that would move all of it at once, and
-    /// wait for the disk. What was read of it is on the disk from now on, as its writer may not have come to that.
+    /// <summary>Makes the checkpoint that a start has read durable, because its writer may have ended before the sync.
+    /// A long log stays as it is when this connection is closed, which would otherwise copy all of it at once.
     /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
     public static void Leave(SqliteConnection reader, string path)
     {
-        if (LengthOf(path) <= PacedSync.ShortBytes) return;
-        using (var log = new PacedSync(path + "-wal")) log.Finish(rests: false);
         DurableFiles.FlushFolder(Path.GetDirectoryName(path)!);
-        raw.sqlite3_db_config(reader.Handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
+        var length = LengthOf(path);
+        if (length == 0) return;
+        if (length > PacedSync.ShortBytes) SkipCopyOnClose(reader);
+        using var log = new StoreLog(reader, path);
+        log.Guard(() => log._log.Finish(rests: false));
+    }
+
+    private static void SkipCopyOnClose(SqliteConnection connection) =>
+        raw.sqlite3_db_config(connection.Handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
+
+    // After a failed sync, pages of the log or of the file may never reach the disk. Whoever opens the file next must
+    // validate the log, sync all of it, and copy all of it again.
+    private void Guard(Action sync)
+    {
+        try
+        {
+            sync();
+        }
+        catch (SyncFailedException)
+        {
+            SkipCopyOnClose(connection);
+            WalIndex.ResetCopiedFrames(connection);
+            RewriteLog();
+            throw;
+        }
+    }
+
+    private void RewriteLog()
+    {
+        try
+        {
+            _log.Rewrite();
+        }
+        catch (IOException)
+        {
+            // The caller reports the first failure, and the file is replaced by the next checkpoint.
+        }
     }
 
     /// <summary>A transaction is about to begin.</summary>
@@ -39,7 +73,7 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
     }
 
     /// <summary>Brings most of what the transaction has written so far to the disk.</summary>
-    public void Run() => _log.Run(end: Written(resets: false));
+    public void Run() => Guard(() => _log.Run(end: Written(resets: false)));
 
     // Bytes of the pages that SQLite has put into the log.
     private long Written(bool resets)
@@ -52,14 +86,17 @@ internal sealed class StoreLog(SqliteConnection connection, string path) : IDisp
     public void MoveUnsynced()
     {
         Move();
-        _file.Run();
+        Guard(() => _file.Run());
     }
 
     /// <summary>All that was written is on the disk. Where that is full it stays in the log of the file, until there is
     /// room.</summary>
     /// <param name="hurries">Whether the next transaction follows soon: then there are no rests, and the log keeps its
     /// room for it.</param>
-    public void Sync(bool hurries = false)
+    /// <exception cref="SyncFailedException">The disk failed. The connection must be closed.</exception>
+    public void Sync(bool hurries = false) => Guard(() => SyncAndMove(hurries));
+
+    private void SyncAndMove(bool hurries)
     {
         _log.Finish(rests: !hurries);
         try

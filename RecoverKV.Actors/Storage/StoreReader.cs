@@ -218,12 +218,8 @@ internal static class StoreReader
         return new StateTotals(0, keys, digest, sessions, bytes, 0, leases, first, last);
     }
 
-    internal static SqliteConnection Connect(string path, SqliteOpenMode mode)
-    {
-        var connection = new SqliteConnection(JournalFile.ConnectionString(path, mode, pooling: false));
-        connection.Open();
-        return connection;
-    }
+    internal static SqliteConnection Connect(string path, SqliteOpenMode mode) =>
+        JournalFile.Connect(path, mode, pooling: false);
 
     internal static SqliteConnection OpenForReading(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWrite)
     {

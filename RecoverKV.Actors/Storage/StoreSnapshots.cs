@@ -160,7 +160,7 @@ internal sealed class StoreSnapshots : SnapshotStore
                 ? throw new FormatException($"it belongs to {head.Replica}")
                 : loaded;
         }
-        catch (Exception e) when (JournalFile.IsPassing(e) || e is OutOfMemoryException)
+        catch (Exception e) when (JournalFile.IsPassing(e) || e is OutOfMemoryException or SyncFailedException)
         {
             throw new NodeFailedException(
                 $"{_setup.Store} cannot be read: {JournalFile.InWords(e, StoreFile.Name)}", e);
@@ -192,9 +192,7 @@ internal sealed class StoreSnapshots : SnapshotStore
 
     private ((long Before, long To) Forgotten, long Last) JournalEnds(string persistenceId)
     {
-        var connection = new SqliteConnection(JournalFile.ConnectionString(_setup.Journal));
-        connection.Open();
-        using var table = new JournalTable(connection);
+        using var table = new JournalTable(JournalFile.Connect(_setup.Journal));
         return (table.Forgotten(persistenceId), table.Highest(persistenceId));
     }
 }

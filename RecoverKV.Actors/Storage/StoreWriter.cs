@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Akka.Event;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
@@ -18,12 +19,16 @@ internal sealed class StoreWriter : ReceiveActor
     private readonly GentleThread _thread = new("checkpoints");
     private StoreFile? _file, _incoming;
 
-    // What is damaged in the file was met when something was written, and is not read at a start.
+    // SQLite locks the checkpoint against other processes only while a connection is open. This one keeps it locked
+    // when _file is closed or is a new file.
+    private SqliteConnection? _lock;
+
+    // Writing has found damage in the file, or a sync has failed. The next checkpoint goes to a new file.
     private bool _isDamaged;
     private bool _isAnew;
 
-    /// <summary>Move what an earlier run has left in the log of the file, and give the log's room back. Not while a
-    /// checkpoint is written, and without an answer: where it fails, the next checkpoint tries again.</summary>
+    /// <summary>Lock the file, move what an earlier run has left in its log, and release the log's space. Not sent
+    /// while a checkpoint is written. There is no response: if it fails, the next checkpoint tries again.</summary>
     public sealed class MoveLog
     {
         /// <summary>The only one.</summary>
@@ -31,8 +36,9 @@ internal sealed class StoreWriter : ReceiveActor
     }
 
     /// <summary>Begin a checkpoint: of what changed since the one that there is, which must be of this uid (0: there is
-    /// none); or of all keys, without a uid; or of all keys in a new file, as this one is damaged.</summary>
-    public sealed record Begin(Uid? After, bool IsAnew = false);
+    /// none); or of all keys, without a uid; or of all keys in a new file, as this one is damaged, or to shrink it.
+    /// </summary>
+    public sealed record Begin(Uid? After, bool IsAnew = false, bool Shrinks = false);
 
     /// <summary>Write a part, and rest so many times as long as that took.</summary>
     public sealed record Write(StatePart Part, int Rest = 0);
@@ -84,14 +90,21 @@ internal sealed class StoreWriter : ReceiveActor
         (_path, _replica) = (path, replica);
         Receive<MoveLog>(_ =>
         {
-            if (File.Exists(_path) && StoreLog.LengthOf(_path) > 0)
-                Attempt(() => (_file ??= StoreFile.Open(_path)).Sync(), Abandon);
+            if (!_isDamaged && File.Exists(_path) && StoreLog.LengthOf(_path) > 0
+                && Attempt(() => (_file ??= StoreFile.Open(_path)).Sync(), Abandon) is { } failure)
+            {
+                _isDamaged = NeedsNewFile(failure);
+                Context.GetLogger().Warning("Cannot copy the write-ahead log into {0}: {1}", _path, failure.OneLine());
+            }
+
+            Lock();
         });
         Receive<Begin>(begin => Work(() =>
         {
             _isDamaged |= begin.IsAnew;
+            if (_isDamaged && begin.After is not null) throw new IOException($"{_path} must be rewritten");
             if (begin.After is { } last) CheckIs(last);
-            else if (_isDamaged) BeginAnew();
+            else if (_isDamaged || begin.Shrinks) BeginAnew();
             _file ??= StoreFile.Open(_path);
             _file.Begin(all: begin.After is null);
         }));
@@ -102,7 +115,12 @@ internal sealed class StoreWriter : ReceiveActor
             var isDone = Tried(() =>
             {
                 _file!.Finish(finish.Head, finish.Hurries);
-                if (_isAnew) Replace(AnewPath);
+                if (_isAnew)
+                {
+                    Replace(AnewPath);
+                    Lock();
+                }
+
                 CheckIs(finish.Head.Base.Applied);
                 bytes = new FileInfo(_path).Length;
             });
@@ -138,11 +156,11 @@ internal sealed class StoreWriter : ReceiveActor
             throw new FormatException($"{_path} was deleted or replaced while the node was running");
     }
 
-    // All of the state is there: the damaged file stays until another one can take its place.
+    // The old file stays until the new one is complete and durable.
     private void BeginAnew()
     {
-        _file?.Dispose();
-        _file = null;
+        CloseFile();
+        Lock();
         StoreFile.Delete(AnewPath);
         (_file, _isAnew) = (StoreFile.Open(AnewPath), true);
     }
@@ -179,11 +197,37 @@ internal sealed class StoreWriter : ReceiveActor
         _isDamaged = false;
     }
 
+    private void Lock() => Quietly(() =>
+    {
+        if (_lock is not null || _file is not null && !_isAnew || !File.Exists(_path)) return;
+        var connection = StoreReader.Connect(_path, SqliteOpenMode.ReadWrite);
+        try
+        {
+            // The first read takes the lock.
+            JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master");
+            _lock = connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    });
+
+    // Both connections, because closing any descriptor of a file releases the locks of the whole process on it.
+    private void CloseFile()
+    {
+        var (held, file) = (_lock, _file);
+        (_lock, _file, _isAnew) = (null, null, false);
+        held?.Dispose();
+        file?.Dispose();
+    }
+
     private void Close()
     {
-        _file?.Dispose();
+        CloseFile();
         _incoming?.Dispose();
-        (_file, _incoming, _isAnew) = (null, null, false);
+        _incoming = null;
     }
 
     private void DropIncoming()
@@ -249,16 +293,21 @@ internal sealed class StoreWriter : ReceiveActor
     private bool Tried(Action action)
     {
         if (Attempt(action, Abandon) is not { } failure) return true;
-        _isDamaged |= JournalFile.IsOfTheDisk(failure);
+        _isDamaged |= NeedsNewFile(failure);
         Context.Parent.Tell(new Failed(failure));
+        // Another attempt to take a lock that another process holds would only wait again.
+        if (failure is not SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_BUSY }) Lock();
         return false;
     }
 
-    // Closed, it undoes what was begun; also where closing fails.
+    // After a failed sync, nobody knows which pages of the file are on the disk.
+    private static bool NeedsNewFile(Exception failure) =>
+        JournalFile.IsOfTheDisk(failure) || JournalFile.IsIoError(failure);
+
+    // Closing rolls back the transaction, even if it fails.
     private void Abandon()
     {
-        var file = _file;
-        (_file, _isAnew) = (null, false);
-        file?.Dispose();
+        CloseFile();
+        StoreFile.Delete(AnewPath);
     }
 }

@@ -16,7 +16,10 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="connect">Makes another one to the same file.</param>
 /// <param name="room">Bytes that it may take, if that is less than <see cref="Most"/>: the file keeps its length, which
 /// counts against the quota.</param>
-internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnection> connect, long room) : IDisposable
+/// <param name="report">Called, on any thread, for the first of a series of failed copies.</param>
+internal sealed class WriteAheadLog(
+    SqliteConnection writer, Func<SqliteConnection> connect, long room, Action<SqliteException>? report = null)
+    : IDisposable
 {
     /// <summary>About so many bytes of the log are moved at a time.</summary>
     internal const long Interval = 8 * 1024 * 1024;
@@ -34,6 +37,40 @@ internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnecti
     private Task? _moving;
     private long _logged;
     private long _loggedSince;
+    private bool _isNew = true;
+    private bool _isFailing;
+
+    // Whether an I/O error may have lost pages of the log or of the file.
+    private volatile bool _isSuspect;
+
+    /// <summary>Tells it that an earlier connection to the journal had an I/O error.</summary>
+    public void Distrust() => _isSuspect = true;
+
+    /// <summary>
+    /// Must be called before each use of the journal. At the first call and after an I/O error, it copies the whole log
+    /// into the file and syncs that, so that the next write starts a new log. A sync alone would not do: it skips the
+    /// pages that an earlier sync has failed to write, also one of an earlier process.
+    /// </summary>
+    /// <exception cref="WalNotCopiedException">The journal must not be used yet.</exception>
+    public void Recover()
+    {
+        if (!_isNew && !_isSuspect) return;
+        _moving?.Wait();
+        try
+        {
+            if (_isSuspect) WalIndex.ResetCopiedFrames(writer);
+            var isBlocked = Copy(writer, "RESTART");
+            if (isBlocked && _isSuspect) throw new WalNotCopiedException("it is in use");
+        }
+        catch (SqliteException e) when (_isSuspect || JournalFile.IsIoError(e) || JournalFile.IsPassing(e))
+        {
+            // Unless there was an I/O error, a full or read-only disk does not keep a node from starting.
+            if (_isSuspect) throw new WalNotCopiedException(e.OneLine(), e);
+        }
+
+        (_isNew, _isSuspect, _isFailing) = (false, false, false);
+        (_moving, _loggedSince, _logged) = (null, 0, 0);
+    }
 
     /// <summary>The writer committed a transaction with events of so many bytes.</summary>
     public void Logged(long bytes) => _logged += bytes + Overhead;
@@ -69,18 +106,34 @@ internal sealed class WriteAheadLog(SqliteConnection writer, Func<SqliteConnecti
         _beside?.Dispose();
     }
 
-    private static void Move(Func<SqliteConnection> connection)
+    private void Move(Func<SqliteConnection> connection)
     {
         try
         {
-            using var command = connection().CreateCommand();
-            command.CommandText = "PRAGMA wal_checkpoint(PASSIVE)";
-            command.ExecuteNonQuery();
+            Copy(connection(), "PASSIVE");
+            _isFailing = false;
         }
-        catch (SqliteException)
+        catch (SqliteException e)
         {
-            // As with SQLite's own: nothing is lost, the log is longer, and a disk that is full or broken fails a
-            // write.
+            // Nothing is lost, because the log still has every page.
+            if (!_isFailing) report?.Invoke(e);
+            _isFailing = true;
+        }
+    }
+
+    // Returns whether another connection has kept it from finishing.
+    private bool Copy(SqliteConnection connection, string mode)
+    {
+        try
+        {
+            return JournalFile.Scalar(connection, $"PRAGMA wal_checkpoint({mode})") is not 0L;
+        }
+        catch (SqliteException e) when (JournalFile.IsIoError(e))
+        {
+            _isSuspect = true;
+            // At once, because closing the journal also copies the log, and then deletes it.
+            WalIndex.ResetCopiedFrames(connection);
+            throw;
         }
     }
 }

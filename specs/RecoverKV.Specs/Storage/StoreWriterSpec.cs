@@ -12,7 +12,7 @@ using static RecoverKV.Specs.Protocol.Given;
 namespace RecoverKV.Specs.Storage;
 
 /// <summary>R10: what a checkpoint's writer does when its file fails it.</summary>
-public sealed class StoreWriterSpec : TestKit
+public sealed partial class StoreWriterSpec : TestKit
 {
     private const int PageSize = 8192;
     private const string Replica = "replica-n1";
@@ -50,10 +50,10 @@ public sealed class StoreWriterSpec : TestKit
     private void Do(params WriteOperation[] operations) =>
         _state.Apply(_state.Applied.Next, Write(1, _state.Applied.Value, operations));
 
-    private object Save(bool hurries = false, Action? beforeEnd = null)
+    private object Save(bool hurries = false, Action? beforeEnd = null, bool shrinks = false)
     {
         var capture = _state.Capture();
-        _replica.Send(_writer, new StoreWriter.Begin(capture.IsAll ? null : _last));
+        _replica.Send(_writer, new StoreWriter.Begin(capture.IsAll ? null : _last, Shrinks: shrinks));
         while (capture.Next(100, 100_000) is { } part)
         {
             if (_replica.ExpectMsg<object>(Patience) is StoreWriter.Failed failed) return failed;

@@ -1,0 +1,149 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Host;
+using RecoverKV.Host.Certificates;
+using RecoverKV.Host.Commands;
+using RecoverKV.Host.Records;
+using RecoverKV.Specs.Host;
+using static RecoverKV.Specs.Protocol.Given;
+
+namespace RecoverKV.Specs.Storage;
+
+/// <summary>An operation fails if any one of its syncs fails, even if all later syncs succeed.</summary>
+public sealed class SyncFailureSpec : StoreFileFixture
+{
+    private const int Interrupted = 4, NoSpace = 28;
+
+    public SyncFailureSpec() => Do(Put("key", "value"));
+
+    private string WriteBackup(string directory)
+    {
+        var path = Path.Combine(directory, "backup.rkv");
+        State.ForgetCapture();
+        var capture = State.Capture();
+        using var file = StoreFile.Open(path);
+        while (capture.Next(50, 10_000) is { } part) file.Take(State.Applied, part);
+        Backup.Finish(file, new BackupInfo(Guid.NewGuid(), State.Applied, capture.Totals, 8 << 20));
+        return path;
+    }
+
+    private static async IAsyncEnumerable<ScanItem> NoItems()
+    {
+        await Task.CompletedTask;
+        yield break;
+    }
+
+    private void FailsWithEachSync(Action<string> operation) =>
+        Assert.InRange(FailingSyncs.FailEachInTurn(Folder.Path, operation), 2, 200);
+
+    [LinuxFact]
+    public void An_fsync_that_the_system_refuses_is_reported()
+    {
+        using var file = new FileStream("/dev/null", FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        Assert.Throws<SyncFailedException>(() => FileSync.Flush(file));
+    }
+
+    [Fact]
+    public void No_product_code_uses_the_flush_methods_that_ignore_errors()
+    {
+        var sources = Directory.GetDirectories(Repository.Root, "RecoverKV.*")
+            .SelectMany(project => Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories));
+        string[] calls = ["FlushToDisk(", "flushToDisk:", ".Flush(true)"];
+        Assert.Equal(
+            ["FileSync.cs"],
+            sources.Where(file => calls.Any(File.ReadAllText(file).Contains)).Select(Path.GetFileName));
+    }
+
+    [LinuxFact]
+    public void An_interrupted_sync_is_repeated()
+    {
+        using var failing = new FailingSyncs((_, _) => true, Interrupted, times: 3);
+        DurableFiles.Write(Store, "text");
+        Assert.Equal((3, "text"), (failing.Failures, File.ReadAllText(Store)));
+    }
+
+    [LinuxFact]
+    public void A_file_keeps_its_old_contents_and_a_full_disk_is_recognized()
+    {
+        DurableFiles.Write(Store, "old");
+        using var failing = new FailingSyncs((_, _) => true, NoSpace);
+        Assert.True(DurableFiles.IsFull(Assert.Throws<SyncFailedException>(() => DurableFiles.Write(Store, "new"))));
+        Assert.Equal("old", File.ReadAllText(Store));
+    }
+
+    [LinuxTheory]
+    [InlineData(38)] // ENOSYS
+    [InlineData(95)] // EOPNOTSUPP
+    [InlineData(22)] // EINVAL
+    [InlineData(1)] // EPERM, from a seccomp filter
+    public void Checkpoints_are_written_where_sync_file_range_is_not_available(int error)
+    {
+        using var failing = new FailingSyncs((call, _) => call == FileSync.Call.Range, error);
+        Save();
+        Assert.NotEqual(0, failing.Failures);
+        Assert.Equal(State.Digest, Load().State.Digest);
+    }
+
+    [LinuxFact]
+    public void Creating_and_reopening_a_data_directory() => FailsWithEachSync(directory =>
+    {
+        var data = Path.Combine(directory, "data");
+        using (var folder = DataFolder.Open(data, new NodeId("n1"))) folder.Cluster = Guid.NewGuid();
+        DataFolder.Open(data, new NodeId("n1")).Dispose();
+    });
+
+    [LinuxFact]
+    public void A_checkpoint() => FailsWithEachSync(directory =>
+    {
+        State.ForgetCapture();
+        using var file = StoreFile.Open(Path.Combine(directory, StoreFile.Name));
+        Save(file);
+    });
+
+    [LinuxFact]
+    public void A_backup_or_a_state_transfer() => FailsWithEachSync(directory => WriteBackup(directory));
+
+    [LinuxFact]
+    public void A_restore()
+    {
+        var backup = WriteBackup(Folder.Path);
+        FailsWithEachSync(directory => Backup.Restore(backup, directory, ["n1"]));
+    }
+
+    [LinuxFact]
+    [Trait(Tier.Name, Tier.Slow)]
+    public void A_rescue()
+    {
+        Backup.Restore(WriteBackup(Folder.Path), Folder.Path, ["n1"]);
+        FailsWithEachSync(directory => Rescue.Run(directory, [Folder.File("n1")], ["n1"], _ => { }));
+    }
+
+    [LinuxFact]
+    public void Creating_certificates() =>
+        FailsWithEachSync(directory => CertificateFolder.Open(directory).MakeClient("client", 1));
+
+    [LinuxFact]
+    public void A_start_does_not_trust_a_checkpoint_whose_log_cannot_be_synced()
+    {
+        using var file = StoreFile.Open(Store);
+        using var failing = new FailingSyncs((_, path) => path == Store + "-wal");
+        Assert.Throws<SyncFailedException>(() => Save(file));
+        Assert.Throws<SyncFailedException>(() => StoreReader.Load(Store, new KeyValueState(), leavesLog: true));
+    }
+
+    [LinuxFact]
+    public async Task A_dump_that_cannot_be_synced_leaves_the_old_file()
+    {
+        var file = Folder.File("dump.tsv");
+        await File.WriteAllTextAsync(file, "old");
+        using var terminal = new TestTerminal();
+        using var failing = new FailingSyncs((call, _) => call == FileSync.Call.File);
+        var error = await Assert.ThrowsAsync<CommandFailedException>(() => DumpCommand.RunAsync(
+            terminal.Terminal, NoItems(), file, RecordFormat.Choose("tsv", null)));
+        Assert.Contains("cannot be synced", error.Message, StringComparison.Ordinal);
+        Assert.Equal("old", await File.ReadAllTextAsync(file));
+        Assert.Equal([file], Directory.GetFiles(Folder.Path));
+    }
+}
