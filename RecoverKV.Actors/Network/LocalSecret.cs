@@ -45,9 +45,9 @@ internal static class LocalSecret
             writer.Write(RandomNumberGenerator.GetHexString(32));
         try
         {
-            File.Move(draft, file, overwrite: false);
+            DurableFiles.Publish(draft, file, overwrite: false);
         }
-        catch (IOException) when (File.Exists(file))
+        catch (IOException e) when (e is not SyncFailedException && File.Exists(file))
         {
             File.Delete(draft);
         }

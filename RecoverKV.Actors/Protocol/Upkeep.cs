@@ -54,6 +54,7 @@ public sealed partial class ReplicaCore
             Propose(leading, new Compact(revision));
         }
 
+        CompactLargeLastRevision(leading);
         var to = HistoryFrom(leading);
         if (to <= _state.Compacted || _now < _compacting.At && to <= _compacting.Revision) return;
         _compacting = (_now + CompactAgain, to);

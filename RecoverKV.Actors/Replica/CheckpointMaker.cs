@@ -50,6 +50,7 @@ internal sealed class CheckpointMaker(
     private static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
     private TimeSpan _claimedUntil = TimeSpan.MinValue;
     private readonly CheckpointTimes _times = new(settings) { SavedKeys = lastKeys };
+    private readonly ShrinkPolicy _shrink = new();
     private Checkpoint? _making;
     private Action? _whenLast;
     private bool _isWaiting;
@@ -97,9 +98,9 @@ internal sealed class CheckpointMaker(
             TellOfJournal();
         }
         else if (!core.TakesState && !core.IsPaused && now >= _claimedUntil
-            && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now))))
+            && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now) || IsShrinkTime(now))))
         {
-            Begin();
+            Begin(shrinks: !core.GivesState(now) && _shrink.Begin(now, _size, core.State));
         }
         else if (_hasHurried && !_times.IsWritten)
         {
@@ -121,6 +122,10 @@ internal sealed class CheckpointMaker(
     private bool IsTime(TimeSpan now) => _times.IsTime(
         Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
         core.GivesState(now) ? _size : null, core.IsDiskFull);
+
+    // Under write load, the next regular checkpoint shrinks the file.
+    private bool IsShrinkTime(TimeSpan now) =>
+        !_times.IsWritten && !core.GivesState(now) && _shrink.IsDue(now, _size, core.State);
 
     // Since the last one.
     private long Writes => core.Applied - _lastUid;
@@ -219,6 +224,7 @@ internal sealed class CheckpointMaker(
             "Checkpoint of {0} keys at uid {1}, {2} MiB", done.Head.Totals.Keys, done.Head.Base.Applied,
             done.Bytes >> 20);
         core.CheckpointSaved(_making!);
+        _shrink.Done(done.Bytes);
         (_making, _isAnew) = (null, false);
         if (!_isDamaged) Trouble = null;
         (_lastUid, _lastChange) = (done.Head.Base.Applied, done.Head.Totals.FirstChange);
@@ -234,6 +240,7 @@ internal sealed class CheckpointMaker(
     public void Failed(TimeSpan now, Exception cause)
     {
         var hadAll = _making?.State.IsAll ?? true;
+        _shrink.Failed();
         core.ForgetCheckpoint();
         _making = null;
         // What changed was of no use where the file is damaged or gone; and where much was deleted, all that is left
@@ -256,9 +263,9 @@ internal sealed class CheckpointMaker(
         _whenLast?.Invoke();
     }
 
-    private void Begin()
+    private void Begin(bool shrinks = false)
     {
-        if (_isDamaged) core.ForgetCheckpoint();
+        if (_isDamaged || shrinks) core.ForgetCheckpoint();
         _making = core.BeginCheckpoint();
         if (_making is null)
         {
@@ -270,7 +277,7 @@ internal sealed class CheckpointMaker(
         _asking.Clear();
         (_makingBytes, _underWay) = (core.State.AppliedBytes, 1);
         (_isAnew, _isDamaged) = (_isDamaged, false);
-        writer.Tell(new StoreWriter.Begin(_making.State.IsAll ? null : _lastUid, _isAnew));
+        writer.Tell(new StoreWriter.Begin(_making.State.IsAll ? null : _lastUid, _isAnew, shrinks));
     }
 
     private void Answer(List<(IActorRef Client, long Id)> clients, bool done, string text)

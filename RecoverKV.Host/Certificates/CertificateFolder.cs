@@ -35,7 +35,7 @@ internal sealed class CertificateFolder
     public static CertificateFolder Open(string path) => Try(path, () =>
     {
         path = Path.GetFullPath(path);
-        Directory.CreateDirectory(path);
+        DurableFiles.CreateFolder(path);
         var (certificate, key) = (FileOf(path, AuthorityName, ".pem"), FileOf(path, AuthorityName, ".key"));
         if (!File.Exists(certificate) && !File.Exists(key))
         {
@@ -148,7 +148,7 @@ internal sealed class CertificateFolder
     {
         var draft = $"{file}.{Guid.NewGuid():N}";
         using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text + "\n");
-        File.Move(draft, file, overwrite: true);
+        DurableFiles.Publish(draft, file);
     }
 
     private static string FileOf(string path, string name, string kind) => Path.Combine(path, name + kind);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Records;
@@ -89,9 +90,10 @@ internal static class DumpCommand
             {
                 partial = beside;
                 code = await WriteAsync(terminal, items, output, format);
+                FileSync.Flush(output);
             }
 
-            File.Move(partial, target.FullName, overwrite: true);
+            DurableFiles.Move(partial, target.FullName);
             return code;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -113,7 +113,6 @@ public sealed class SyncFailureSpec : StoreFileFixture
     }
 
     [LinuxFact]
-    [Trait(Tier.Name, Tier.Slow)]
     public void A_rescue()
     {
         Backup.Restore(WriteBackup(Folder.Path), Folder.Path, ["n1"]);
