@@ -13,22 +13,24 @@ public readonly record struct Header(
     /// <summary>The oldest form that is read. Forms before it had no header.</summary>
     public const int OldestVersion = 2;
 
-    /// <summary>The newest form that is read. It has commands, counters, and states with history: only messages with
-    /// any of it bear this version, so that builds that know none work with all others.</summary>
-    public const int CurrentVersion = 3;
+    /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
+    /// that older builds can read it whenever possible.</summary>
+    public const int CurrentVersion = LeaseClockVersion;
+
+    /// <summary>The version that adds commands, counters, and states with key history.</summary>
+    internal const int CommandsVersion = 3;
+
+    /// <summary>The version that adds the lease clock.</summary>
+    internal const int LeaseClockVersion = 4;
 
     /// <summary>The version of the form that a message needs.</summary>
-    public static int VersionOf(PeerMessage message)
+    public static int VersionOf(PeerMessage message) => message switch
     {
-        var needsNew = message switch
-        {
-            Append m => m.Batch.NeedsNewBuild,
-            Entries m => Array.Exists(m.Batches, batch => batch.NeedsNewBuild),
-            StatePage { Chunk: not null } => true,
-            _ => false,
-        };
-        return needsNew ? CurrentVersion : OldestVersion;
-    }
+        Append m => m.Batch.Version,
+        Entries { Batches.Length: > 0 } m => m.Batches.Max(batch => batch.Version),
+        StatePage { Chunk: { } chunk } => chunk.Totals.LeaseClock > 0 ? LeaseClockVersion : CommandsVersion,
+        _ => OldestVersion,
+    };
 
     /// <summary>Whether the rest of the message can be read.</summary>
     public bool IsReadable => Version is >= OldestVersion and <= CurrentVersion;

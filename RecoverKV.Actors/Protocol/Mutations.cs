@@ -149,6 +149,12 @@ internal enum Mutations : long
 
     /// <summary>R4: reads see the keys that a partly applied request has changed so far.</summary>
     PartialDeleteVisible = 1L << 45,
+
+    /// <summary>R13: a new sequencer gives every lease its full time to live, whatever the lease clock says.</summary>
+    LeaseAgesIgnored = 1L << 46,
+
+    /// <summary>R13: a keep-alive is answered although the log goes on counting the age of its lease.</summary>
+    RenewalNotLogged = 1L << 47,
 }
 
 public sealed partial class ReplicaCore

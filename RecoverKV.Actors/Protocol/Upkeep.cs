@@ -25,6 +25,7 @@ public sealed partial class ReplicaCore
     // A tenure that goes on counts on; if another view was between, its sequencer has answered keep-alives.
     private void BeginUpkeep(Leading leading, Campaign campaign)
     {
+        AbandonClockEntry(Uid.Zero);
         if (campaign.Former is { } former && campaign.Base?.Epoch == former.View.Epoch
             || Mutated(Mutations.LeaseTimesKept))
         {
@@ -33,6 +34,7 @@ public sealed partial class ReplicaCore
         }
 
         _leaseTimes.Begin(leading.OpensAt);
+        _clockWriter.Begin();
         _historyMarks.Clear();
     }
 
@@ -94,7 +96,8 @@ public sealed partial class ReplicaCore
     {
         foreach (var follower in leading.Followers.Values)
         {
-            if (follower.Member != _self && follower.Version < Header.CurrentVersion && _view.IsInSync(follower.Member))
+            if (follower.Member != _self && follower.Version < Header.CommandsVersion
+                && _view.IsInSync(follower.Member))
                 return $"{follower.Member.Node} runs an older version that does not support this request; upgrade it "
                     + "first";
         }
@@ -108,12 +111,20 @@ public sealed partial class ReplicaCore
     {
         if (_stopped) return;
         _now = now;
-        var leads = _leading is not null && (HasLease(now) || Mutated(Mutations.KeepAliveWithoutLease))
-            && _state.Applied >= _view.FirstUid.Previous && !WaitsForBacklog(request);
-        Effects.Add(new Effect.AnswerLeases(caller, new LeaseReply(
-            request.Id, leads ? ReadStatus.Done : ReadStatus.NotAlive, leads ? Answer(request) : [])));
+        var canAnswer = CanAnswer(request);
+        if (canAnswer && !TryRenew(request)) Hold(caller, request);
+        else Reply(caller, request, canAnswer);
         Settle();
     }
+
+    private bool CanAnswer(LeaseRequest request) =>
+        _leading is not null && (HasLease(_now) || Mutated(Mutations.KeepAliveWithoutLease))
+        && _state.Applied >= _view.FirstUid.Previous && !WaitsForBacklog(request);
+
+    // A client whose request is not answered sends it again.
+    private void Reply(ICaller caller, LeaseRequest request, bool isAnswered) =>
+        Effects.Add(new Effect.AnswerLeases(caller, new LeaseReply(
+            request.Id, isAnswered ? ReadStatus.Done : ReadStatus.NotAlive, isAnswered ? Answer(request) : [])));
 
     // Leases must not expire because a large deletion delays their keep-alives. Those are answered at once, unless a
     // committed entry that is not applied yet grants or ends one of the leases.

@@ -187,13 +187,29 @@ internal static class StateCodec
         writer.Int(1, lease.Id);
         writer.Int(2, lease.Granted);
         writer.Int(3, lease.TimeToLive);
+        writer.Int(5, lease.CountedFrom);
         writer.End(mark);
     }
 
     private static LeaseRecord ReadLease(ReadOnlyMemory<byte> encoded)
     {
-        var (id, granted, timeToLive, _) = ReadNumbers(encoded);
-        return new LeaseRecord(id, granted, timeToLive);
+        long id = 0, granted = 0, timeToLive = 0, countedFrom = 0;
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: id = reader.Int(); break;
+                case 2: granted = reader.Int(); break;
+                case 3: timeToLive = reader.Int(); break;
+                case 5: countedFrom = reader.Int(); break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return countedFrom >= 0
+            ? new LeaseRecord(id, granted, timeToLive, countedFrom)
+            : throw new FormatException("A lease has a negative clock reading.");
     }
 
     private static void Write(WireWriter writer, int field, in HistoryRow row)
@@ -207,14 +223,7 @@ internal static class StateCodec
 
     private static HistoryRow ReadHistory(ReadOnlyMemory<byte> encoded)
     {
-        var (first, last, _, bytes) = ReadNumbers(encoded);
-        return new HistoryRow(first, last, bytes);
-    }
-
-    private static (long First, long Second, long Third, ReadOnlyMemory<byte> Bytes) ReadNumbers(
-        ReadOnlyMemory<byte> encoded)
-    {
-        long first = 0, second = 0, third = 0;
+        long first = 0, last = 0;
         ReadOnlyMemory<byte> bytes = default;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
@@ -222,14 +231,13 @@ internal static class StateCodec
             switch (field)
             {
                 case 1: first = reader.Int(); break;
-                case 2: second = reader.Int(); break;
-                case 3: third = reader.Int(); break;
+                case 2: last = reader.Int(); break;
                 case 4: bytes = reader.Bytes(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return (first, second, third, bytes);
+        return new HistoryRow(first, last, bytes);
     }
 
     private static void Write(WireWriter writer, int field, SessionRecord session)
@@ -274,13 +282,14 @@ internal static class StateCodec
         writer.Int(7, totals.Leases);
         writer.Int(8, totals.FirstChange);
         writer.Int(9, totals.LastChange);
+        writer.Int(10, totals.LeaseClock);
         writer.End(mark);
     }
 
     private static StateTotals ReadTotals(ReadOnlyMemory<byte> encoded)
     {
         long revision = 0, keys = 0, digest = 0, sessions = 0, bytes = 0;
-        long compacted = 0, leases = 0, first = 0, last = 0;
+        long compacted = 0, leases = 0, first = 0, last = 0, clock = 0;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -295,12 +304,13 @@ internal static class StateCodec
                 case 7: leases = reader.Int(); break;
                 case 8: first = reader.Int(); break;
                 case 9: last = reader.Int(); break;
+                case 10: clock = reader.Int(); break;
                 default: reader.Skip(); break;
             }
         }
 
         return first == 0
             ? StateTotals.WithoutHistory(revision, keys, (ulong)digest, sessions, bytes)
-            : new StateTotals(revision, keys, (ulong)digest, sessions, bytes, compacted, leases, first, last);
+            : new StateTotals(revision, keys, (ulong)digest, sessions, bytes, compacted, leases, first, last, clock);
     }
 }

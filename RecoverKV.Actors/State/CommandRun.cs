@@ -66,6 +66,9 @@ internal sealed class CommandRun
                 if (Leases.Find(id) is not null) Status = WriteStatus.LeaseExists;
                 else Leases.Grant(new LeaseRecord(id, uid.Value, grant.TimeToLive));
                 return [];
+            case AdvanceLeaseClock advance:
+                Leases.Clock.Advance(advance);
+                return [];
             case Compact compact:
                 Status = _state.Compact(compact.Revision);
                 return [];

@@ -12,7 +12,7 @@ public sealed partial class KeyValueState
     /// <summary>R10: what all of it has.</summary>
     internal StateTotals Totals => new(
         Revision, Count, Digest, Sessions.Count, Sessions.Bytes, LacksPast ? -Compacted : Compacted, _leases.Count,
-        _keys.History.First, _keys.History.Last);
+        _keys.History.First, _keys.History.Last, _leases.Clock.Reading);
 
     /// <summary>R10: begins to hand over what was changed since the last capture, as it is now. One at a
     /// time.</summary>
@@ -23,7 +23,7 @@ public sealed partial class KeyValueState
         var isAll = _keys.Changed.IsAll || Sessions.Changed.IsAll || _leases.IsAll;
         if (isAll) ForgetCapture();
         var leases = _leases.Capture();
-        if (Mutated(Mutations.EndedLeasesKept)) leases = leases.Where(l => l.Value is not null);
+        if (Mutated(Mutations.EndedLeasesKept)) leases = leases.Where(l => l.Record is not null);
         var history = _keys.History.RowsBehind(_captured);
         _captured = _keys.History.Last;
         var capture = new StateCapture(
@@ -80,6 +80,7 @@ public sealed partial class KeyValueState
     {
         (Applied, Revision, Compacted) = (applied, totals.Revision, Math.Abs(totals.Compacted));
         LacksPast = totals.Compacted < 0;
+        _leases.Clock.Restore(totals.LeaseClock);
         _keys.History.Compact(Compacted);
         if (totals.Differs(Totals) is { } wrong)
             throw new FormatException($"its contents do not match its header ({wrong})");

@@ -8,7 +8,14 @@ namespace RecoverKV.Actors.State;
 internal sealed class Lease(LeaseRecord record)
 {
     /// <summary>What all replicas know of it.</summary>
-    public LeaseRecord Record { get; } = record;
+    public LeaseRecord Record { get; set; } = record;
+
+    /// <summary>The latest capture after which its record changed, and what that capture must show as
+    /// <see cref="LeaseRecord.CountedFrom"/>. It is not part of the state.</summary>
+    public (long Capture, long CountedFrom) Captured { get; set; }
+
+    /// <summary>Whether the sequencer has logged that it is being renewed. It is not part of the state.</summary>
+    public Renewal Renewal { get; set; }
 
     /// <summary>Its keys, by their slots; null while it never had one.</summary>
     public HashSet<int>? Slots { get; set; }
@@ -42,6 +49,10 @@ internal sealed class LeaseTable(int mostChanged)
 
     // What became of each: null if it has ended.
     private Dictionary<long, Lease?> _changed = [];
+    private long _capture = 1;
+
+    /// <summary>The clock on which their ages are counted.</summary>
+    public LeaseClock Clock => field ??= new LeaseClock(this);
 
     /// <summary>How many there are.</summary>
     public int Count => _leases.Count;
@@ -65,7 +76,7 @@ internal sealed class LeaseTable(int mostChanged)
     /// <summary>Makes one whose id no other one has.</summary>
     public Lease Grant(LeaseRecord record)
     {
-        var lease = Restore(record);
+        var lease = Restore(record with { CountedFrom = Clock.AfterGrant });
         Change(record.Id, lease);
         Granted?.Invoke(lease);
         return lease;
@@ -79,6 +90,15 @@ internal sealed class LeaseTable(int mostChanged)
         _order.Add(lease);
         Digest += DigestOf(record);
         return lease;
+    }
+
+    /// <summary>Sets <see cref="LeaseRecord.CountedFrom"/>. A capture in progress keeps the previous value.</summary>
+    public void CountFrom(Lease lease, long reading)
+    {
+        if (lease.Record.CountedFrom == reading) return;
+        if (lease.Captured.Capture != _capture) lease.Captured = (_capture, lease.Record.CountedFrom);
+        lease.Record = lease.Record with { CountedFrom = reading };
+        Change(lease.Record.Id, lease);
     }
 
     /// <summary>Ends one that has no keys any more.</summary>
@@ -107,12 +127,17 @@ internal sealed class LeaseTable(int mostChanged)
 
     /// <summary>R10: what became of those that changed since the last capture, null if they have ended; all that there
     /// are, if an earlier capture was lost. It does not change any more.</summary>
-    public IEnumerable<KeyValuePair<long, Lease?>> Capture()
+    public IEnumerable<(long Id, LeaseRecord? Record)> Capture()
     {
         var captured = IsAll ? _order.Walk().Select(l => new KeyValuePair<long, Lease?>(l.Record.Id, l)) : _changed;
         (_changed, IsAll) = ([], false);
-        return captured;
+        _capture++;
+        return captured.Select(pair => (pair.Key, AsCaptured(pair.Value)));
     }
+
+    private LeaseRecord? AsCaptured(Lease? lease) => lease?.Captured.Capture == _capture
+        ? lease.Record with { CountedFrom = lease.Captured.CountedFrom }
+        : lease?.Record;
 
     /// <summary>R10: whether the next capture has all of them.</summary>
     public bool IsAll { get; private set; }
@@ -132,7 +157,12 @@ internal sealed class LeaseTable(int mostChanged)
         if (_changed.Count > mostChanged) (_changed, IsAll) = ([], true);
     }
 
-    /// <summary>What a lease adds to the digest, which is its checksum.</summary>
+    /// <summary>The checksum of a lease in a checkpoint.</summary>
+    public static ulong ChecksumOf(LeaseRecord lease) =>
+        DigestOf(lease) + (ulong)lease.CountedFrom * 0x9E37_79B9_7F4A_7C15;
+
+    /// <summary>What a lease adds to the digest. Its age is left out, so that a client that knows no ages can still
+    /// take and verify a backup.</summary>
     public static ulong DigestOf(LeaseRecord lease)
     {
         Span<byte> numbers = stackalloc byte[3 * sizeof(long)];

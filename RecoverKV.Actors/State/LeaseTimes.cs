@@ -17,14 +17,39 @@ internal sealed class LeaseTimes(LeaseTable leases)
     private TimeSpan _seen;
     private TimeSpan _time;
 
-    /// <summary>From now on this node counts: nobody else does any more, and nobody knows how long any lease still has,
-    /// so that each has its whole time.</summary>
+    /// <summary>From now on this node counts, and no other one does. Each lease has its full time to live until
+    /// <see cref="DeductAges"/> is called.</summary>
     /// <param name="from">When the last one who may have answered a keep-alive cannot do so any more.</param>
     public void Begin(TimeSpan from)
     {
         (_seen, _time) = (from, TimeSpan.Zero);
         foreach (var lease in leases.All) Renew(lease);
         GoOn();
+    }
+
+    /// <summary>Deducts from each lease the age that the log proves, unless it was renewed since
+    /// <see cref="Begin"/>.</summary>
+    /// <param name="elapsed">The milliseconds since the last entry of the lease clock.</param>
+    public void DeductAges(long elapsed)
+    {
+        var hasChanged = false;
+        foreach (var lease in leases.All)
+        {
+            var left = Math.Max(0, lease.Record.TimeToLive - leases.Clock.AgeAtTakeover(lease.Record, elapsed));
+            var ends = _time + TimeSpan.FromMilliseconds(left);
+            if (lease.Renewal != Renewal.None || ends >= lease.Ends) continue;
+            lease.Ends = ends;
+            hasChanged = true;
+        }
+
+        if (hasChanged) Order();
+    }
+
+    /// <summary>The time that has been counted since <see cref="Begin"/>.</summary>
+    public TimeSpan Counted(TimeSpan now)
+    {
+        Pass(now);
+        return _time;
     }
 
     /// <summary>This node goes on counting; what it proposed may be lost.</summary>

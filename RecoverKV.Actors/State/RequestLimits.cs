@@ -100,6 +100,7 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         GrantLease grant => CheckTimeToLive(grant.TimeToLive),
         Compact { Revision: <= 0 } => "a revision must be at least 1",
         RevokeLease or Compact => null,
+        AdvanceLeaseClock => "only the sequencer can advance the lease clock",
         _ => "only the sequencer can expire leases",
     };
 

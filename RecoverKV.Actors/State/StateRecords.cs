@@ -31,7 +31,9 @@ internal sealed record SessionRecord(long Id, long LowWater, long Used, WriteAns
 /// <param name="Id">Its id.</param>
 /// <param name="Granted">The uid of its grant.</param>
 /// <param name="TimeToLive">For how long it lives without being kept alive, in milliseconds.</param>
-internal readonly record struct LeaseRecord(long Id, long Granted, long TimeToLive);
+/// <param name="CountedFrom">The reading of the <see cref="LeaseClock"/> from which its age is counted; 0 if its age
+/// is unknown, because the sequencer may renew it without a log entry.</param>
+internal readonly record struct LeaseRecord(long Id, long Granted, long TimeToLive, long CountedFrom = 0);
 
 /// <summary>A part of what a checkpoint changes: first what is gone, then what is there.</summary>
 internal sealed class StatePart

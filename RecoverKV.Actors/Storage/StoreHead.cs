@@ -22,10 +22,10 @@ internal sealed record StoreHead(string Replica, Guid Cluster, StateTotals Total
         command.CommandText = """
             INSERT OR REPLACE INTO checkpoint (
               id, replica, cluster, uid, revision, compacted, keys, digest, sessions, session_bytes, leases,
-              first_change, last_change, log, checksum)
+              first_change, last_change, lease_clock, log, checksum)
             VALUES (
               1, $replica, $cluster, $uid, $revision, $compacted, $keys, $digest, $sessions, $session_bytes, $leases,
-              $first_change, $last_change, $log, $checksum)
+              $first_change, $last_change, $lease_clock, $log, $checksum)
             """;
         var log = LogBaseCodec.Encode(Base);
         var parameters = command.Parameters;
@@ -41,6 +41,7 @@ internal sealed record StoreHead(string Replica, Guid Cluster, StateTotals Total
         parameters.AddWithValue("$leases", Totals.Leases);
         parameters.AddWithValue("$first_change", Totals.FirstChange);
         parameters.AddWithValue("$last_change", Totals.LastChange);
+        parameters.AddWithValue("$lease_clock", Totals.LeaseClock);
         parameters.AddWithValue("$log", log);
         parameters.AddWithValue("$checksum", (long)Checksum(log, StoreFile.Format));
         command.ExecuteNonQuery();
@@ -54,7 +55,8 @@ internal sealed record StoreHead(string Replica, Guid Cluster, StateTotals Total
         using var command = connection.CreateCommand();
         command.CommandText =
             "SELECT replica, cluster, log, checksum, revision, keys, digest, sessions, session_bytes"
-            + (form == 1 ? "" : ", compacted, leases, first_change, last_change") + " FROM checkpoint";
+            + (form == 1 ? "" : ", compacted, leases, first_change, last_change")
+            + (form < StoreSchema.FirstWithLeaseAges ? ", 0" : ", lease_clock") + " FROM checkpoint";
         using var reader = command.ExecuteReader();
         if (!reader.Read()) return null;
         if (Enumerable.Range(0, reader.FieldCount).Any(reader.IsDBNull)) throw Damaged();
@@ -65,7 +67,7 @@ internal sealed record StoreHead(string Replica, Guid Cluster, StateTotals Total
             ? StateTotals.WithoutHistory(Number(4), Number(5), (ulong)Number(6), Number(7), Number(8))
             : new StateTotals(
                 Number(4), Number(5), (ulong)Number(6), Number(7), Number(8), Number(9), Number(10), Number(11),
-                Number(12));
+                Number(12), Number(13));
         var head = new StoreHead(reader.GetString(0), new Guid(cluster, bigEndian: true), totals, LogBase.None);
         if (head.Checksum(log, form) != (ulong)Number(3)) throw Damaged();
         return head with { Base = OtherFormException.UnlessKnown(() => LogBaseCodec.Decode(log)) };
@@ -81,6 +83,7 @@ internal sealed record StoreHead(string Replica, Guid Cluster, StateTotals Total
             .. form == 1
                 ? (long[])[]
                 : [Totals.Compacted, Totals.Leases, Totals.FirstChange, Totals.LastChange],
+            .. form < StoreSchema.FirstWithLeaseAges ? (long[])[] : [Totals.LeaseClock],
         ];
         var bytes = new byte[numbers.Length * sizeof(long)];
         for (var i = 0; i < numbers.Length; i++)

@@ -104,16 +104,19 @@ internal static class StoreRows
     /// <exception cref="FormatException">One is damaged.</exception>
     internal static IEnumerable<LeaseRecord> Leases(SqliteConnection connection, long? after = null)
     {
-        if (StoreFile.FormatOf(connection) == 1) yield break;
+        var format = StoreFile.FormatOf(connection);
+        if (format == 1) yield break;
+        var countedFrom = format < StoreSchema.FirstWithLeaseAges ? "0" : "counted_from";
         using var statement = Prepare(
-            connection, "SELECT id, granted, time_to_live, checksum FROM leases"
+            connection, $"SELECT id, granted, time_to_live, checksum, {countedFrom} FROM leases"
                 + (after is null ? "" : " WHERE id > ?") + " ORDER BY id");
         if (after is { } last) raw.sqlite3_bind_int64(statement, 1, last);
         while (NextRow(connection, statement))
         {
-            var lease = new LeaseRecord(Number(statement, 0), Number(statement, 1), Number(statement, 2));
+            var lease = new LeaseRecord(
+                Number(statement, 0), Number(statement, 1), Number(statement, 2), Number(statement, 4));
             // Also one that comes twice, of a tree that is damaged.
-            if (lease.Id <= after || LeaseTable.DigestOf(lease) != (ulong)Number(statement, 3))
+            if (lease.Id <= after || LeaseTable.ChecksumOf(lease) != (ulong)Number(statement, 3))
                 throw new FormatException($"lease {lease.Id} is damaged");
             after = lease.Id;
             yield return lease;

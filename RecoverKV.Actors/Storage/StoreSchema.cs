@@ -6,6 +6,9 @@ namespace RecoverKV.Actors.Storage;
 /// one.</summary>
 internal static class StoreSchema
 {
+    /// <summary>The first format with <see cref="LeaseAges"/>.</summary>
+    public const int FirstWithLeaseAges = 4;
+
     /// <summary>What the first form lacks.</summary>
     public const string Second = """
         ALTER TABLE checkpoint ADD COLUMN leases INTEGER NOT NULL DEFAULT 0;
@@ -36,6 +39,14 @@ internal static class StoreSchema
         );
         """;
 
+    /// <summary>R13: what format 4 adds, the lease clock and the ages of leases. It completes a file of the current
+    /// format.</summary>
+    public static readonly string LeaseAges = string.Create(CultureInfo.InvariantCulture, $"""
+        ALTER TABLE checkpoint ADD COLUMN lease_clock INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE leases ADD COLUMN counted_from INTEGER NOT NULL DEFAULT 0;
+        PRAGMA user_version = {FirstWithLeaseAges};
+        """);
+
     private static readonly string Bytes = Convert.ToHexString([.. Enumerable.Range(0, 256).Select(i => (byte)i)]);
 
     // A byte of the records, as a number: its place among all of them.
@@ -58,8 +69,7 @@ internal static class StoreSchema
 
     private const string Next = "at + 9 + numbers + key + value";
 
-    /// <summary>The keys one by one (<see cref="KeyBlock"/>), for SQLite's own tools, also old ones. The last of what
-    /// makes this form.</summary>
+    /// <summary>The keys one by one (<see cref="KeyBlock"/>), for SQLite's own tools, also old ones.</summary>
     public static readonly string Views = string.Create(CultureInfo.InvariantCulture, $"""
         CREATE VIEW records AS
           WITH RECURSIVE
@@ -78,7 +88,6 @@ internal static class StoreSchema
           FROM steps CROSS JOIN blocks ON id = block CROSS JOIN all_bytes;
         CREATE VIEW texts AS
           SELECT CAST(key AS TEXT) AS key, CAST(value AS TEXT) AS value, uid, created, modified, version FROM records;
-        PRAGMA user_version = {StoreFile.Format};
         """);
 
     /// <summary>All of a new file.</summary>
@@ -110,6 +119,7 @@ internal static class StoreSchema
         {Second}
         {Blocks}
         {Views}
+        {LeaseAges}
         COMMIT;
         """);
 }

@@ -18,6 +18,7 @@ internal static class CommandCodec
         RevokeLease => OperationKind.RevokeLease,
         Compact => OperationKind.Compact,
         EndLeases => OperationKind.EndLeases,
+        AdvanceLeaseClock => OperationKind.AdvanceLeaseClock,
         _ => throw new ArgumentException($"{command.GetType().Name} is not a command.", nameof(command)),
     };
 
@@ -39,6 +40,11 @@ internal static class CommandCodec
                 break;
             case Compact m:
                 writer.Int(1, m.Revision);
+                break;
+            case AdvanceLeaseClock m:
+                writer.Int(1, m.Elapsed);
+                writer.Bool(2, m.IsTakeover);
+                foreach (var lease in m.Renewed) writer.AlwaysInt(3, lease);
                 break;
             case EndLeases m:
                 foreach (var (lease, granted) in m.Leases)
@@ -63,6 +69,7 @@ internal static class CommandCodec
         {
             case OperationKind.Transaction: return ReadTransaction(encoded, Depth, ref elements);
             case OperationKind.EndLeases: return ReadEndLeases(encoded, ref elements);
+            case OperationKind.AdvanceLeaseClock: return ReadAdvanceLeaseClock(encoded, ref elements);
         }
 
         long first = 0, second = 0;
@@ -279,6 +286,27 @@ internal static class CommandCodec
         }
 
         return new EndLeases(leases);
+    }
+
+    private static AdvanceLeaseClock ReadAdvanceLeaseClock(ReadOnlyMemory<byte> encoded, ref int elements)
+    {
+        long elapsed = 0;
+        var isTakeover = false;
+        var renewed = new List<long>();
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: elapsed = reader.Int(); break;
+                case 2: isTakeover = reader.Bool(); break;
+                case 3: ClientLimits.Add(renewed, reader.Int(), Elements); break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        elements += renewed.Count;
+        return new AdvanceLeaseClock(elapsed, isTakeover, renewed);
     }
 
     /// <summary>Of answers.</summary>

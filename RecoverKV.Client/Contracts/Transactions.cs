@@ -155,6 +155,12 @@ public sealed record Compact(long Revision) : Command;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndLeases(IReadOnlyList<(long Lease, long Granted)> Leases) : Command;
 
+/// <summary>The sequencer records how much time has passed for leases. No client can send it.</summary>
+/// <param name="Elapsed">The time since the previous command of this kind, in milliseconds.</param>
+/// <param name="IsTakeover">Whether it is the first one of a new sequencer.</param>
+/// <param name="Renewed">The leases that the sequencer may renew from now on without further log entries.</param>
+internal sealed record AdvanceLeaseClock(long Elapsed, bool IsTakeover, IReadOnlyList<long> Renewed) : Command;
+
 /// <summary>The outcome of one operation of a transaction.</summary>
 /// <param name="Items">For a read, the keys in the requested order. For a put or a deletion, the previous versions, if
 /// they were requested.</param>

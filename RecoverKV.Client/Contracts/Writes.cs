@@ -42,6 +42,10 @@ public enum OperationKind
     /// <summary>A <see cref="Contracts.EndLeases"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     EndLeases = 8,
+
+    /// <summary>The sequencer records how much time has passed for leases.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    AdvanceLeaseClock = 9,
 }
 
 /// <summary>One operation of an atomic write.</summary>
