@@ -44,7 +44,7 @@ public sealed record Coordination
             Leases = random.Chance(0.6),
             SameLeaseIds = random.Chance(0.7),
             ShortestLease = random.OneOf(100, 400),
-            LongestLease = random.OneOf(400, 1500, 3000),
+            LongestLease = random.OneOf(400, 1500, 3000, 8000),
             Watches = random.OneOf(0, 1, 3),
             Deaf = random.OneOf(0, 0, 0.2, 0.9),
             HistoryBytes = random.OneOf(0L, 1000L, 10_000L, 64L * 1024 * 1024, 64L * 1024 * 1024),

@@ -24,8 +24,10 @@ internal sealed class CommittedLog(SessionLimits limits)
     /// <param name="Compacted">The first revision that could be read.</param>
     /// <param name="Changes">How many changes there had been.</param>
     /// <param name="Leases">Its leases.</param>
+    /// <param name="LeaseClock">The reading of its lease clock.</param>
     public sealed record Point(
-        long Revision, long Compacted, int Changes, ImmutableSortedDictionary<long, PlainLease> Leases);
+        long Revision, long Compacted, int Changes, ImmutableSortedDictionary<long, PlainLease> Leases,
+        long LeaseClock = 0);
 
     private sealed class Session
     {
@@ -82,7 +84,7 @@ internal sealed class CommittedLog(SessionLimits limits)
         _epochs.Add(epoch);
         Execute(entry.Request, Top);
         if (State.Revision == _made.Count) _made.Add(Top);
-        _points.Add(new Point(State.Revision, State.Compacted, State.Changes.Count, State.Leases));
+        _points.Add(new Point(State.Revision, State.Compacted, State.Changes.Count, State.Leases, State.LeaseClock));
     }
 
     /// <summary>What a numbered request came to; null if it was not executed.</summary>

@@ -29,6 +29,8 @@ internal static class Words
             ? $"open {r.Number:x}"
             : $"s{r.Session}#{r.Number} from {r.LowWater}{(r.Command is { } c ? $" {Of(c)}" : "")}",
         EndLeases c => $"EndLeases {string.Join(' ', c.Leases)}",
+        AdvanceLeaseClock c =>
+            $"AdvanceLeaseClock {c.Elapsed} ms{(c.IsTakeover ? " takeover" : "")} [{string.Join(' ', c.Renewed)}]",
         Transaction => "Transaction",
         WriteAnswer a => $"s{a.Session}#{a.Number:x} {a.Status} uid {a.Uid} "
             + $"was {(a.PreviousOmitted ? "omitted" : Versions(a.Previous))}",

@@ -10,7 +10,8 @@ namespace RecoverKV.Simulation.Plain;
 /// <param name="Id">Below 0: it was made with a single key, and goes when that has no use of it any more.</param>
 /// <param name="Granted">The uid of the write that made it.</param>
 /// <param name="TimeToLive">In milliseconds.</param>
-internal sealed record PlainLease(long Id, long Granted, long TimeToLive);
+/// <param name="CountedFrom">The reading of the lease clock at which its age is 0; 0 if its age is unknown.</param>
+internal sealed record PlainLease(long Id, long Granted, long TimeToLive, long CountedFrom);
 
 /// <summary>A change of a key; null: it was, or is, absent.</summary>
 internal sealed record PlainChange(long Revision, Key Key, KeyValue? Before, KeyValue? After);
@@ -30,6 +31,9 @@ internal sealed record PlainResult(
 /// </summary>
 internal sealed class PlainState
 {
+    /// <summary>The most that one entry adds to the lease clock, except at a takeover.</summary>
+    public const long MaxClockStep = 1250;
+
     private static readonly ImmutableSortedDictionary<Key, KeyValue> Nothing =
         ImmutableSortedDictionary<Key, KeyValue>.Empty;
 
@@ -41,6 +45,9 @@ internal sealed class PlainState
     /// <summary>The leases.</summary>
     public ImmutableSortedDictionary<long, PlainLease> Leases { get; private set; } =
         ImmutableSortedDictionary<long, PlainLease>.Empty;
+
+    /// <summary>The reading of the lease clock; 0 until it starts.</summary>
+    public long LeaseClock { get; private set; }
 
     /// <summary>All changes that there ever were.</summary>
     public List<PlainChange> Changes { get; } = [];
@@ -67,6 +74,7 @@ internal sealed class PlainState
             RevokeLease m => Do(m),
             EndLeases m => Do(m),
             Compact m => Do(m),
+            AdvanceLeaseClock m => Do(m),
             _ => throw new ArgumentException($"{request.Command} has no meaning", nameof(request)),
         };
         if (Changes.Count > 0 && Changes[^1].Revision > Revision) _revisions.Add(Keys);
@@ -87,7 +95,7 @@ internal sealed class PlainState
 
     /// <summary>Makes a lease.</summary>
     public void Grant(long id, long uid, long timeToLive) =>
-        Leases = Leases.Add(id, new PlainLease(id, uid, timeToLive));
+        Leases = Leases.Add(id, new PlainLease(id, uid, timeToLive, LeaseClock == 0 ? 0 : LeaseClock + MaxClockStep));
 
     private void Change(Key key, KeyValue? after)
     {
@@ -153,6 +161,23 @@ internal sealed class PlainState
     {
         foreach (var (id, granted) in ended.Leases)
             if (Leases.TryGetValue(id, out var lease) && lease.Granted == granted) End(id);
+        return WriteStatus.Done;
+    }
+
+    private WriteStatus Do(AdvanceLeaseClock advance)
+    {
+        var before = LeaseClock;
+        var elapsed = advance.IsTakeover ? advance.Elapsed : Math.Min(advance.Elapsed, MaxClockStep);
+        LeaseClock = Math.Max(1, before + elapsed);
+        foreach (var lease in Leases.Values)
+        {
+            var from = lease.CountedFrom;
+            if (advance.Renewed.Contains(lease.Id)) from = 0;
+            else if (advance.IsTakeover && (from == 0 || from > before)) from = LeaseClock;
+            else if (advance.IsTakeover && lease.Id > 0) from += elapsed;
+            Leases = Leases.SetItem(lease.Id, lease with { CountedFrom = from });
+        }
+
         return WriteStatus.Done;
     }
 

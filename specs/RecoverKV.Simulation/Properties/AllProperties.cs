@@ -31,6 +31,7 @@ internal static class AllProperties
             new HistoriesAreEqual(cluster),
             new LeaseAnswersAreTrue(cluster),
             new LeasesLast(cluster),
+            new LeasesExpireInTime(cluster),
             new OneOwner(cluster),
             new WatchesTellAll(cluster),
             new WatchesEndWithoutLease(cluster),

@@ -26,6 +26,8 @@ internal sealed class HistoriesAreEqual(SimulatedCluster cluster) : Property(clu
         Hold(core.State.Revision == point.Revision && core.State.Compacted == point.Compacted,
             $"{node.Id} has revisions {core.State.Compacted} to {core.State.Revision} at uid {core.Applied}, the log "
             + $"{point.Compacted} to {point.Revision}");
+        Hold(core.State.Leases.Clock.Reading == point.LeaseClock,
+            $"the lease clock of {node.Id} reads {core.State.Leases.Clock.Reading}, the log's {point.LeaseClock}");
         // Numbers of changes are a replica's own.
         var offset = point.Changes - 1 - core.State.LastAppliedChange;
         var first = (int)(history.First + offset);
@@ -60,7 +62,7 @@ internal sealed class HistoriesAreEqual(SimulatedCluster cluster) : Property(clu
             var own = state.Leases.Find(lease.Id)?.Record;
             var keys = Cluster.Committed.State.KeysIn(point.Revision).Values
                 .Where(k => k.Lease == lease.Id).Select(k => k.Key);
-            Hold(own == new LeaseRecord(lease.Id, lease.Granted, lease.TimeToLive)
+            Hold(own == new LeaseRecord(lease.Id, lease.Granted, lease.TimeToLive, lease.CountedFrom)
                     && state.StateOf(lease.Id, 0, long.MaxValue).Keys.SequenceEqual(keys),
                 $"{node.Id} has {own} with other keys than {string.Join(' ', keys)}, or where {lease} is");
         }
