@@ -12,7 +12,28 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="At">The uid that it shows.</param>
 /// <param name="Totals">Revision, keys, sessions, digest.</param>
 /// <param name="FrameSize">The largest message of that store, in bytes: the nodes of a new one need as much.</param>
-internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize);
+internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize)
+{
+    /// <summary>The same keys at a revision that is so much higher, with all earlier revisions compacted. The uid moves
+    /// too: uids identify versions in conditional writes and are the ids of leases, so they must not repeat
+    /// either.</summary>
+    /// <exception cref="BadBackupException">The uid would be too high.</exception>
+    public BackupInfo Bumped(long bump)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(bump);
+        if (bump == 0) return this;
+        // A node that starts with an empty disk refuses uids above UidsAhead. Half of that is left for future writes.
+        var room = Math.Max(0, WellFormed.UidsAhead / 2 - At.Value);
+        if (bump > room)
+            throw new BadBackupException($"the data is at uid {At}, so its revision can be bumped by at most {room}");
+        var revision = Totals.Revision + bump;
+        return this with
+        {
+            At = At + bump,
+            Totals = Totals with { Revision = revision, Compacted = revision, FirstChange = Totals.LastChange + 1 },
+        };
+    }
+}
 
 /// <summary>A file that is no backup, or no whole one; the message is one line.</summary>
 internal sealed class BadBackupException(string message, Exception? inner = null) : Exception(message, inner);
@@ -98,11 +119,14 @@ internal static class Backup
     /// <param name="path">The backup.</param>
     /// <param name="folder">Gets a folder for each node, of its name.</param>
     /// <param name="nodes">The nodes, in the order of the configuration that they will have.</param>
+    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
     /// <returns>The backup, and the id of the new store.</returns>
     /// <exception cref="BadBackupException">It cannot be used, or one of the folders has data.</exception>
-    public static (BackupInfo Backup, Guid Cluster) Restore(string path, string folder, IReadOnlyList<string> nodes)
+    public static (BackupInfo Backup, Guid Cluster) Restore(
+        string path, string folder, IReadOnlyList<string> nodes, long bump = 0)
     {
-        var info = Verify(path);
+        var backup = Verify(path);
+        var info = backup.Bumped(bump);
         CheckTargets(folder, nodes);
         var cluster = Guid.NewGuid();
         MemberId[] members = [.. nodes.Select(n => new MemberId(new NodeId(n), Guid.NewGuid()))];
@@ -136,7 +160,7 @@ internal static class Backup
             CheckTargets(folder, nodes);
             foreach (var (from, to) in made) PutInPlace(from, to);
             DurableFiles.FlushFolder(folder);
-            return (info, cluster);
+            return (backup, cluster);
         }
         catch
         {
@@ -200,6 +224,7 @@ internal static class Backup
         using (var file = StoreFile.Open(store))
         {
             file.Begin(all: false);
+            file.Write(new StatePart { HistoryFrom = info.Totals.FirstChange });
             file.Finish(Head(id, view.Cluster, info.Totals, new LogBase(
                 info.At, facts.Length, facts.Length + 1, info.At, [], promised, view,
                 info.At, info.At, info.At, info.At)));

@@ -28,10 +28,11 @@ internal static class Rescue
     /// <param name="nodes">The nodes of the new store.</param>
     /// <param name="tell">Takes lines for the operator: what each folder has, which is best, what may be
     /// missing.</param>
+    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
     /// <exception cref="BadBackupException">It cannot be done.</exception>
     /// <exception cref="NodeFailedException">A node uses one of the folders.</exception>
     public static Rescued Run(
-        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> tell)
+        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> tell, long bump = 0)
     {
         if (RescueFolder.IsDataFolder(target))
             throw new BadBackupException($"{target} already contains data: it is the data directory of a node");
@@ -41,7 +42,7 @@ internal static class Rescue
         try
         {
             foreach (var path in paths) folders.Add(RescueFolder.Open(path));
-            return Run(target, folders, nodes, tell);
+            return Run(target, folders, nodes, tell, bump);
         }
         finally
         {
@@ -53,7 +54,7 @@ internal static class Rescue
     }
 
     private static Rescued Run(
-        string target, List<RescueFolder> folders, IReadOnlyList<string> nodes, Action<string> tell)
+        string target, List<RescueFolder> folders, IReadOnlyList<string> nodes, Action<string> tell, long bump)
     {
         // One replica at a time is in memory, and on the disk a second time: so each is read again when it is needed.
         var working = Path.Combine(target, Working);
@@ -83,7 +84,7 @@ internal static class Rescue
         var file = Path.Combine(working, "rescued.rkv");
         var core = folders[Array.IndexOf(found, best)].Read(copy, newest).Core!;
         Write(file, core, newest with { Cluster = best.Cluster });
-        var (info, cluster) = Backup.Restore(file, target, nodes);
+        var (info, cluster) = Backup.Restore(file, target, nodes, bump);
         return new Rescued(best.Path, info, cluster);
     }
 
