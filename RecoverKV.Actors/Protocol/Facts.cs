@@ -18,14 +18,14 @@ public sealed record Batch(Epoch Epoch, Uid First, IReadOnlyList<WriteRequest> R
     /// <summary>The uid of the last entry.</summary>
     public Uid Last => First + (Requests.Count - 1);
 
-    /// <summary>R12: whether a message with it has the newer form.</summary>
-    internal bool NeedsNewBuild
+    /// <summary>R12: the version that a message with it needs.</summary>
+    internal int Version
     {
         get
         {
-            for (var i = 0; i < Requests.Count; i++)
-                if (EntryAt(i).NeedsNewBuild) return true;
-            return false;
+            var version = Header.OldestVersion;
+            for (var i = 0; i < Requests.Count; i++) version = Math.Max(version, EntryAt(i).Version);
+            return version;
         }
     }
 

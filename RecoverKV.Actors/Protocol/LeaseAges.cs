@@ -29,6 +29,9 @@ public sealed partial class ReplicaCore
         ? NextProposal(leading).Previous
         : null;
 
+    /// <summary>The time that a lease has left, while this node is the sequencer.</summary>
+    internal TimeSpan TimeLeft(Lease lease) => _leaseTimes.Left(lease);
+
     private static Uid NextProposal(Leading leading) => leading.NextUid + leading.Waiting.Count;
 
     // Until the view opens, the previous sequencer may answer keep-alives.

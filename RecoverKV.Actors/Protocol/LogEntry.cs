@@ -14,6 +14,8 @@ public readonly record struct LogEntry(
     /// <summary>Roughly what it takes in memory beyond the request's bytes.</summary>
     private const int Overhead = 64;
 
+    private readonly bool _advancesLeaseClock = Decoded?.Command is AdvanceLeaseClock;
+
     /// <summary>That of a request.</summary>
     public LogEntry(Epoch epoch, WriteRequest request) : this(epoch, request.Encoded, request, request.NeedsNewBuild)
     {
@@ -24,6 +26,10 @@ public readonly record struct LogEntry(
 
     /// <summary>Roughly what it takes in memory.</summary>
     public int Size => Encoded.Length + Overhead;
+
+    /// <summary>R12: the version that a message with it needs.</summary>
+    internal int Version =>
+        _advancesLeaseClock ? Header.LeaseClockVersion : NeedsNewBuild ? Header.CommandsVersion : Header.OldestVersion;
 
     internal bool IsNone => Encoded.IsEmpty;
 }

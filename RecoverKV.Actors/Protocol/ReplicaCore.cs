@@ -13,7 +13,7 @@ namespace RecoverKV.Actors.Protocol;
 /// <para>One file per rule: Promises (R1), Campaigns and Views (R2), Appends (R3), Commits and Applying (R4),
 /// Leases and Reads (R5), Healing and Isolation (R6), Orphans (R7), InSyncSet and Slowness (R8),
 /// Sessions (R9, <see cref="SessionTable"/>), Checkpoints and Transfers (R10), Amnesia, Rescue and Integrity (R11),
-/// Identity (R12), Upkeep (R13), Watches (R14).
+/// Identity (R12), Upkeep and LeaseAges (R13), Watches (R14).
 /// Besides: WellFormed (what a message must keep to), Room, and Troubles (who is told what is wrong). What one rule
 /// alone keeps is a value of its own: <see cref="Leading"/>, <see cref="Follower"/>, <see cref="ReadLease"/>,
 /// <see cref="BlockedReads"/>, <see cref="Healer"/>, <see cref="Transfer"/>.</para>
@@ -80,6 +80,7 @@ public sealed partial class ReplicaCore
         (_healer, _blockedReads) = (new Healer(options), new BlockedReads(options));
         _random = new SplitMix64(options.Seed);
         _leaseTimes = new LeaseTimes(state.Leases);
+        _clockWriter = new LeaseClockWriter(state.Leases, _leaseTimes);
         state.Leases.Granted = lease =>
         {
             if (_leading is not null) _leaseTimes.Granted(_now, lease);
@@ -263,6 +264,7 @@ public sealed partial class ReplicaCore
         ApplyStep();
         _recentWrites.Note(now, _state.AppliedBytes);
         if (_leading is not null) LeadingTick(_leading);
+        LeaseAgesTick();
         CanvassTick();
         if (_campaign is not null) CampaignTick(_campaign);
         ElectionTick();

@@ -63,6 +63,7 @@ public sealed partial class ReplicaCore
         }
 
         leading.WaitingBytes = 0;
+        AbandonClockEntry(leading.NextUid);
     }
 
     // In-sync members whose disks take nothing, where no majority is left without them (R8).

@@ -14,13 +14,13 @@ internal sealed class StateCapture
     private readonly ChangedSessions _sessions;
     private readonly bool _losesOrder;
 
-    private readonly IEnumerator<KeyValuePair<long, Lease?>> _leases;
+    private readonly IEnumerator<(long Id, LeaseRecord? Record)> _leases;
     private readonly Queue<HistoryRow> _history;
     private bool _isAtHistory;
 
     internal StateCapture(
         Uid uid, StateTotals totals, bool isAll, IEnumerable<HistoryRow> history,
-        IEnumerable<KeyValuePair<long, Lease?>> leases, ChangedKeys keys, ChangedSessions sessions, bool losesOrder) =>
+        IEnumerable<(long, LeaseRecord?)> leases, ChangedKeys keys, ChangedSessions sessions, bool losesOrder) =>
         (Uid, Totals, IsAll, _history, _leases, _keys, _sessions, _losesOrder) =
         (uid, totals, isAll, new(history), leases.GetEnumerator(), keys, sessions, losesOrder);
 
@@ -67,8 +67,8 @@ internal sealed class StateCapture
         {
             part ??= new StatePart();
             // It may have been there before, and be there again.
-            part.EndedLeases.Add(_leases.Current.Key);
-            if (_leases.Current.Value is { } lease) part.Leases.Add(lease.Record);
+            part.EndedLeases.Add(_leases.Current.Id);
+            if (_leases.Current.Record is { } lease) part.Leases.Add(lease);
         }
 
         return part;

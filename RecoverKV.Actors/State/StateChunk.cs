@@ -43,9 +43,10 @@ internal sealed record TakenState(Uid At, StateCursor After, long Keys, long Byt
 /// <param name="Leases">How many leases it has.</param>
 /// <param name="FirstChange">The first change that history needs; there may be more.</param>
 /// <param name="LastChange">The last change.</param>
+/// <param name="LeaseClock">R13: the reading of the lease clock.</param>
 internal sealed record StateTotals(
     long Revision, long Keys, ulong Digest, long Sessions, long SessionBytes, long Compacted = 0, long Leases = 0,
-    long FirstChange = 1, long LastChange = 0)
+    long FirstChange = 1, long LastChange = 0, long LeaseClock = 0)
 {
     /// <summary>How many changes its history has.</summary>
     public long Changes => Math.Max(0, LastChange - FirstChange + 1);
@@ -61,7 +62,7 @@ internal sealed record StateTotals(
         var first = LastChange < FirstChange ? FirstChange : Math.Max(found.FirstChange, FirstChange);
         var last = LastChange < FirstChange ? LastChange : found.LastChange;
         found = found with { Revision = Revision, Compacted = Compacted, FirstChange = first, LastChange = last };
-        return found == this
+        return found with { LeaseClock = LeaseClock } == this
             ? null
             : $"found {found.Keys} of {Keys} keys, {found.Leases} of {Leases} leases, {found.Sessions} of {Sessions} "
                 + $"sessions and {found.LastChange} of {LastChange} changes; if the counts agree, the data differs";

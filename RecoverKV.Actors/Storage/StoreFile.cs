@@ -27,7 +27,7 @@ internal sealed class StoreFile : IDisposable
     private const string New = ".new";
 
     /// <summary>The version of the form that is written.</summary>
-    public const int Format = 3;
+    public const int Format = 4;
 
     /// <summary>The first one whose rows have many keys each, and not one.</summary>
     public const int FirstWithBlocks = 3;
@@ -151,7 +151,12 @@ internal sealed class StoreFile : IDisposable
         JournalFile.Execute(_connection, "BEGIN IMMEDIATE");
         var form = FormatOf(_connection);
         if (form == 1) JournalFile.Execute(_connection, StoreSchema.Second);
-        if (form >= FirstWithBlocks) return;
+        if (form < FirstWithBlocks) ConvertToBlocks(keepsKeys);
+        if (form < StoreSchema.FirstWithLeaseAges) JournalFile.Execute(_connection, StoreSchema.LeaseAges);
+    }
+
+    private void ConvertToBlocks(bool keepsKeys)
+    {
         JournalFile.Execute(_connection, $"DROP VIEW texts; {StoreSchema.Blocks}");
         if (keepsKeys)
         {
@@ -320,11 +325,12 @@ internal sealed class StoreFile : IDisposable
 
     private void Put(LeaseRecord lease)
     {
-        _lease ??= Prepare("INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?)");
+        _lease ??= Prepare("INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?)");
         raw.sqlite3_bind_int64(_lease, 1, lease.Id);
         raw.sqlite3_bind_int64(_lease, 2, lease.Granted);
         raw.sqlite3_bind_int64(_lease, 3, lease.TimeToLive);
-        raw.sqlite3_bind_int64(_lease, 4, (long)LeaseTable.DigestOf(lease));
+        raw.sqlite3_bind_int64(_lease, 4, (long)LeaseTable.ChecksumOf(lease));
+        raw.sqlite3_bind_int64(_lease, 5, lease.CountedFrom);
         StoreRows.Run(_connection, _lease);
     }
 

@@ -8,7 +8,8 @@ using RecoverKV.Host.Loading;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>backup FILE [--node NODE]</c>, <c>verify FILE</c> and <c>restore FILE DIR [--nodes NAMES]</c></summary>
+/// <summary><c>backup FILE [--node NODE]</c>, <c>verify FILE</c> and <c>restore FILE DIR [--nodes NAMES]
+/// [--bump-revision N]</c></summary>
 internal static class BackupCommands
 {
     private const string LocalNodes = "node1,node2,node3";
@@ -84,18 +85,21 @@ internal static class BackupCommands
             Description = "The directory in which to create one data directory per node, named after the node.",
         });
         var nodes = NodesOption();
+        var bumpRevision = new BumpRevisionOption();
         var command = new Command(
             "restore", "Create the data directories of a new cluster from a backup")
         {
-            file, folder, nodes
+            file, folder, nodes, bumpRevision.Option,
         };
         command.SetAction(parsed => Run(() =>
         {
             var names = NodesOf(parsed, nodes);
+            var bump = bumpRevision.ValueOf(parsed);
             var target = Path.GetFullPath(parsed.GetRequiredValue(folder));
-            var (info, cluster) = Backup.Restore(parsed.GetRequiredValue(file), target, names);
+            var (info, cluster) = Backup.Restore(parsed.GetRequiredValue(file), target, names, bump);
             terminal.Out.WriteLine($"{target}: {Describe(info)}");
             terminal.Out.WriteLine($"restored as a new store, {cluster:D}, of {string.Join(", ", names)}");
+            BumpRevisionOption.Report(terminal, info, bump);
         }));
         return command;
     }

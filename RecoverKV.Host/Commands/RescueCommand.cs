@@ -3,7 +3,7 @@ using RecoverKV.Actors.Storage;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>rescue OUT DIR... [--nodes NAMES]</c></summary>
+/// <summary><c>rescue OUT DIR... [--nodes NAMES] [--bump-revision N]</c></summary>
 internal static class RescueCommand
 {
     public static Command Create(Terminal terminal)
@@ -20,15 +20,17 @@ internal static class RescueCommand
             Arity = ArgumentArity.OneOrMore,
         };
         var nodes = BackupCommands.NodesOption();
+        var bumpRevision = new BumpRevisionOption();
         var command = new Command(
             "rescue",
             "Rebuild a cluster that has permanently lost its quorum")
         {
-            target, folders, nodes,
+            target, folders, nodes, bumpRevision.Option,
         };
         command.SetAction(parsed => BackupCommands.Run(() =>
         {
             var names = BackupCommands.NodesOf(parsed, nodes);
+            var bump = bumpRevision.ValueOf(parsed);
             string[] paths = [.. parsed.GetRequiredValue(folders).Select(Folder)];
             if (paths.Distinct().Count() < paths.Length)
                 throw new UsageException("DIR: the same directory is listed more than once");
@@ -36,10 +38,11 @@ internal static class RescueCommand
             if (paths.FirstOrDefault(p => IsWithin(made, p)) is { } within)
                 throw new UsageException(
                     $"OUT: {made} is inside the source directory {within}; choose a location outside it");
-            var rescued = Rescue.Run(made, paths, names, lines.WriteLine);
+            var rescued = Rescue.Run(made, paths, names, lines.WriteLine, bump);
             lines.WriteLine($"{made}: {BackupCommands.Describe(rescued.Backup)}");
             lines.WriteLine(
                 $"rescued from {rescued.From} as a new store, {rescued.Cluster:D}, of {string.Join(", ", names)}");
+            BumpRevisionOption.Report(terminal, rescued.Backup, bump);
         }));
         return command;
     }

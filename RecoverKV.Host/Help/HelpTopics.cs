@@ -286,8 +286,10 @@ internal static class HelpTopics
             """
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. The cluster has a
             new ID, so clients of the old cluster must reconnect. Existing data is never overwritten.
+
+            Use --bump-revision if applications keep revisions, uids or fencing tokens from the old cluster.
             """,
-            "recoverkv restore monday.rkv restored",
+            "recoverkv restore monday.rkv restored --bump-revision 1000000000",
             "recoverkv restore monday.rkv restored --nodes a,b,c"),
         "rescue" => new(
             """
@@ -297,7 +299,8 @@ internal static class HelpTopics
             Start the new cluster with `up --data OUT`, or copy each node's directory to its machine. Read
             docs/recovery.md first.
             """,
-            "recoverkv rescue rescued data/node3 data/node1/damaged-*"),
+            "recoverkv rescue rescued data/node3 data/node1/damaged-*",
+            "recoverkv rescue rescued data/node3 --bump-revision 1000000000"),
         "bench" => new(
             """
             By default, a benchmark starts a temporary three-node cluster. With --contact or RECOVERKV_CONTACT it uses a

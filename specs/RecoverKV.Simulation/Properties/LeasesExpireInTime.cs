@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
 using RecoverKV.Simulation.Plain;
@@ -9,6 +10,7 @@ namespace RecoverKV.Simulation.Properties;
 /// R13: however often the sequencer changes, a lease expires once the cluster has been in service for its time to live,
 /// plus a constant for each view. A lease that has been renewed may take its time to live once more. The cluster is in
 /// service during a window of time if its sequencer runs throughout, and applies all that it had proposed before.
+/// A new sequencer also leaves no lease more time than the lease clock in the log allows.
 /// </summary>
 internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cluster)
 {
@@ -36,6 +38,7 @@ internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cl
     private (TimeSpan Start, Uid Proposed)? _window;
     private TimeSpan _steppedAt;
     private Epoch _epoch;
+    private (SimulatedNode? Node, int Life, Uid FirstUid) _tenure;
 
     protected override string Name => "Leases expire in time";
 
@@ -47,6 +50,7 @@ internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cl
     {
         if (!core.IsSequencer || core.View.Epoch < _epoch) return;
         if (core.View.Epoch > _epoch) BeginView(core.View.Epoch);
+        if (_tenure.Node != node || _tenure.Life != node.Life) _tenure = (node, node.Life, core.View.FirstUid);
         var now = Cluster.Scheduler.Now;
         if ((now - _steppedAt).TotalMilliseconds > MaxGapBetweenSteps) _window = null;
         _steppedAt = now;
@@ -81,7 +85,8 @@ internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cl
     {
         foreach (var lease in Cluster.Committed.State.Leases.Values)
         {
-            if (sequencer.State.Leases.Find(lease.Id) is not { IsEnding: false }) continue;
+            if (sequencer.State.Leases.Find(lease.Id) is not { IsEnding: false } own) continue;
+            if (own.Record.Granted < _tenure.FirstUid.Value) CheckInherited(sequencer, own);
             if (!_ages.TryGetValue((lease.Id, lease.Granted), out var age))
                 _ages[(lease.Id, lease.Granted)] = age = new Age();
             age.InThisView += passed;
@@ -89,6 +94,15 @@ internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cl
             Hold(total <= (age.WasRenewed ? 2 : 1) * lease.TimeToLive * ClockTolerance + Allowance,
                 $"lease {lease.Id} of {lease.TimeToLive} ms has not expired after {total:F0} ms in service");
         }
+    }
+
+    private void CheckInherited(ReplicaCore sequencer, Lease lease)
+    {
+        if (lease.Renewal != Renewal.None || lease.Record.CountedFrom == 0) return;
+        var age = sequencer.State.Leases.Clock.Reading - lease.Record.CountedFrom;
+        var left = sequencer.TimeLeft(lease).TotalMilliseconds;
+        Hold(left <= Math.Max(0, lease.Record.TimeToLive - age) + Window,
+            $"lease {lease.Record.Id} of {lease.Record.TimeToLive} ms has {left:F0} ms left at an age of {age} ms");
     }
 
     private void Renew(LeaseAsk ask)

@@ -82,6 +82,7 @@ internal static class Canonical
         V1.OperationKind.GrantLease => V1.GrantLease.Parser.ParseFrom(operation.Value),
         V1.OperationKind.RevokeLease => V1.RevokeLease.Parser.ParseFrom(operation.Value),
         V1.OperationKind.Compact => V1.Compact.Parser.ParseFrom(operation.Value),
+        V1.OperationKind.AdvanceLeaseClock => V1.AdvanceLeaseClock.Parser.ParseFrom(operation.Value),
         _ => V1.EndLeases.Parser.ParseFrom(operation.Value),
     };
 

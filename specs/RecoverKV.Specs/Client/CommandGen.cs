@@ -51,6 +51,7 @@ internal static class CommandGen
         Gen.Select(Number, Number).Select((l, t) => (Command)new GrantLease(l, t)),
         Gen.Select(Number, Number).Select((l, g) => (Command)new RevokeLease(l, g)),
         Number.Select(r => (Command)new Compact(r)),
+        Gen.Select(Number, Gen.Bool, Number.List[0, 3]).Select((e, t, r) => (Command)new AdvanceLeaseClock(e, t, r)),
         Gen.Select(Number, Number).List[0, 3].Select(l => (Command)new EndLeases(l)));
 
     internal static readonly Gen<TransactionOutcome> Outcome = OutcomeOf(2);

@@ -16,11 +16,12 @@ public sealed class UpkeepSpec
             .SelectMany(f => f.Batch.Requests).Select(r => r.Command).OfType<Command>(),
     ];
 
+    // n3 has never been heard from, so the lease clock does not run: LeaseAgesSpec covers that.
     private static CoreKit WithLease()
     {
-        var kit = Sequencer(log: 1);
+        var kit = Sequencer([1, 2], log: 1);
         // With a heartbeat's answers it knows what builds the others have.
-        kit.Run(120, 1, 2, 3);
+        kit.Run(120, 1, 2);
         kit.Submit(Ann, Grant);
         kit.AllAcknowledge(2);
         return kit;
@@ -38,8 +39,8 @@ public sealed class UpkeepSpec
     public void R13_a_lease_ends_by_the_log_once_its_time_is_over()
     {
         var kit = WithLease();
-        Assert.Empty(Proposed(kit.Run(490, 2, 2, 3)));
-        var end = Assert.IsType<EndLeases>(Assert.Single(Proposed(kit.Run(20, 2, 2, 3))));
+        Assert.Empty(Proposed(kit.Run(490, 2, 2)));
+        var end = Assert.IsType<EndLeases>(Assert.Single(Proposed(kit.Run(20, 2, 2))));
         Assert.Equal((7, 2), Assert.Single(end.Leases));
         Assert.NotNull(kit.Core.State.Leases.Find(7));
         kit.AllAcknowledge(3);
@@ -50,10 +51,10 @@ public sealed class UpkeepSpec
     public void R13_a_lease_that_is_kept_alive_has_its_whole_time_again()
     {
         var kit = WithLease();
-        kit.Run(400, 2, 2, 3);
+        kit.Run(400, 2, 2);
         Assert.Equal((500, 500), KeepAlive(kit) is var s ? (s.TimeToLive, s.Left) : default);
-        Assert.Empty(Proposed(kit.Run(490, 2, 2, 3)));
-        Assert.IsType<EndLeases>(Assert.Single(Proposed(kit.Run(20, 2, 2, 3))));
+        Assert.Empty(Proposed(kit.Run(490, 2, 2)));
+        Assert.IsType<EndLeases>(Assert.Single(Proposed(kit.Run(20, 2, 2))));
         // It is ending: who hears now that it lives would rely on it.
         Assert.Equal(0, KeepAlive(kit).TimeToLive);
     }
@@ -63,7 +64,7 @@ public sealed class UpkeepSpec
     {
         var kit = WithLease();
         kit.Later(400);
-        Assert.Empty(Proposed(kit.Run(380, 2, 2, 3)));
+        Assert.Empty(Proposed(kit.Run(380, 2, 2)));
     }
 
     [Fact]

@@ -76,8 +76,9 @@ internal static class Generators
         Gen.Select(Number, Number, Number, Number, Number, (u, c, m, v, l) => new RecordFields(u, c, m, v, l)),
         (key, value, fields) => new KeyRecord(key, value, fields));
 
-    private static readonly Gen<LeaseRecord> ALease =
-        Gen.Select(Number, Number, Number, (id, granted, time) => new LeaseRecord(id, granted, time));
+    private static readonly Gen<LeaseRecord> ALease = Gen.Select(
+        Number, Number, Number, Gen.Long[0, long.MaxValue],
+        (id, granted, time, from) => new LeaseRecord(id, granted, time, from));
 
     private static readonly Gen<HistoryRow> ARow =
         Gen.Select(Number, Number, Bytes, (first, last, changes) => new HistoryRow(first, last, changes));
@@ -109,8 +110,8 @@ internal static class Generators
     // That of a build with history has a first change, even if there is none yet.
     private static readonly Gen<StateTotals> ATotals = Gen.Select(
         Number, Number, Gen.ULong, Number, Number,
-        Gen.Select(Number, Number, Gen.Long[1, long.MaxValue], Number),
-        (r, k, d, s, b, h) => new StateTotals(r, k, d, s, b, h.Item1, h.Item2, h.Item3, h.Item4));
+        Gen.Select(Number, Number, Gen.Long[1, long.MaxValue], Number, Number),
+        (r, k, d, s, b, h) => new StateTotals(r, k, d, s, b, h.Item1, h.Item2, h.Item3, h.Item4, h.Item5));
 
     private static readonly Gen<StateChunk> AChunk = Gen.Select(
         ARecord.Array[0, 4], ALease.Array[0, 4], ARow.Array[0, 4], ASession.Array[0, 4],

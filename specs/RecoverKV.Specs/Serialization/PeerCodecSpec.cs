@@ -23,7 +23,7 @@ public class PeerCodecSpec
 
     [Theory]
     [InlineData(false, Header.OldestVersion)]
-    [InlineData(true, Header.CurrentVersion)]
+    [InlineData(true, Header.CommandsVersion)]
     public void Applied_entries_are_sent_as_their_bytes_without_being_decoded(bool isNew, int version)
     {
         byte[] noRequest = [0xFF, 0xFF];

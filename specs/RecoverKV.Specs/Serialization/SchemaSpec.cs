@@ -201,6 +201,7 @@ public class SchemaSpec
             Id = l.Id,
             Granted = l.Granted,
             TimeToLive = l.TimeToLive,
+            CountedFrom = l.CountedFrom,
         }));
         schema.History.AddRange(chunk.Part.History.Select(r => new Peer.HistoryRow
         {
@@ -227,6 +228,7 @@ public class SchemaSpec
             Leases = totals.Leases,
             FirstChange = totals.FirstChange,
             LastChange = totals.LastChange,
+            LeaseClock = totals.LeaseClock,
         };
         return schema;
     }

@@ -23,8 +23,8 @@ public sealed class StoreFormsSpec : StoreFileFixture
         State.Apply(State.Applied.Next, Retry);
     }
 
-    /// <summary>store-v3.db is committed and never changes; a new form gets a file of its own beside it. To make one:
-    /// run this spec with RECOVERKV_STORE_OUT=PATH in the environment. store-v2.db had a row for each key.</summary>
+    /// <summary>The committed files never change. store-v2.db has a row for each key; store-v4.db is opened by
+    /// <see cref="LeaseClockStoreSpec"/>.</summary>
     [Theory]
     [InlineData("store-v3.db")]
     [InlineData("store-v2.db")]
@@ -39,8 +39,6 @@ public sealed class StoreFormsSpec : StoreFileFixture
             new TransactionOperation.Put("k5", default, TimeToLive: 900)], []));
         Do(12, new Compact(3));
         Save();
-        if (Environment.GetEnvironmentVariable("RECOVERKV_STORE_OUT") is { Length: > 0 } output)
-            File.Copy(Store, output, overwrite: true);
         var written = Load();
         File.Copy(Committed(file), Store, overwrite: true);
         var committed = Load();
