@@ -11,6 +11,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors;
 
@@ -71,15 +72,20 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// locked the journal; null to fail then. And that the data folder was damaged and is set aside.</param>
     /// <param name="cancellation">Ends that wait.</param>
     /// <exception cref="NodeFailedException">As above.</exception>
-    public static async Task<RecoverKvNode> StartAsync(
-        NodeSettings settings, Action<string>? notice = null, CancellationToken cancellation = default)
+    public static Task<RecoverKvNode> StartAsync(
+        NodeSettings settings, Action<string>? notice = null, CancellationToken cancellation = default) =>
+        StartAsync(settings, NameResolver.System, notice, cancellation);
+
+    /// <summary>Starts a node that resolves host names with the given resolver.</summary>
+    internal static async Task<RecoverKvNode> StartAsync(
+        NodeSettings settings, NameResolver resolver, Action<string>? notice, CancellationToken cancellation)
     {
         // Beside the start: only who needs one of them before it is ready waits for that one.
         _ = Task.Run(ControlCodec.Prepare, CancellationToken.None);
         var folder = await OpenAsync(settings, notice, cancellation).ConfigureAwait(false);
         try
         {
-            var door = new Door(settings);
+            var door = new Door(settings) { Resolver = resolver };
             var system = CreateSystem(settings, folder, door);
             var owner = new Owner();
             system.EventStream.Subscribe(

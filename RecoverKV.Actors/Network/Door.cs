@@ -38,6 +38,12 @@ internal sealed class Door(NodeSettings settings) : Setup
         ? new NodeCredentials(settings.Tls, settings.Self.Node.Name)
         : null;
 
+    /// <summary>Resolves the host names of this node and its peers.</summary>
+    public NameResolver Resolver { get; init; } = NameResolver.System;
+
+    /// <summary>The peers that this node cannot connect to.</summary>
+    public UnreachablePeers Unreachable { get; } = new(static () => Environment.TickCount64);
+
     /// <summary>The largest frame.</summary>
     public int FrameSize => settings.FrameSize;
 

@@ -78,22 +78,14 @@ internal sealed class SocketTransport : Transport
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         var host = Config.GetString("hostname") is { Length: > 0 } name ? name : IPAddress.Any.ToString();
-        var address = await ResolveAsync(host).ConfigureAwait(false);
-        var server = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        _descriptors.Check(server);
-        // "::" takes IPv4 as well.
-        if (address.Equals(IPAddress.IPv6Any)) server.DualMode = true;
-        // Connections inherit it, from their first segment on.
-        SetBuffers(server);
-        server.Bind(new IPEndPoint(address, Config.GetInt("port")));
-        server.Listen(Config.GetInt("backlog"));
-        _stopListening = server.Dispose;
-        var bound = ((IPEndPoint)server.LocalEndPoint!).Port;
+        var servers = Bind(await AddressesAsync(host).ConfigureAwait(false), Config.GetInt("port"));
+        _stopListening = () => servers.ForEach(server => server.Dispose());
+        var bound = ((IPEndPoint)servers[0].LocalEndPoint!).Port;
         var known = Config.GetString("public-hostname") is { Length: > 0 } other ? other : host;
         _local = new Address(
             SchemeIdentifier, System.Name, Hosts.Normalize(known, bare: true) ?? known,
             Config.GetInt("public-port") is > 0 and var port ? port : bound);
-        _ = AcceptAsync(server);
+        foreach (var server in servers) _ = AcceptAsync(server);
         if (_door.Tls is { } credentials)
             _ = credentials.WatchAsync(notice => _log.Warning("{0}", notice), () => _ends);
         return (_local, _listener);
@@ -107,20 +99,26 @@ internal sealed class SocketTransport : Transport
             throw new InvalidAssociationException($"{remoteAddress} is not in recoverkv.members");
         try
         {
-            var (socket, stream, incoming) = await ConnectAsync(member, Role.Node).ConfigureAwait(false);
-            var port = ((IPEndPoint)socket.LocalEndPoint!).Port;
+            var (socket, stream, incoming) = await ConnectAsync(member).ConfigureAwait(false);
+            Log(_door.Unreachable.Reached(member));
+            var main = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!);
             var lane = new SideLane(
-                async () => (await ConnectAsync(member, Role.Lane, port).ConfigureAwait(false)).Stream, _strand);
+                async () => (await ConnectAsync(member, main).ConfigureAwait(false)).Stream, _strand);
             return Link(socket, stream, incoming, remoteAddress, member.Node.Name, lane);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or IOException
             or InvalidDataException)
         {
-            // What cannot be reached is a matter of course; who refuses, or cannot prove who it is, is not.
+            // The peer responded, but one side rejected the other.
             if (e is IOException { InnerException: null } and not TooFewDescriptorsException)
             {
                 _door.Refused(e.Message);
                 _ofPeers.Add(e.Message);
+                Log(_door.Unreachable.Reached(member));
+            }
+            else
+            {
+                Log(_door.Unreachable.Failed(member, e));
             }
 
             var why = e is OperationCanceledException ? "timed out" : e.Message;
@@ -139,18 +137,65 @@ internal sealed class SocketTransport : Transport
         return Task.FromResult(true);
     }
 
-    /// <summary>A connection at whose other end a node has proven to be one.</summary>
-    private async Task<(Socket Socket, Stream Stream, FrameReader Incoming)> ConnectAsync(
-        Member to, Role role, int port = 0)
+    private void Log(string? line)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        if (line is not null && !_ends) _log.Warning("{0}", line);
+    }
+
+    private async Task<IPAddress[]> AddressesAsync(string host)
+    {
+        var addresses = await ListenAddresses.OfAsync(host, _door.Resolver).ConfigureAwait(false);
+        if (!host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase)) return addresses;
+        // .NET resolves the machine's own name to the addresses of all interfaces, which may include public ones.
+        var family = Config.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        return [Array.Find(addresses, a => a.AddressFamily == family) ?? addresses[0]];
+    }
+
+    /// <summary>Listens on the same port at all of these addresses, or at none.</summary>
+    private List<Socket> Bind(IPAddress[] addresses, int port)
+    {
+        List<Socket> servers = [];
+        try
+        {
+            foreach (var address in addresses)
+            {
+                var server = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                servers.Add(server);
+                _descriptors.Check(server);
+                // "::" takes IPv4 as well.
+                if (address.Equals(IPAddress.IPv6Any)) server.DualMode = true;
+                // Connections inherit it, from their first segment on.
+                SetBuffers(server);
+                server.Bind(new IPEndPoint(address, port));
+                server.Listen(Config.GetInt("backlog"));
+                port = ((IPEndPoint)server.LocalEndPoint!).Port;
+            }
+
+            return servers;
+        }
+        catch
+        {
+            servers.ForEach(server => server.Dispose());
+            throw;
+        }
+    }
+
+    /// <summary>Opens a connection to a peer and authenticates both sides.</summary>
+    /// <param name="to">The peer.</param>
+    /// <param name="main">For a side lane, the ends of its main connection. The peer finds that connection by its
+    /// source address and port, so the lane must go to the same one of the peer's addresses.</param>
+    private async Task<(Socket Socket, Stream Stream, FrameReader Incoming)> ConnectAsync(
+        Member to, (IPEndPoint Local, IPEndPoint Remote)? main = null)
+    {
+        using var limit = new CancellationTokenSource(Config.GetTimeSpan("connection-timeout"));
+        var (role, port) = (main is null ? Role.Node : Role.Lane, main?.Local.Port ?? 0);
+        var addresses = main is var (_, remote)
+            ? [remote.Address]
+            : await _door.Resolver.ResolveAsync(to.Host, limit.Token).ConfigureAwait(false);
+        var socket = await TcpConnector.ConnectAsync(addresses, to.Port, Reserve, limit.Token).ConfigureAwait(false);
         Stream? stream = null;
         try
         {
-            if (!_descriptors.MayKeep(socket, isPeer: true)) throw new TooFewDescriptorsException(_descriptors.Limit);
-            SetBuffers(socket);
-            using var limit = new CancellationTokenSource(Config.GetTimeSpan("connection-timeout"));
-            await socket.ConnectAsync(Hosts.Bare(to.Host), to.Port, limit.Token).ConfigureAwait(false);
             Prepare(socket);
             stream = new NetworkStream(socket, ownsSocket: true);
             string? objection = null;
@@ -173,6 +218,12 @@ internal sealed class SocketTransport : Transport
             socket.Dispose();
             throw;
         }
+    }
+
+    private void Reserve(Socket socket)
+    {
+        if (!_descriptors.MayKeep(socket, isPeer: true)) throw new TooFewDescriptorsException(_descriptors.Limit);
+        SetBuffers(socket);
     }
 
     private static async Task<Secured> SecureAsync(Task<Secured> securing, Member with)
@@ -288,14 +339,6 @@ internal sealed class SocketTransport : Transport
             // It has gone already.
             await guest.Stream.DisposeAsync().ConfigureAwait(false);
         }
-    }
-
-    private async Task<IPAddress> ResolveAsync(string host)
-    {
-        if (IPAddress.TryParse(Hosts.Bare(host), out var address)) return address;
-        var all = await Dns.GetHostAddressesAsync(host).ConfigureAwait(false);
-        var family = Config.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        return Array.Find(all, a => a.AddressFamily == family) ?? all[0];
     }
 
     private long SizeOf(string setting) =>

@@ -32,10 +32,14 @@ internal sealed class NodeReport(ReplicaCore core, DataFolder folder, NodeSettin
     public NodeStatus Status(TimeSpan now, long id, string? trouble) => new(
         id, folder.Member.Node.Name, settings.Self.Host, settings.Self.Port, Environment.ProcessId, core.Mode(now),
         core.View.Epoch.Value, core.IsSequencer, core.KnownSequencer(now)?.Name, core.Contiguous.Value,
-        core.Committed.Value, core.Gap, core.KeyCount, Reason(now) ?? trouble, core.Applied.Value, (long)core.Digest,
+        core.Committed.Value, core.Gap, core.KeyCount, Reason(now, trouble), core.Applied.Value, (long)core.Digest,
         core.AnswersAlone(now), core.Cluster, core.State.Revision);
 
-    // Who is not let in at all says nothing that the protocol could tell of.
-    private string? Reason(TimeSpan now) =>
-        core.Reason(now) ?? (core.Mode(now) == NodeMode.Alive ? null : door?.Refusal);
+    private string? Reason(TimeSpan now, string? trouble)
+    {
+        // The protocol sees a refused or unreachable peer only as silence, so the transport supplies the cause.
+        var own = core.Reason(now) ?? (core.Mode(now) == NodeMode.Alive ? null : door?.Refusal) ?? trouble;
+        var peers = door?.Unreachable.Describe();
+        return own is null || peers is null ? own ?? peers : $"{own}; {peers}";
+    }
 }

@@ -14,7 +14,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RecoverKV.Actors.Network;
-using RecoverKV.Client.Network;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace RecoverKV.Host.Grpc;
@@ -51,8 +50,9 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     /// <exception cref="CommandFailedException">It cannot listen there.</exception>
     public static async Task<GrpcEndpoint> StartAsync(GrpcOptions options)
     {
+        var addresses = await ResolveAsync(options);
         var nodes = new NodeClient(options);
-        var server = Build(options, nodes, await ResolveAsync(options));
+        var server = Build(options, nodes, addresses);
         try
         {
             await server.StartAsync();
@@ -171,12 +171,12 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     }
 
     /// <summary>The addresses to listen on; none: both of loopback.</summary>
-    private static async Task<IReadOnlyList<IPAddress>> ResolveAsync(GrpcOptions options)
+    internal static async Task<IReadOnlyList<IPAddress>> ResolveAsync(GrpcOptions options)
     {
         if (options.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)) return [];
         try
         {
-            return await Dns.GetHostAddressesAsync(Hosts.Bare(options.Host));
+            return await ListenAddresses.OfAsync(options.Host, options.Resolver);
         }
         catch (SocketException e)
         {

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Host.Grpc;
 
@@ -15,6 +16,9 @@ internal sealed record GrpcOptions
 
     /// <summary>Where to listen: a host name or an address. <c>localhost</c> is both loopback addresses.</summary>
     public required string Host { get; init; }
+
+    /// <summary>Resolves <see cref="Host"/>.</summary>
+    public NameResolver Resolver { get; init; } = NameResolver.System;
 
     /// <summary>The port to listen on.</summary>
     public required int Port { get; init; }

@@ -11,21 +11,24 @@ internal static class NodeEndpoint
     /// <summary>Listens. In a place of its own: a node without it loads nothing of ASP.NET, and starts as fast as ever.
     /// </summary>
     public static async Task<IAsyncDisposable> StartAsync(NodeSettings settings) =>
-        await GrpcEndpoint.StartAsync(new GrpcOptions
-        {
-            Host = settings.Grpc.Host,
-            Port = settings.Grpc.Port,
-            PortSetting = "recoverkv.grpc.port",
-            // This node knows where the others are, and no other one need be known.
-            Contact = [Name(settings.Self)],
-            Servers = new ServerNames(settings.Grpc.Servers.Select(s => (Name(s), s.Node.Name))),
-            Tls = settings.Tls is { On: true } tls
-                ? new TlsOptions { Authority = tls.Authority, Certificate = tls.Certificate, Key = tls.Key }
-                : null,
-            Credentials = settings.Grpc.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null,
-            LongestWrite = settings.LongestWrite,
-            Notice = StderrLogger.Lines.Add,
-        });
+        await GrpcEndpoint.StartAsync(OptionsOf(settings));
+
+    /// <summary>Derives the endpoint's options from the node's settings.</summary>
+    public static GrpcOptions OptionsOf(NodeSettings settings) => new()
+    {
+        Host = settings.Grpc.Host,
+        Port = settings.Grpc.Port,
+        PortSetting = "recoverkv.grpc.port",
+        // This node knows where the others are, and no other one need be known.
+        Contact = [Name(settings.Self)],
+        Servers = new ServerNames(settings.Grpc.Servers.Select(s => (Name(s), s.Node.Name))),
+        Tls = settings.Tls is { On: true } tls
+            ? new TlsOptions { Authority = tls.Authority, Certificate = tls.Certificate, Key = tls.Key }
+            : null,
+        Credentials = settings.Grpc.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null,
+        LongestWrite = settings.LongestWrite,
+        Notice = StderrLogger.Lines.Add,
+    };
 
     private static string Name(Member member) =>
         string.Create(CultureInfo.InvariantCulture, $"{member.Host}:{member.Port}");

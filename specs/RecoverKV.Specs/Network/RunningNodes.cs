@@ -1,0 +1,47 @@
+using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
+using RecoverKV.Host.Grpc;
+
+namespace RecoverKV.Specs.Network;
+
+/// <summary>Real nodes in this process, each with its gRPC endpoint if that is enabled.</summary>
+internal sealed class RunningNodes : IAsyncDisposable
+{
+    private readonly List<IAsyncDisposable> _running = [];
+
+    /// <summary>A directory for data and certificates, which is deleted after the nodes have stopped.</summary>
+    public TemporaryFolder Folder { get; } = new();
+
+    public async Task<RecoverKvNode> StartAsync(NodeSettings settings, NameResolver? resolver = null)
+    {
+        if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(settings));
+        var node = await RecoverKvNode.StartAsync(settings, resolver ?? NameResolver.System, null, default);
+        _running.Add(node);
+        return node;
+    }
+
+    public static Task<RecoverKvClient> ConnectAsync(IEnumerable<int> ports, TlsOptions? tls = null) =>
+        RecoverKvClient.ConnectAsync(
+            ports.Select(port => $"127.0.0.1:{port}"),
+            new RecoverKvClientOptions { Deadline = BarePeer.Limit, ConnectTimeout = BarePeer.Limit, Tls = tls });
+
+    /// <summary>Waits until the status of every node meets a condition.</summary>
+    public static async Task UntilAsync(RecoverKvClient client, Func<NodeStatus, bool> condition)
+    {
+        using var limit = new CancellationTokenSource(BarePeer.Limit);
+        while ((await client.GetStatusAsync()).Nodes is var nodes && !nodes.All(condition))
+        {
+            Assert.False(limit.IsCancellationRequested, string.Join('\n', nodes));
+            await Task.Delay(20);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_running.Select(running => running.DisposeAsync().AsTask()));
+        Folder.Dispose();
+    }
+}
