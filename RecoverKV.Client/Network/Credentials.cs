@@ -41,13 +41,13 @@ internal sealed class Credentials
     internal const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     private const int MostBytes = 1024 * 1024;
-    private readonly X509Certificate2Collection _authorities;
+    private readonly TrustAnchors _authorities;
     private readonly SslStreamCertificateContext? _own;
 
     private Credentials(
         X509Certificate2Collection authorities, X509Certificate2? certificate, X509Certificate2Collection between)
     {
-        (_authorities, Certificate) = (authorities, certificate);
+        (_authorities, Certificate) = (new TrustAnchors(authorities), certificate);
         if (certificate is not null) _own = SslStreamCertificateContext.Create(certificate, between, offline: true);
     }
 
@@ -71,7 +71,7 @@ internal sealed class Credentials
         {
             return NotNow(own) is { } why
                 ? throw new BadCredentialsException(CredentialsFile.Certificate, texts.Certificate.Path, why)
-                : new Credentials(authorities, own, chain);
+                : new Credentials(authorities, TlsKeys.Usable(own), chain);
         }
         catch (CryptographicException e)
         {
@@ -89,8 +89,8 @@ internal sealed class Credentials
         if (Certificate is null) return null;
         var between = new X509Certificate2Collection();
         foreach (var one in _own!.IntermediateCertificates) between.Add(one);
-        return WhyNot(Certificate, between, Oids.Client)
-            ?? (asServer ? WhyNot(Certificate, between, Oids.Server) : null);
+        return WhyNot(Certificate, between, KeyPurpose.Client)
+            ?? (asServer ? WhyNot(Certificate, between, KeyPurpose.Server) : null);
     }
 
     /// <summary>Secures a connection that this side has made.</summary>
@@ -99,7 +99,7 @@ internal sealed class Credentials
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="IOException">TLS cannot be spoken with the other side.</exception>
     internal Task<Secured> ConnectAsync(Stream stream, string host, CancellationToken cancellation) => SecureAsync(
-        stream, Oids.Server, (secure, check) => secure.AuthenticateAsClientAsync(
+        stream, KeyPurpose.Server, (secure, check) => secure.AuthenticateAsClientAsync(
             ClientOptions(host, check), cancellation));
 
     /// <summary>Secures a connection that the other side has made, and asks for its certificate.</summary>
@@ -107,7 +107,8 @@ internal sealed class Credentials
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="IOException">TLS cannot be spoken with the other side.</exception>
     internal Task<Secured> AcceptAsync(Stream stream, CancellationToken cancellation) => SecureAsync(
-        stream, Oids.Client, (secure, check) => secure.AuthenticateAsServerAsync(ServerOptions(check), cancellation));
+        stream, KeyPurpose.Client,
+        (secure, check) => secure.AuthenticateAsServerAsync(ServerOptions(check), cancellation));
 
     /// <summary>How a client of this side secures its connections to a server that must have this name.</summary>
     internal SslClientAuthenticationOptions ClientOptions(string host) =>
@@ -121,7 +122,7 @@ internal sealed class Credentials
             EnabledSslProtocols = Versions,
             ClientCertificateContext = _own,
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            CertificateChainPolicy = NewPolicy(),
+            CertificateChainPolicy = _authorities.NewPolicy(),
             RemoteCertificateValidationCallback = check,
             AllowRenegotiation = false,
             AllowTlsResume = false,
@@ -135,33 +136,20 @@ internal sealed class Credentials
         ClientCertificateRequired = true,
         EnabledSslProtocols = Versions,
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-        CertificateChainPolicy = NewPolicy(),
+        CertificateChainPolicy = _authorities.NewPolicy(),
         RemoteCertificateValidationCallback = check,
         AllowRenegotiation = false,
         AllowTlsResume = false,
     };
 
-    // Nothing that a certificate says is looked up anywhere.
-    private X509ChainPolicy NewPolicy()
-    {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(_authorities);
-        return policy;
-    }
-
     /// <summary>Why a client's certificate is not believed; null if it is.</summary>
     /// <param name="certificate">Its certificate.</param>
     /// <param name="chain">With what it sent beside.</param>
     internal string? WhyNotClient(X509Certificate2 certificate, X509Chain? chain) =>
-        WhyNot(certificate, chain?.ChainPolicy.ExtraStore, Oids.Client);
+        WhyNot(certificate, chain?.ChainPolicy.ExtraStore, KeyPurpose.Client);
 
     private string? WhyNotServer(X509Certificate2 certificate, X509Chain? chain, string host) =>
-        WhyNot(certificate, chain?.ChainPolicy.ExtraStore, Oids.Server) ?? WhyNotHost(certificate, host);
+        WhyNot(certificate, chain?.ChainPolicy.ExtraStore, KeyPurpose.Server) ?? WhyNotHost(certificate, host);
 
     /// <summary>Why a server's certificate is not that of this host; null if it is.</summary>
     internal static string? WhyNotHost(X509Certificate2 certificate, string host)
@@ -178,30 +166,15 @@ internal sealed class Credentials
         return $"its certificate ({Name(certificate)}) is not valid for the host {host}";
     }
 
-    private string? WhyNot(X509Certificate2 certificate, X509Certificate2Collection? between, Oid use)
-    {
-        if (NotNow(certificate) is { } why) return $"its certificate ({Name(certificate)}): {why}";
-        using var chain = new X509Chain();
-        var policy = NewPolicy();
-        chain.ChainPolicy = policy;
-        if (between is not null) policy.ExtraStore.AddRange(between);
-        policy.ApplicationPolicy.Add(use);
-        var isGood = chain.Build(certificate);
-        foreach (var element in chain.ChainElements) element.Certificate.Dispose();
-        if (isGood) return null;
-        var status = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, s) => all | s.Status);
-        var what = status.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-            ? $"it is not valid for {(use == Oids.Server ? "server" : "client")} authentication"
-            : (status & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0
-                ? "it is not signed by a trusted CA"
-                : chain.ChainStatus.Select(s => s.StatusInformation.Trim()).FirstOrDefault() ?? "it is not trusted";
-        return $"its certificate ({Name(certificate)}): {what}";
-    }
+    private string? WhyNot(X509Certificate2 certificate, X509Certificate2Collection? between, KeyPurpose use) =>
+        (NotNow(certificate) ?? _authorities.WhyNot(certificate, between, use)) is { } why
+            ? $"its certificate ({Name(certificate)}): {why}"
+            : null;
 
     [SuppressMessage(
         "Security", "CA5359", Justification = "Secured.Objection says it, which is looked at before anything else.")]
     private async Task<Secured> SecureAsync(
-        Stream stream, Oid use, Func<SslStream, RemoteCertificateValidationCallback, Task> handshake)
+        Stream stream, KeyPurpose use, Func<SslStream, RemoteCertificateValidationCallback, Task> handshake)
     {
         X509Certificate2? shown = null;
         var objection = "it presented no certificate";
@@ -247,7 +220,8 @@ internal sealed class Credentials
         return ForeignText.Clean(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), most);
     }
 
-    private static string? NotNow(X509Certificate2 certificate)
+    /// <summary>Returns why a certificate is outside its validity period, or null if it is within it.</summary>
+    internal static string? NotNow(X509Certificate2 certificate)
     {
         var now = DateTime.UtcNow;
         return now > certificate.NotAfter.ToUniversalTime()
@@ -289,11 +263,6 @@ internal sealed class Credentials
                 CredentialsFile.Key, key.Path,
                 $"expected the private key, in PEM format, of the certificate in {certificate.Path}", e);
         }
-    }
-
-    private static class Oids
-    {
-        internal static readonly Oid Server = new("1.3.6.1.5.5.7.3.1"), Client = new("1.3.6.1.5.5.7.3.2");
     }
 
     /// <summary>A file and what is in it.</summary>
