@@ -6,10 +6,9 @@
 name: recoverkv
 
 x-node: &node
+  # The image is built once, by node1, and never pulled from a registry.
   image: recoverkv
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
   restart: always
   # The memory limit of each node, because all three share one machine. A node uses about 40% of it for data
   # (quota.memory in hocon/reference.conf).
@@ -30,6 +29,9 @@ x-health: &health
 services:
   node1:
     <<: *node
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     hostname: node1
     command: ["node", "--config", "/etc/recoverkv/node.conf", "--set", "recoverkv.node=node1"]
     volumes: ["node1:/data"]

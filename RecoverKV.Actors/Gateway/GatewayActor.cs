@@ -78,8 +78,7 @@ internal sealed class GatewayActor : UntypedActor
     {
         if (!stop.Clean)
         {
-            // As by kill -9: nothing gets the chance to tidy up.
-            Process.GetCurrentProcess().Kill();
+            UncleanExit.Now();
             return;
         }
 

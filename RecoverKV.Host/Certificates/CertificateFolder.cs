@@ -15,6 +15,11 @@ internal sealed class CertificateFolder
     /// <summary>The name of the client whose certificate <c>up --tls</c> makes.</summary>
     public const string Client = "client";
 
+    private const UnixFileMode KeyMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    // Certificates are public, and a node often runs as another user, for example in a container.
+    private const UnixFileMode CertificateMode = KeyMode | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
     private const string AuthorityName = "authority";
     private static readonly TimeSpan AuthorityTime = TimeSpan.FromDays(3650), Renewal = TimeSpan.FromDays(30);
 
@@ -46,8 +51,8 @@ internal sealed class CertificateFolder
                 new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
             var now = DateTimeOffset.UtcNow;
             using var made = request.CreateSelfSigned(now - Before, now + AuthorityTime);
-            Write(key, own.ExportPkcs8PrivateKeyPem());
-            Write(certificate, made.ExportCertificatePem());
+            Write(key, own.ExportPkcs8PrivateKeyPem(), KeyMode);
+            Write(certificate, made.ExportCertificatePem(), CertificateMode);
         }
 
         return new CertificateFolder(path, X509Certificate2.CreateFromPemFile(certificate, key));
@@ -129,8 +134,8 @@ internal sealed class CertificateFolder
         // A positive number of its whole length.
         serial[0] = (byte)(serial[0] & 0x7f | 0x40);
         using var made = request.Create(_authority, begin < first ? first : begin, end > last ? last : end, serial);
-        Write(Key(name), key.ExportPkcs8PrivateKeyPem());
-        Write(Certificate(name), made.ExportCertificatePem());
+        Write(Key(name), key.ExportPkcs8PrivateKeyPem(), KeyMode);
+        Write(Certificate(name), made.ExportCertificatePem(), CertificateMode);
         return true;
     });
 
@@ -144,10 +149,11 @@ internal sealed class CertificateFolder
     }
 
     /// <summary>Who reads it meanwhile has the old one or the new one, whole.</summary>
-    private static void Write(string file, string text)
+    private static void Write(string file, string text, UnixFileMode mode)
     {
         var draft = $"{file}.{Guid.NewGuid():N}";
         using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text + "\n");
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(draft, mode);
         DurableFiles.Publish(draft, file);
     }
 
