@@ -28,10 +28,38 @@ internal sealed class Administration(
     internal async Task<ClusterStatus> StatusAsync(CancellationToken cancellation)
     {
         var table = map.Table!;
-        return new ClusterStatus(await Task.WhenAll(table.Nodes.Select(async node =>
-            await AskStatusAsync(node, cancellation).ConfigureAwait(false)
-            ?? new NodeStatus(0, node.Node, node.Host, node.Port, 0, NodeMode.Dead, 0, false, null, 0, 0, 0, 0)))
-            .ConfigureAwait(false));
+        using var needed = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        // Asked at the same time as the nodes, so that the call takes no longer when their responses are needed.
+        var atContacts = Task.WhenAll(map.Reachability.OtherAddresses(table).Select(async contact => (
+            contact,
+            await AskStatusAsync(new NodeRoute("", contact.Host, contact.Port), needed.Token).ConfigureAwait(false))));
+        try
+        {
+            return new ClusterStatus(await Task.WhenAll(table.Nodes.Select(async node =>
+                await AskStatusAsync(node, cancellation).ConfigureAwait(false)
+                ?? StatusOfSilent(node, await atContacts.ConfigureAwait(false)))).ConfigureAwait(false));
+        }
+        finally
+        {
+            needed.Cancel();
+            await ((Task)atContacts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>A node that is silent at its configured address is DEAD, unless it responded at a contact
+    /// point.</summary>
+    private NodeStatus StatusOfSilent(NodeRoute node, (ContactPoint, NodeStatus?)[] atContacts)
+    {
+        var why = $"unreachable from this client: {map.Reachability.Failure(node) ?? "no response in time"}";
+        foreach (var (contact, status) in atContacts)
+        {
+            if (status is null || (status.Node, status.Host, status.Port) != (node.Node, node.Host, node.Port))
+                continue;
+            var reason = $"responds at {contact}, but its configured address is {why}";
+            return status with { Reason = status.Reason is null ? reason : $"{reason}; {status.Reason}" };
+        }
+
+        return new NodeStatus(0, node.Node, node.Host, node.Port, 0, NodeMode.Dead, 0, false, null, 0, 0, 0, 0, why);
     }
 
     /// <summary>The same, once a node leads; or as it is at the deadline.</summary>
@@ -54,7 +82,7 @@ internal sealed class Administration(
         }
 
         var before = await AskStatusAsync(route, StatusPatience, cancellation).ConfigureAwait(false)
-            ?? throw new NotDoneException($"Node {node} did not respond.");
+            ?? throw NoResponse(route);
         // Sent once: a second copy would end the process that comes after this one.
         var refusal = await asks.AskAsync<AdminReply>(
             route, id => new StopNode(id, false, secret), DeathPatience, cancellation).ConfigureAwait(false);
@@ -92,7 +120,7 @@ internal sealed class Administration(
 
                 if (answer is { IsCompleted: true } && await answer.ConfigureAwait(false) is { } reply)
                     return reply.Done ? reply.Text ?? "" : throw Refused(node, reply);
-                if (clock() >= heardBy) throw new NotDoneException($"Node {node} did not respond.");
+                if (clock() >= heardBy) throw NoResponse(route);
             }
         }
         finally
@@ -139,7 +167,7 @@ internal sealed class Administration(
             if (reply is not null) throw Refused(node.Node, reply);
         }
 
-        throw new NotDoneException($"Node {node.Node} did not respond.");
+        throw NoResponse(node);
     }
 
     private Task<NodeStatus?> AskStatusAsync(NodeRoute node, CancellationToken cancellation) =>
@@ -149,6 +177,9 @@ internal sealed class Administration(
         asks.AskAsync<NodeStatus>(node, id => new NodeStatusRequest(id), patience, cancellation);
 
     private long End() => clock() + (long)deadline.TotalMilliseconds;
+
+    private NotDoneException NoResponse(NodeRoute node) =>
+        new(map.Reachability.Explain($"Node {node.Node} did not respond.", [node]));
 
     private static NotDoneException Refused(string node, AdminReply reply) =>
         new($"Node {node} refused the request: {reply.Text ?? "no reason given"}") { Refused = true };

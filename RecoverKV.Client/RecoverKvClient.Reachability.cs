@@ -1,0 +1,10 @@
+namespace RecoverKV.Client;
+
+public sealed partial class RecoverKvClient
+{
+    /// <summary>Why the client cannot connect to any node at its configured address; null if it can, or has not tried
+    /// all of them.</summary>
+    internal string? WhyNoNodeIsReachable => Map.Table!.Nodes.All(n => Map.Reachability.Failure(n) is not null)
+        ? Map.Explain("Still trying to connect.")
+        : null;
+}
