@@ -86,6 +86,7 @@ public sealed partial class RecoverKvClient
         }
 
         Map.Choosing = false;
+        Map.Reachability = new Reachability(points, _connections.Failure);
         // From now on nodes go by their configured addresses.
         _connections.Keep([.. Map.Table!.Nodes.Select(n => n.Where)]);
     }

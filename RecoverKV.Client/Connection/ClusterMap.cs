@@ -35,6 +35,12 @@ internal sealed class ClusterMap
     /// done any more; null: they are not, as far as is known.</summary>
     internal string? Replaced => _replaced;
 
+    /// <summary>Why nodes cannot be reached; set when the client looks for the cluster.</summary>
+    internal Reachability Reachability { get; set; } = Reachability.Unknown;
+
+    /// <summary>Appends to the reason for a timeout the nodes that the client cannot connect to, and why.</summary>
+    internal string Explain(string reason) => Reachability.Explain(reason, _table?.Nodes ?? []);
+
     /// <summary>Whether the client is still looking for the cluster: of two stores it then takes the one that is
     /// led.</summary>
     internal bool Choosing { get; set; }

@@ -18,12 +18,11 @@ internal static class Dialer
     internal static async Task<FrameLink> ConnectAsync(ContactPoint node, Strand strand, TlsOptions? tls)
     {
         using var limit = new CancellationTokenSource(Timing.Connect);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        var addresses = await NameResolver.System.ResolveAsync(node.Host, limit.Token).ConfigureAwait(false);
+        var socket = await TcpConnector.ConnectAsync(addresses, node.Port, Configure, limit.Token)
+            .ConfigureAwait(false);
         try
         {
-            (socket.SendBufferSize, socket.ReceiveBufferSize, socket.NoDelay) = (Buffer, Buffer, true);
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            await socket.ConnectAsync(Hosts.Bare(node.Host), node.Port, limit.Token).ConfigureAwait(false);
             var stream = await SecureAsync(new NetworkStream(socket), node, tls, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(Knock.Longest);
             await HandshakeAsync(stream, incoming, limit.Token).ConfigureAwait(false);
@@ -36,6 +35,12 @@ internal static class Dialer
             socket.Dispose();
             throw;
         }
+    }
+
+    private static void Configure(Socket socket)
+    {
+        (socket.SendBufferSize, socket.ReceiveBufferSize, socket.NoDelay) = (Buffer, Buffer, true);
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
     }
 
     private static async Task HandshakeAsync(Stream stream, FrameReader incoming, CancellationToken limit)

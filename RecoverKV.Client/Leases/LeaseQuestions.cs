@@ -21,7 +21,7 @@ internal sealed class LeaseQuestions(ClusterMap map, Asks asks, Func<long> clock
             var asked = clock();
             var left = TimeSpan.FromMilliseconds(end - asked);
             if (left <= TimeSpan.Zero)
-                throw new NotDoneException("The request failed: the sequencer did not respond in time.");
+                throw new NotDoneException(map.Explain("The request failed: the sequencer did not respond in time."));
             if (map.Table is { Sequencer: { IsThere: true } node } table)
             {
                 var patience = Patience * (1 << Math.Min(refusals - 1, 3));

@@ -31,7 +31,7 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
             if (left <= TimeSpan.Zero)
                 throw new NotDoneException(
                     $"The scan failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
-                    + "in time.");
+                    + map.Explain("in time."));
             var patience = Patience * (1 << Math.Min(refusals - 1, 3));
             if (left > patience) left = patience;
             var asked = clock();

@@ -142,7 +142,7 @@ internal sealed class ReadPipeline
         }
 
         foreach (var read in ended)
-            read.Fail(new NotDoneException($"The read failed: {why ?? "no node responded in time."}"));
+            read.Fail(new NotDoneException($"The read failed: {why ?? _map.Explain("no node responded in time.")}"));
         Send();
     }
 

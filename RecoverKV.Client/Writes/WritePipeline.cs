@@ -109,9 +109,9 @@ internal sealed partial class WritePipeline
             while (_waiting.First is { } write && (write.Deadline <= now || write.Task.IsCompleted))
             {
                 _waiting.Take();
-                write.GiveUp(_map.Table?.Sequencer is null ? "the cluster has no sequencer (leader)."
+                write.GiveUp(_map.Explain(_map.Table?.Sequencer is null ? "the cluster has no sequencer (leader)."
                     : _whyRefused is { } why ? $"{why}."
-                    : "the sequencer did not accept it in time.");
+                    : "the sequencer did not accept it in time."));
             }
 
             foreach (var write in AllOpen().ToList()) SweepOpen(write, now);
@@ -164,7 +164,7 @@ internal sealed partial class WritePipeline
         {
             // From the next request on the low-water mark is beyond it, and no copy that comes later is executed.
             Release(write);
-            write.GiveUp(_whyRefused is { } why ? $"{why}." : "no response arrived in time.");
+            write.GiveUp(_whyRefused is { } why ? $"{why}." : _map.Explain("no response arrived in time."));
         }
         else if (!write.Queued && write.SentTo is { } node)
         {
