@@ -2,6 +2,7 @@ using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Leases;
 using RecoverKV.Client.Reads;
+using RecoverKV.Client.Threading;
 using RecoverKV.Client.Watches;
 using RecoverKV.Client.Writes;
 
@@ -22,16 +23,19 @@ internal sealed class ClientCore
     /// <param name="clock">Monotonic milliseconds, more than 0.</param>
     /// <param name="random">Jitter.</param>
     /// <param name="later">Runs work behind what waits to be run already.</param>
+    /// <param name="loop">Continues asynchronous methods. The simulator calls none and passes null.</param>
     internal ClientCore(
-        Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random, Action<IThreadPoolWorkItem> later)
+        Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random, Action<IThreadPoolWorkItem> later,
+        EventLoop? loop = null)
     {
         _clock = clock;
+        loop ??= new EventLoop();
         Map = new ClusterMap(send, clock, random);
         Writes = new WritePipeline(Map, send, clock, random, later);
         Reads = new ReadPipeline(Map, send, clock, random, later);
-        Asks = new Asks(send);
+        Asks = new Asks(send, loop);
         Leases = new LeaseKeeper(Map, Asks, send, clock);
-        Watches = new WatchKeeper(Map, send, clock, random);
+        Watches = new WatchKeeper(Map, send, clock, random, loop);
         Map.Changed = Writes.Reroute;
     }
 
@@ -106,6 +110,7 @@ internal sealed class ClientCore
         Map.WantView();
         Reads.Lost(route);
         Watches.Lost(route);
+        Asks.Lost(route);
     }
 
     /// <summary>A large message of a node is on its way: it is not silent.</summary>

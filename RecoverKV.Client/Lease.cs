@@ -1,4 +1,5 @@
 using RecoverKV.Client.Leases;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -28,9 +29,12 @@ public sealed class Lease : IAsyncDisposable
     /// <summary>
     /// A token that is cancelled when you can no longer rely on the lease: the nodes do not know it, it may expire
     /// because it could not be renewed, or the lease or its client was disposed. The token is cancelled before the
-    /// nodes can expire the lease.
+    /// nodes can expire the lease. Its callbacks do not wait for the thread pool.
     /// </summary>
-    public CancellationToken Lost => _kept.Token;
+    public CancellationToken Lost => _kept.Lost;
+
+    /// <summary>Like <see cref="Lost"/>, for the client's own waits.</summary>
+    internal CancellationToken Ended => _kept.Token;
 
     /// <summary>What it was for has ended before it: it cannot be relied on any more.</summary>
     internal void Lose() => _client.Lose(_kept);
@@ -39,8 +43,6 @@ public sealed class Lease : IAsyncDisposable
     /// Revokes the lease, which deletes its keys. A failure is not reported; the lease then expires after its time to
     /// live.
     /// </summary>
-    public async ValueTask DisposeAsync()
-    {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0) await _client.EndAsync(_kept).ConfigureAwait(false);
-    }
+    public ValueTask DisposeAsync() =>
+        Interlocked.Exchange(ref _disposed, 1) == 0 ? new(ClientCall.Run(() => _client.EndAsync(_kept))) : default;
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Coordination;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -25,14 +26,15 @@ public sealed partial class RecoverKvClient
     /// <remarks>
     /// See <see cref="HeldLock"/> for what a lock guarantees, and what it cannot guarantee while a process is paused.
     /// </remarks>
-    public async Task<HeldLock> LockAsync(
-        string name, LockOptions? options = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        var place = await Place.TakeAsync(this, name, default, options ?? new(), isElection: false, cancellationToken)
-            .ConfigureAwait(false);
-        return new HeldLock(place);
-    }
+    public Task<HeldLock> LockAsync(
+        string name, LockOptions? options = null, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            ArgumentException.ThrowIfNullOrEmpty(name);
+            var place = await Place.TakeAsync(
+                this, name, default, options ?? new(), isElection: false, cancellationToken).ConfigureAwait(false);
+            return new HeldLock(place);
+        });
 
     /// <summary>
     /// Joins an election and waits until this client is the leader. Candidates become leader in the order in which they
@@ -49,15 +51,16 @@ public sealed partial class RecoverKvClient
     /// <see cref="LockOptions.Wait"/>.</exception>
     /// <exception cref="LeaseUnknownException">The lease expired during the wait, because no node could be reached for
     /// too long.</exception>
-    public async Task<Leadership> CampaignAsync(
+    public Task<Leadership> CampaignAsync(
         string name, ReadOnlyMemory<byte> value, LockOptions? options = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        var place = await Place.TakeAsync(this, name, value, options ?? new(), isElection: true, cancellationToken)
-            .ConfigureAwait(false);
-        return new Leadership(this, place);
-    }
+        CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            ArgumentException.ThrowIfNullOrEmpty(name);
+            var place = await Place.TakeAsync(this, name, value, options ?? new(), isElection: true, cancellationToken)
+                .ConfigureAwait(false);
+            return new Leadership(this, place);
+        });
 
     /// <summary>
     /// Joins an election with a string value and waits until this client is the leader. Candidates become leader in the
@@ -90,20 +93,21 @@ public sealed partial class RecoverKvClient
     public IAsyncEnumerable<KeyValue> ObserveAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return Leaders.OfAsync(this, name, cancellationToken);
+        return new BatchedEnumerable<KeyValue>(Leaders.OfAsync(this, name, cancellationToken), cancellationToken);
     }
 
     /// <summary>
     /// Waits until a key does not exist. This makes the key a barrier: all waiters continue when it is deleted or its
     /// lease expires.
     /// </summary>
-    public async Task WaitForAbsenceAsync(Key key, CancellationToken cancellationToken = default)
-    {
-        var query = new RangeQuery { Range = KeyRange.Only(key), KeysOnly = true };
-        while (await RangeAsync(query, cancellationToken: cancellationToken).ConfigureAwait(false)
-            is { Items.Count: > 0 } found)
-            await DeletedAsync(key, found.Revision, null, cancellationToken).ConfigureAwait(false);
-    }
+    public Task WaitForAbsenceAsync(Key key, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            var query = new RangeQuery { Range = KeyRange.Only(key), KeysOnly = true };
+            while (await RangeAsync(query, cancellationToken: cancellationToken).ConfigureAwait(false)
+                is { Items.Count: > 0 } found)
+                await DeletedAsync(key, found.Revision, null, cancellationToken).ConfigureAwait(false);
+        });
 
     /// <summary>Waits until a key is deleted that was there in a revision; false if history has gone by: look
     /// again.</summary>

@@ -1,5 +1,6 @@
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Leases;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -15,35 +16,36 @@ public sealed partial class RecoverKvClient
     /// <param name="cancellationToken">Cancels the wait. A lease that is granted nevertheless expires on its
     /// own.</param>
     /// <exception cref="LeaseExistsException">A lease with this id already exists.</exception>
-    public async Task<Lease> GrantLeaseAsync(
-        TimeSpan timeToLive, long id = 0, bool keepAlive = true, CancellationToken cancellationToken = default)
-    {
-        var grant = new GrantLease(id, Operation.MillisecondsOf(timeToLive));
-        var end = Deadline;
-        while (true)
+    public Task<Lease> GrantLeaseAsync(
+        TimeSpan timeToLive, long id = 0, bool keepAlive = true, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
         {
-            var askedAt = _clock();
-            try
+            var grant = new GrantLease(id, Operation.MillisecondsOf(timeToLive));
+            var end = Deadline;
+            while (true)
             {
-                var result = await DoAsync(grant, end, cancellationToken).ConfigureAwait(false);
-                var lease = id == 0 ? result.Uid : id;
-                if (_clock() - askedAt > grant.TimeToLive / 3)
+                var askedAt = _clock();
+                try
                 {
-                    // Nobody knows how much of its time had passed when the answer came.
-                    var (leases, keptAt) = await LeaseQuestions.AskAsync(
-                        LeaseQuestion.KeepAlive, lease, cancellationToken).ConfigureAwait(false);
-                    if (leases is not [{ TimeToLive: > 0 }]) continue;
-                    askedAt = keptAt;
-                }
+                    var result = await DoAsync(grant, end, cancellationToken).ConfigureAwait(false);
+                    var lease = id == 0 ? result.Uid : id;
+                    if (_clock() - askedAt > grant.TimeToLive / 3)
+                    {
+                        // Nobody knows how much of its time had passed when the answer came.
+                        var (leases, keptAt) = await LeaseQuestions.AskAsync(
+                            LeaseQuestion.KeepAlive, lease, cancellationToken).ConfigureAwait(false);
+                        if (leases is not [{ TimeToLive: > 0 }]) continue;
+                        askedAt = keptAt;
+                    }
 
-                return new Lease(this, _core.Leases.Keep(lease, result.Uid, grant.TimeToLive, askedAt, keepAlive));
+                    return new Lease(this, _core.Leases.Keep(lease, result.Uid, grant.TimeToLive, askedAt, keepAlive));
+                }
+                catch (LeaseExistsException) when (id == 0)
+                {
+                    // Somebody chose the id that this one would have had; the next attempt has another.
+                }
             }
-            catch (LeaseExistsException) when (id == 0)
-            {
-                // Somebody chose the id that this one would have had; the next attempt has another.
-            }
-        }
-    }
+        });
 
     /// <summary>Revokes a lease and deletes its keys.</summary>
     /// <exception cref="LeaseUnknownException">The lease does not exist.</exception>
@@ -55,44 +57,47 @@ public sealed partial class RecoverKvClient
     /// automatically.
     /// </summary>
     /// <returns>The state of the lease without its keys, or null if the lease does not exist.</returns>
-    public async Task<LeaseState?> KeepAliveAsync(long id, CancellationToken cancellationToken = default)
-    {
-        var (leases, askedAt) =
-            await LeaseQuestions.AskAsync(LeaseQuestion.KeepAlive, id, cancellationToken).ConfigureAwait(false);
-        if (leases is not [var state]) return null;
-        _core.Leases.Told(state, askedAt);
-        return state.TimeToLive == 0 ? null : state;
-    }
+    public Task<LeaseState?> KeepAliveAsync(long id, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            var (leases, askedAt) =
+                await LeaseQuestions.AskAsync(LeaseQuestion.KeepAlive, id, cancellationToken).ConfigureAwait(false);
+            if (leases is not [var state]) return null;
+            _core.Leases.Told(state, askedAt);
+            return state.TimeToLive == 0 ? null : state;
+        });
 
     /// <summary>Gets the state of a lease, including its keys.</summary>
     /// <returns>The state of the lease, or null if the lease does not exist.</returns>
-    public async Task<LeaseState?> GetLeaseAsync(long id, CancellationToken cancellationToken = default)
-    {
-        var (leases, _) =
-            await LeaseQuestions.AskAsync(LeaseQuestion.Show, id, cancellationToken).ConfigureAwait(false);
-        return leases is [{ TimeToLive: > 0 } state]
-            ? state with { Keys = [.. state.Keys.Select(k => k.Detach())] }
-            : null;
-    }
+    public Task<LeaseState?> GetLeaseAsync(long id, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            var (leases, _) =
+                await LeaseQuestions.AskAsync(LeaseQuestion.Show, id, cancellationToken).ConfigureAwait(false);
+            return leases is [{ TimeToLive: > 0 } state]
+                ? state with { Keys = [.. state.Keys.Select(k => k.Detach())] }
+                : null;
+        });
 
     /// <summary>Lists all leases in the order of their ids, without their keys.</summary>
     /// <remarks>
     /// The list is fetched a few thousand leases at a time. A lease that is granted, is revoked or expires during the
     /// call may or may not be included.
     /// </remarks>
-    public async Task<IReadOnlyList<LeaseState>> ListLeasesAsync(CancellationToken cancellationToken = default)
-    {
-        var all = new List<LeaseState>();
-        while (true)
+    public Task<IReadOnlyList<LeaseState>> ListLeasesAsync(CancellationToken cancellationToken = default) =>
+        ClientCall.Run<IReadOnlyList<LeaseState>>(async () =>
         {
-            var from = all.Count == 0 ? 1 : all[^1].Lease + 1;
-            var (leases, _) =
-                await LeaseQuestions.AskAsync(LeaseQuestion.List, from, cancellationToken).ConfigureAwait(false);
-            if (!leases.Any(l => l.Lease >= from)) return all;
-            all.AddRange(leases.Where(l => l.Lease >= from));
-            if (all[^1].Lease == long.MaxValue) return all;
-        }
-    }
+            var all = new List<LeaseState>();
+            while (true)
+            {
+                var from = all.Count == 0 ? 1 : all[^1].Lease + 1;
+                var (leases, _) =
+                    await LeaseQuestions.AskAsync(LeaseQuestion.List, from, cancellationToken).ConfigureAwait(false);
+                if (!leases.Any(l => l.Lease >= from)) return all;
+                all.AddRange(leases.Where(l => l.Lease >= from));
+                if (all[^1].Lease == long.MaxValue) return all;
+            }
+        });
 
     private LeaseQuestions LeaseQuestions => new(Map, _core.Asks, _clock, _options.Deadline);
 

@@ -1,5 +1,6 @@
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -10,19 +11,23 @@ public sealed partial class RecoverKvClient
     private readonly Func<long> _clock = static () => NodeConnections.Now;
     private readonly NodeConnections _connections;
     private readonly ClientCore _core;
-    private readonly Timer _sweeper;
-    private readonly TaskCompletionSource _found = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _sweeping;
+    private readonly PoolQueue _poolQueue;
+    private readonly TaskCompletionSource _found = new();
     private int _disposed;
 
     private RecoverKvClient(RecoverKvClientOptions options)
     {
         _options = options;
-        _connections = new NodeConnections(options.Tls, Received, Lost, StillComing);
-        _core = new ClientCore((to, message) => _connections.Send(to.Where, message), _clock, Random.Shared, Later);
+        _poolQueue = new PoolQueue(Loop);
+        _connections = new NodeConnections(Loop, options.Tls, Received, Lost, StillComing);
+        _core = new ClientCore(
+            (to, message) => _connections.Send(to.Where, message), _clock, Random.Shared, _poolQueue.Add, Loop);
         _core.Map.Choosing = true;
-        _sweeper = new Timer(static client => ((RecoverKvClient)client!).Sweep(), this, Timing.Sweep, Timing.Sweep);
+        Loop.Post(Sweep);
     }
+
+    /// <summary>The client's thread.</summary>
+    internal EventLoop Loop { get; } = new();
 
     private ClusterMap Map => _core.Map;
 
@@ -42,11 +47,14 @@ public sealed partial class RecoverKvClient
     /// Closes the client. Each pending call fails with <see cref="NotDoneException"/> or, if it is a write that may
     /// have been applied, with <see cref="OutcomeUnknownException"/>.
     /// </summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => new(ClientCall.Run(CloseAsync));
+
+    private async Task CloseAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
-        await _sweeper.DisposeAsync().ConfigureAwait(false);
         _core.Close("the client was closed.");
+        // Closing a socket while the loop waits for it would reset the connection.
+        await Loop.YieldAsync().ConfigureAwait(false);
         _connections.Close();
     }
 
@@ -54,8 +62,8 @@ public sealed partial class RecoverKvClient
         ContactPoint[] points, RecoverKvClientOptions options, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        end.CancelAfter(options.ConnectTimeout);
         var client = new RecoverKvClient(options);
+        using var timer = client.Loop.CancelAfter(end, options.ConnectTimeout);
         try
         {
             await client.FindAsync(points, end.Token).ConfigureAwait(false);
@@ -77,12 +85,13 @@ public sealed partial class RecoverKvClient
     /// knows, the others get a moment: it may be a stranger to them (R12).</summary>
     private async Task FindAsync(ContactPoint[] points, CancellationToken cancellation)
     {
+        await Loop.YieldAsync().ConfigureAwait(false);
         for (var round = 0; !_found.Task.IsCompleted; round++)
         {
             if (Map.Table is not null && round > 1) break;
             foreach (var point in points) _connections.Send(point, new ClusterViewRequest(0));
-            await Task.WhenAny(_found.Task, Task.Delay(Timing.ConnectRetry, cancellation)).ConfigureAwait(false);
-            cancellation.ThrowIfCancellationRequested();
+            await Loop.WaitAsync(_found.Task, TimeSpan.FromMilliseconds(Timing.ConnectRetry), cancellation)
+                .ConfigureAwait(false);
         }
 
         Map.Choosing = false;
@@ -90,9 +99,6 @@ public sealed partial class RecoverKvClient
         // From now on nodes go by their configured addresses.
         _connections.Keep([.. Map.Table!.Nodes.Select(n => n.Where)]);
     }
-
-    // Behind what waits already, not before it.
-    private static void Later(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
     /// <summary>Called with one message at a time.</summary>
     private void Received(IClientMessage message, ContactPoint from)
@@ -114,22 +120,20 @@ public sealed partial class RecoverKvClient
 
     private void Sweep()
     {
-        if (Interlocked.Exchange(ref _sweeping, 1) != 0) return;
+        if (IsDisposed) return;
+        Loop.After(TimeSpan.FromMilliseconds(Timing.Sweep), Sweep);
         try
         {
+            _poolQueue.Sweep();
             _connections.Sweep(_clock());
             _core.Sweep();
         }
-#pragma warning disable CA1031 // An exception in a timer would end the application's process;
+#pragma warning disable CA1031 // An exception on the loop would end the application's process;
         // the calls tell it instead.
         catch (Exception e)
 #pragma warning restore CA1031
         {
             _core.Close($"the client failed and must be recreated: {e.Message}");
-        }
-        finally
-        {
-            Volatile.Write(ref _sweeping, 0);
         }
     }
 }

@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -7,15 +8,18 @@ namespace RecoverKV.Client;
 // reads larger ones from the key history.
 public sealed partial class RecoverKvClient
 {
-    private Task<WriteResult> WriteWithPreviousAsync(WriteOperation[] operations, CancellationToken cancellation) =>
-        FillPreviousAsync(
-            WriteAllAsync(operations, returnPrevious: true, cancellation), operations, Deadline, cancellation);
+    private Task<WriteResult> WriteWithPreviousAsync(WriteOperation[] operations, CancellationToken cancellation)
+    {
+        var deadline = Deadline;
+        return WriteAllAsync(
+            operations, returnPrevious: true, cancellation,
+            result => FillPreviousAsync(result, operations, deadline, cancellation));
+    }
 
     private async Task<WriteResult> FillPreviousAsync(
-        Task<WriteResult> write, WriteOperation[] operations, long deadline, CancellationToken cancellation)
+        WriteResult result, WriteOperation[] operations, long deadline, CancellationToken cancellation)
     {
-        var result = await write.ConfigureAwait(false);
-        if (!result.PreviousOmitted || RevisionBefore(result, operations) is not (> 0 and var revision)) return result;
+        if (RevisionBefore(result, operations) is not (> 0 and var revision)) return result;
         return await ReadHistoryAsync(operations, revision, deadline, cancellation).ConfigureAwait(false) is { } found
             ? result with { Previous = found, PreviousOmitted = false }
             : result;
@@ -38,7 +42,7 @@ public sealed partial class RecoverKvClient
         WriteOperation[] operations, long revision, long deadline, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        end.CancelAfter(TimeSpan.FromMilliseconds(Math.Max(0, deadline - _clock())));
+        using var timer = Loop.CancelAfter(end, TimeSpan.FromMilliseconds(Math.Max(0, deadline - _clock())));
         var versions = new Contracts.Version?[operations.Length];
         var bytesLeft = Limits.MessageBytes(View);
         try

@@ -1,5 +1,6 @@
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Reads;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -34,7 +35,7 @@ public sealed partial class RecoverKvClient
             (int)consistency, (int)ReadConsistency.Stale, nameof(consistency));
         return Limits.Broken(query, View) is { } broken
             ? Task.FromException<RangeResult>(broken)
-            : RangeRead.ReadAsync(NewPages(), query, consistency, cancellationToken);
+            : ClientCall.Run(() => RangeRead.ReadAsync(NewPages(), query, consistency, cancellationToken));
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -22,15 +23,17 @@ public sealed partial class RecoverKvClient
     /// <exception cref="CompactedException">The transaction reads at a revision that has been compacted.</exception>
     /// <exception cref="RevisionUnknownException">The transaction reads at a revision that does not exist
     /// yet.</exception>
-    public async Task<TransactionResult> TransactAsync(
-        Transaction transaction, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(transaction);
-        var result = await DoAsync(transaction, Deadline, cancellationToken).ConfigureAwait(false);
-        return result.Transaction is { } outcome
-            ? new(outcome.Succeeded, result.Revision, result.Uid, outcome.Outcomes, outcome.IsOmitted)
-            : throw new OutcomeUnknownException("The transaction was committed, but the node returned no result.");
-    }
+    public Task<TransactionResult> TransactAsync(
+        Transaction transaction, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            ArgumentNullException.ThrowIfNull(transaction);
+            var result = await DoAsync(transaction, Deadline, cancellationToken).ConfigureAwait(false);
+            return result.Transaction is { } outcome
+                ? new TransactionResult(
+                    outcome.Succeeded, result.Revision, result.Uid, outcome.Outcomes, outcome.IsOmitted)
+                : throw new OutcomeUnknownException("The transaction was committed, but the node returned no result.");
+        });
 
     /// <summary>Stores a value with options, such as a lease or a time to live.</summary>
     /// <param name="key">The key.</param>
@@ -42,21 +45,22 @@ public sealed partial class RecoverKvClient
     /// <exception cref="LeaseUnknownException">The lease does not exist.</exception>
     /// <exception cref="KeyUnknownException"><see cref="PutOptions.KeepLease"/> is set and the key does not
     /// exist.</exception>
-    public async Task<WriteResult> PutAsync(
-        Key key, ReadOnlyMemory<byte> value, PutOptions options, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(options);
-        var put = new TransactionOperation.Put(
-            key, value, options.Lease, Operation.MillisecondsOf(options.TimeToLive), options.ReturnPrevious,
-            KeepLease: options.KeepLease);
-        var result = await TransactAsync(new Transaction([], [put], []), cancellationToken).ConfigureAwait(false);
-        if (!options.ReturnPrevious) return new WriteResult(true, result.Uid, [], Revision: result.Revision);
-        var isOmitted = result.IsOmitted || result.Outcomes is not [{ More: false }];
-        var before = isOmitted ? null : result.First(0);
-        return new WriteResult(
-            true, result.Uid, isOmitted ? [] : [before is null ? null : new(before.Value, before.Uid)], isOmitted,
-            result.Revision);
-    }
+    public Task<WriteResult> PutAsync(
+        Key key, ReadOnlyMemory<byte> value, PutOptions options, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            ArgumentNullException.ThrowIfNull(options);
+            var put = new TransactionOperation.Put(
+                key, value, options.Lease, Operation.MillisecondsOf(options.TimeToLive), options.ReturnPrevious,
+                KeepLease: options.KeepLease);
+            var result = await TransactAsync(new Transaction([], [put], []), cancellationToken).ConfigureAwait(false);
+            if (!options.ReturnPrevious) return new WriteResult(true, result.Uid, [], Revision: result.Revision);
+            var isOmitted = result.IsOmitted || result.Outcomes is not [{ More: false }];
+            var before = isOmitted ? null : result.First(0);
+            return new WriteResult(
+                true, result.Uid, isOmitted ? [] : [before is null ? null : new(before.Value, before.Uid)], isOmitted,
+                result.Revision);
+        });
 
     /// <summary>Stores a string with options, such as a lease or a time to live.</summary>
     /// <param name="key">The key.</param>
@@ -81,25 +85,27 @@ public sealed partial class RecoverKvClient
     /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
     /// <returns>The new value.</returns>
     /// <exception cref="NotANumberException">The value is not a 64-bit integer, or the sum would overflow.</exception>
-    public async Task<long> IncrementAsync(Key key, long by = 1, CancellationToken cancellationToken = default)
-    {
-        var summand = Encoding.ASCII.GetBytes(by.ToString(CultureInfo.InvariantCulture));
-        var result = await WriteAsync(
-            [new WriteOperation(OperationKind.Increment, key, summand)], returnPrevious: true, cancellationToken)
-            .ConfigureAwait(false);
-        if (!result.Applied)
-            throw new NotANumberException(
-                "The increment was not applied: the value or the sum is not a 64-bit integer.");
-        if (result.Previous is [var before])
+    public Task<long> IncrementAsync(Key key, long by = 1, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
         {
-            if (before is null) return by;
-            if (long.TryParse(
-                before.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
-                return number + by;
-        }
+            var summand = Encoding.ASCII.GetBytes(by.ToString(CultureInfo.InvariantCulture));
+            var result = await WriteAsync(
+                [new WriteOperation(OperationKind.Increment, key, summand)], returnPrevious: true, cancellationToken)
+                .ConfigureAwait(false);
+            if (!result.Applied)
+                throw new NotANumberException(
+                    "The increment was not applied: the value or the sum is not a 64-bit integer.");
+            if (result.Previous is [var before])
+            {
+                if (before is null) return by;
+                if (long.TryParse(
+                    before.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+                    return number + by;
+            }
 
-        throw new OutcomeUnknownException("The increment was applied, but the node did not return the previous value.");
-    }
+            throw new OutcomeUnknownException(
+                "The increment was applied, but the node did not return the previous value.");
+        });
 
     /// <summary>Numbers a command and sends it until it is answered.</summary>
     private Task<WriteResult> DoAsync(Command command, long deadline, CancellationToken cancellation)
@@ -108,6 +114,6 @@ public sealed partial class RecoverKvClient
         if (!_options.WritesReservedKeys) broken ??= ReservedPrefix.Broken(command);
         return broken is not null
             ? Task.FromException<WriteResult>(broken)
-            : _core.Writes.Submit([], false, bytes, deadline, cancellation, command);
+            : ForCaller(_core.Writes.Submit([], false, bytes, deadline, cancellation, command));
     }
 }

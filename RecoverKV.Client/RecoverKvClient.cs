@@ -3,6 +3,7 @@ using System.Text;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Reads;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -19,6 +20,8 @@ namespace RecoverKV.Client;
 /// <para>A client stays bound to the cluster that it first connected to. If a majority of the nodes later belongs to a
 /// different cluster, for example after a cluster was recreated at the same addresses, calls throw a
 /// <see cref="NotDoneException"/> that says so, and you must create a new client.</para>
+/// <para>Calls make progress and meet their deadlines even if the application's thread pool is exhausted. The client
+/// has one background thread, which ends when the client is disposed. Your continuations never run on it.</para>
 /// <para>Cancelling a call stops the wait. It does not stop a write that is already in flight, which may still be
 /// applied.</para>
 /// <para>Concurrent calls are not ordered relative to each other. Do not modify the memory of keys, values and lists
@@ -40,7 +43,8 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     {
         options ??= new RecoverKvClientOptions();
         options.Validate();
-        return FindClusterAsync(ContactPoint.ParseAll(contactPoints), options, cancellationToken);
+        var points = ContactPoint.ParseAll(contactPoints);
+        return ClientCall.Run(() => FindClusterAsync(points, options, cancellationToken));
     }
 
     /// <summary>Stores a value and returns the previous version.</summary>
@@ -230,14 +234,20 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     }
 
     private Task<WriteResult> WriteAllAsync(
-        WriteOperation[] operations, bool returnPrevious, CancellationToken cancellationToken)
+        WriteOperation[] operations, bool returnPrevious, CancellationToken cancellationToken,
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null)
     {
         if (!_options.WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
             return Task.FromException<WriteResult>(reserved);
         return Limits.Broken(operations, View, out var bytes) is { } broken
             ? Task.FromException<WriteResult>(broken)
-            : _core.Writes.Submit(operations, returnPrevious, bytes, Deadline, cancellationToken);
+            : ForCaller(_core.Writes.Submit(
+                operations, returnPrevious, bytes, Deadline, cancellationToken, fillPrevious: fillPrevious));
     }
+
+    // The pipeline's task is made for the application. If the client itself awaits it, it must continue on the loop.
+    private Task<WriteResult> ForCaller(Task<WriteResult> write) =>
+        ClientCall.IsNested ? Loop.ResumeAfterAsync(write) : write;
 
     /// <summary>Reads a key.</summary>
     /// <param name="key">The key.</param>
@@ -289,7 +299,8 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(options.Revision, nameof(options));
         if (options.Node is not null && options.Consistency != ReadConsistency.Stale)
             throw new ArgumentException("ScanOptions.Node requires ReadConsistency.Stale.", nameof(options));
-        return new Scan(NewPages(options.Node), options).ItemsAsync(cancellationToken);
+        var scan = new Scan(() => NewPages(options.Node), options, Loop);
+        return new BatchedEnumerable<ScanItem>(scan.PagesAsync(cancellationToken), cancellationToken);
     }
 
     /// <summary>Enumerates all keys with their versions, in ascending byte order.</summary>
@@ -317,7 +328,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <see cref="NodeMode.Dead"/>.
     /// </summary>
     public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        Admin.StatusAsync(cancellationToken);
+        ClientCall.Run(() => Admin.StatusAsync(cancellationToken));
 
     /// <summary>
     /// Makes a node write a checkpoint (snapshot) of its current state, so that its next start replays little of the
@@ -329,15 +340,16 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <exception cref="NotDoneException">The node cannot write a checkpoint, or did not finish within 30 times
     /// <see cref="RecoverKvClientOptions.Deadline"/>.</exception>
     public Task<string> CheckpointAsync(string node, CancellationToken cancellationToken = default) =>
-        Admin.CheckpointAsync(node, cancellationToken);
+        ClientCall.Run(() => Admin.CheckpointAsync(node, cancellationToken));
 
     /// <inheritdoc cref="Connection.Administration.LedStatusAsync"/>
-    internal Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation) => Admin.LedStatusAsync(cancellation);
+    internal Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation) =>
+        ClientCall.Run(() => Admin.LedStatusAsync(cancellation));
 
     /// <summary>A part of a node's checkpoint, for a backup; null if it does not answer.</summary>
     internal Task<BackupPart?> BackupPartAsync(
         string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation) =>
-        Admin.BackupPartAsync(node, at, after, cancellation);
+        ClientCall.Run(() => Admin.BackupPartAsync(node, at, after, cancellation));
 
     /// <summary>
     /// Stops a node. Intended for tests: the node refuses unless it runs with <c>recoverkv.chaos = on</c>.
@@ -347,7 +359,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <c>kill -9</c>, and the call completes when the node no longer responds or has restarted.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task StopNodeAsync(string node, bool clean = true, CancellationToken cancellationToken = default) =>
-        Admin.StopAsync(node, clean, cancellationToken);
+        ClientCall.Run(() => Admin.StopAsync(node, clean, cancellationToken));
 
     /// <summary>
     /// Partitions a node from other nodes. Intended for tests: the node refuses unless it runs with <c>recoverkv.chaos
@@ -360,7 +372,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     public Task PartitionAsync(
         string node, IReadOnlyList<string>? reachable, bool healingOnly = false,
         CancellationToken cancellationToken = default) =>
-        Admin.PartitionAsync(node, reachable, healingOnly, cancellationToken);
+        ClientCall.Run(() => Admin.PartitionAsync(node, reachable, healingOnly, cancellationToken));
 
     private Task<T> ReadAsync<T>(
         Key[] keys, ReadConsistency consistency, Func<ReadAnswer, T> result, CancellationToken cancellation)

@@ -25,7 +25,7 @@ internal static class Timing
     internal const int IdlePoll = 1000;
 
     /// <summary>A silent node is probed this often.</summary>
-    internal const int Probe = 250;
+    internal const int Probe = 200;
 
     /// <summary>A read that is not answered within this is asked of another node.</summary>
     internal const int ReadRetry = 250;
@@ -37,8 +37,8 @@ internal static class Timing
     /// </summary>
     internal const int WriteRetry = 500;
 
-    /// <summary>A write that the node has got and did not answer within this is sent again; doubles with each time.
-    /// </summary>
+    /// <summary>A write that the node has got and did not answer within this is sent again; doubles with each
+    /// such timeout.</summary>
     internal const int WriteRetryMost = 2000;
 
     /// <summary>So many round trips of a question are waited too: an answer takes at least as long.</summary>
@@ -51,13 +51,14 @@ internal static class Timing
     /// together.</summary>
     internal const int WatchDoubt = 800;
 
-    /// <summary>A node that has not begun a watch within this is left; doubles with each time.</summary>
+    /// <summary>A node that has not begun a watch within this is left; doubles with each such timeout.</summary>
     internal const int WatchBegin = 2000;
 
     /// <summary>First pause after a refusal; doubles up to <see cref="BackoffMost"/>.</summary>
     internal const int Backoff = 5;
 
-    /// <summary>The longest pause after a refusal.</summary>
+    /// <summary>The longest pause between two attempts of any call. With one <see cref="Sweep"/> it stays below
+    /// 250 ms.</summary>
     internal const int BackoffMost = 200;
 
     /// <summary>A message without any answer stops holding back others after this.</summary>

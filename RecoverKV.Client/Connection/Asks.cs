@@ -1,14 +1,18 @@
 using System.Collections.Concurrent;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Connection;
 
 /// <summary>Questions that are rare and go one by one: each is a message with an id that its answer bears.</summary>
-internal sealed class Asks(Action<NodeRoute, IClientMessage> send)
+internal sealed class Asks(Action<NodeRoute, IClientMessage> send, EventLoop loop)
 {
     private readonly ConcurrentDictionary<long, Question> _open = new();
     private long _lastId;
     private volatile bool _closed;
+
+    /// <summary>The loop on which requests are awaited.</summary>
+    internal EventLoop Loop => loop;
 
     /// <summary>An id that no other question of this client has.</summary>
     internal long NewId() => Interlocked.Increment(ref _lastId);
@@ -16,28 +20,41 @@ internal sealed class Asks(Action<NodeRoute, IClientMessage> send)
     /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
     internal void ThrowIfClosed() => ObjectDisposedException.ThrowIf(_closed, typeof(RecoverKvClient));
 
-    /// <summary>The answer, or null if none came in time.</summary>
+    /// <summary>The response, or null if the connection broke or none arrived in time.</summary>
     internal async Task<T?> AskAsync<T>(
-        NodeRoute node, Func<long, IClientMessage> question, TimeSpan patience, CancellationToken cancellation)
+        NodeRoute node, Func<long, IClientMessage> request, TimeSpan patience, CancellationToken cancellation)
         where T : class, IClientMessage
     {
+        using var question = Ask(node, request);
+        return await loop.WaitAsync(question.Response, patience, cancellation).ConfigureAwait(false)
+            ? await question.Response.ConfigureAwait(false) as T
+            : null;
+    }
+
+    /// <summary>Sends a request. Its response is accepted until the result is disposed.</summary>
+    internal Question Ask(NodeRoute node, Func<long, IClientMessage> request)
+    {
         var id = NewId();
-        var end = new TaskCompletionSource<IClientMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var message = question(id);
-        _open[id] = new Question(node, ClientCodec.ManifestOf(message), end);
+        var question = _open[id] = new Question(this, id, node, request(id));
         try
         {
             ThrowIfClosed();
-            send(node, message);
-            return await end.Task.WaitAsync(patience, cancellation).ConfigureAwait(false) as T;
+            question.Send();
+            return question;
         }
-        catch (TimeoutException)
+        catch
         {
-            return null;
+            question.Dispose();
+            throw;
         }
-        finally
+    }
+
+    /// <summary>The connection to a node broke, so its open requests get no response.</summary>
+    internal void Lost(NodeRoute node)
+    {
+        foreach (var (_, question) in _open)
         {
-            _open.TryRemove(id, out _);
+            if (question.Node == node) question.End.TrySetResult(null);
         }
     }
 
@@ -64,5 +81,22 @@ internal sealed class Asks(Action<NodeRoute, IClientMessage> send)
             question.End.TrySetException(new NotDoneException($"The request failed: {reason}"));
     }
 
-    private sealed record Question(NodeRoute Node, string Manifest, TaskCompletionSource<IClientMessage> End);
+    private void Send(NodeRoute node, IClientMessage request) => send(node, request);
+
+    /// <summary>A request that awaits its response.</summary>
+    internal sealed class Question(Asks asks, long id, NodeRoute node, IClientMessage request) : IDisposable
+    {
+        internal NodeRoute Node => node;
+
+        internal string Manifest => ClientCodec.ManifestOf(request);
+
+        internal TaskCompletionSource<IClientMessage?> End { get; } = new();
+
+        /// <summary>The response, or null if the connection broke. Any thread may complete it.</summary>
+        internal Task<IClientMessage?> Response => End.Task;
+
+        internal void Send() => asks.Send(node, request);
+
+        public void Dispose() => asks._open.TryRemove(id, out _);
+    }
 }

@@ -70,6 +70,11 @@ internal sealed class ClusterMap
             _table = table = new RouteTable(view, [.. view.Nodes.Select(n => Route(n, known))]);
             // What still waits for a node that is gone must look for another.
             foreach (var gone in known?.Nodes.Except(table.Nodes) ?? []) gone.Suspect();
+            foreach (var node in known?.Nodes ?? [])
+            {
+                if (known!.RoleOf(node) != table.RoleOf(node)) node.ViewChanged(_clock());
+            }
+
             _replaced = Replacement(table);
         }
 

@@ -1,46 +1,47 @@
 using System.Net.Sockets;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Connection;
 
 /// <summary>Makes connections to nodes as a client. Stateless.</summary>
 internal static class Dialer
 {
-    // What waits in the system's buffers delays what is written later.
-    private const int Buffer = 256 * 1024;
-
     private const string NotANode = "the server is not a RecoverKV node";
 
     /// <summary>A connection that the node has welcomed.</summary>
     /// <exception cref="IOException">The node refused, with its words; or it could not be reached, as
     /// <see cref="SocketException"/> and <see cref="OperationCanceledException"/> tell too.</exception>
-    internal static async Task<FrameLink> ConnectAsync(ContactPoint node, Strand strand, TlsOptions? tls)
+    internal static async Task<FrameLink> ConnectAsync(
+        ContactPoint node, EventLoop loop, TlsOptions? tls, CancellationToken cancellation = default)
     {
-        using var limit = new CancellationTokenSource(Timing.Connect);
-        var addresses = await NameResolver.System.ResolveAsync(node.Host, limit.Token).ConfigureAwait(false);
-        var socket = await TcpConnector.ConnectAsync(addresses, node.Port, Configure, limit.Token)
-            .ConfigureAwait(false);
+        await loop.YieldAsync().ConfigureAwait(false);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var timer = loop.CancelAfter(limit, TimeSpan.FromMilliseconds(Timing.Connect));
+        var tcp = await PolledConnector.ConnectAsync(node, loop, limit.Token).ConfigureAwait(false);
         try
         {
-            var stream = await SecureAsync(new NetworkStream(socket), node, tls, limit.Token).ConfigureAwait(false);
+            var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(Knock.Longest);
             await HandshakeAsync(stream, incoming, limit.Token).ConfigureAwait(false);
             // The largest that any node may have: answers go up to the node's own frame.
             incoming.Longest = ClientLimits.FrameBytesMost;
-            return new FrameLink(socket, stream, strand, incoming);
+            var strand = new Strand(work => loop.Post(work.Execute));
+            return new FrameLink(tcp.Socket, stream, strand, incoming) { RunFlush = flush => Flush(flush, loop) };
         }
         catch
         {
-            socket.Dispose();
+            await tcp.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
 
-    private static void Configure(Socket socket)
+    // A caller's thread sends at once, which saves waking the loop. The loop first collects the frames of its turn.
+    private static void Flush(IThreadPoolWorkItem flush, EventLoop loop)
     {
-        (socket.SendBufferSize, socket.ReceiveBufferSize, socket.NoDelay) = (Buffer, Buffer, true);
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        if (EventLoop.Current == loop) loop.Post(flush.Execute);
+        else ClientCall.Start(flush.Execute);
     }
 
     private static async Task HandshakeAsync(Stream stream, FrameReader incoming, CancellationToken limit)

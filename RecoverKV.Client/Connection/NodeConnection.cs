@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
@@ -5,15 +6,14 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Client.Connection;
 
 /// <summary>
-/// The connection to a node: made when something is to be sent, and made anew when it broke. What is sent meanwhile,
-/// and what a connection had not delivered when it broke, is lost; the owner is told. Thread-safe.
+/// The connection to a node. It is opened when there is something to send, and again after it broke. Messages wait for
+/// the next connection attempt. If that fails, or if a connection breaks, messages are lost and the owner is notified.
+/// Thread-safe.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and needs no disposal.")]
 internal sealed class NodeConnection : ILinkListener
 {
-    /// <summary>What is sent while it is being made is kept, up to so many messages; and all that begin a watch, which
-    /// misses what happens until it is asked for again.</summary>
-    private const int MostWaiting = 64;
-
+    private readonly CancellationTokenSource _closing = new();
     private readonly Lock _gate = new();
     private readonly NodeConnections _owner;
     private readonly List<IClientMessage> _waiting = [];
@@ -36,37 +36,26 @@ internal sealed class NodeConnection : ILinkListener
     internal void Send(IClientMessage message)
     {
         FrameLink? link;
-        var connects = false;
         lock (_gate)
         {
             if (_closed) return;
             link = _link;
-            var now = NodeConnections.Now;
-            if (link is not null)
-            {
-                // To the end of a watch nothing is said.
-                if (_askedAt == 0 && message is not CancelWatch) _askedAt = now;
-            }
-            else if (now < _retryAt)
-            {
-                return;
-            }
-            else
-            {
-                if (_waiting.Count < MostWaiting || message is WatchRequest) _waiting.Add(message);
-                connects = !_connecting;
-                _connecting = true;
-            }
+            if (link is null) _waiting.Add(message);
+            // To the end of a watch nothing is said.
+            else if (_askedAt == 0 && message is not CancelWatch) _askedAt = NodeConnections.Now;
         }
 
         if (link is not null) Write(link, message);
-        else if (connects) _ = ConnectAsync();
+        else ConnectIfDue();
     }
 
-    /// <summary>Gives up a connection over which nothing has come for long although something should have: one over a
-    /// cut line waits longer and longer before it tries again.</summary>
+    /// <summary>
+    /// Connects if messages are waiting. Closes a connection on which a response is long overdue, because TCP retries
+    /// less and less often during a partition.
+    /// </summary>
     internal void Sweep(long now)
     {
+        ConnectIfDue();
         FrameLink? link;
         lock (_gate)
         {
@@ -87,6 +76,7 @@ internal sealed class NodeConnection : ILinkListener
             _waiting.Clear();
         }
 
+        _closing.Cancel();
         link?.End();
     }
 
@@ -119,9 +109,10 @@ internal sealed class NodeConnection : ILinkListener
         {
             _link = null;
             _askedAt = 0;
-            // Known before anything can come over the next one.
-            _owner.Lost(Node);
         }
+
+        // The loop runs this before it can open the next connection.
+        _owner.Lost(Node);
     }
 
     private void Heard(bool answers)
@@ -133,13 +124,24 @@ internal sealed class NodeConnection : ILinkListener
         }
     }
 
+    private void ConnectIfDue()
+    {
+        lock (_gate)
+        {
+            if (_waiting.Count == 0 || _connecting || NodeConnections.Now < _retryAt) return;
+            _connecting = true;
+        }
+
+        _owner.Loop.Post(() => _ = ConnectAsync());
+    }
+
     private async Task ConnectAsync()
     {
         FrameLink? link = null;
         string? failure = null;
         try
         {
-            link = await Dialer.ConnectAsync(Node, _owner.Strand, _owner.Tls).ConfigureAwait(false);
+            link = await Dialer.ConnectAsync(Node, _owner.Loop, _owner.Tls, _closing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException
             or InvalidDataException)

@@ -1,31 +1,37 @@
 using System.Collections.Concurrent;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Connection;
 
 /// <summary>The connections of a client, one to each node. Nodes need none back: answers come over the connection that
 /// asked. Thread-safe.</summary>
+/// <param name="loop">Runs the connections and the three callbacks.</param>
 /// <param name="tls">How they are encrypted; null: not at all.</param>
 /// <param name="received">Called with each message and where it came from, one at a time.</param>
 /// <param name="lost">Called when a connection broke, or could not be made; one at a time with the others.</param>
 /// <param name="stillComing">Called now and then while a large message is on its way; likewise.</param>
 internal sealed class NodeConnections(
-    TlsOptions? tls, Action<IClientMessage, ContactPoint> received, Action<ContactPoint> lost,
+    EventLoop loop, TlsOptions? tls, Action<IClientMessage, ContactPoint> received, Action<ContactPoint> lost,
     Action<ContactPoint> stillComing)
 {
     private readonly ConcurrentDictionary<ContactPoint, NodeConnection> _connections = new();
+    private volatile bool _closed;
 
-    /// <summary>What all of them share.</summary>
-    internal Strand Strand { get; } = new();
+    internal EventLoop Loop => loop;
 
     internal TlsOptions? Tls => tls;
 
     /// <summary>Monotonic milliseconds.</summary>
     internal static long Now => Uptime.Now;
 
-    internal void Send(ContactPoint node, IClientMessage message) =>
-        _connections.GetOrAdd(node, static (node, owner) => new NodeConnection(owner, node), this).Send(message);
+    internal void Send(ContactPoint node, IClientMessage message)
+    {
+        var connection = _connections.GetOrAdd(node, static (node, owner) => new NodeConnection(owner, node), this);
+        // A connection that is added after Close would keep the loop running.
+        if (!_closed) connection.Send(message);
+    }
 
     /// <summary>Why this node could not be reached last; null if it could, or was not tried.</summary>
     internal string? Failure(ContactPoint node) => _connections.TryGetValue(node, out var found) ? found.Failure : null;
@@ -47,6 +53,7 @@ internal sealed class NodeConnections(
 
     internal void Close()
     {
+        _closed = true;
         foreach (var connection in _connections.Values) connection.Close();
     }
 
@@ -54,11 +61,5 @@ internal sealed class NodeConnections(
 
     internal void StillComing(ContactPoint from) => stillComing(from);
 
-    // Connecting ends on any thread: behind what comes from others.
-    internal void Lost(ContactPoint node) => Strand.Execute(new Loss(node, lost));
-
-    private sealed class Loss(ContactPoint node, Action<ContactPoint> lost) : IThreadPoolWorkItem
-    {
-        public void Execute() => lost(node);
-    }
+    internal void Lost(ContactPoint node) => lost(node);
 }

@@ -11,6 +11,7 @@ internal sealed class NodeRoute
     private long _notAliveUntil;
     private long _arrived;
     private long _roundTrip;
+    private long _viewChangedAt;
     private volatile int _losses;
     private volatile bool _isStranger;
     private volatile bool _doubted;
@@ -89,6 +90,12 @@ internal sealed class NodeRoute
     /// <summary>Whether what was sent to it then has come there: messages of one connection do not overtake each other.
     /// </summary>
     internal bool HasGot(long sentAt) => sentAt < Volatile.Read(ref _arrived);
+
+    /// <summary>A view has started a new epoch, or has changed whether this node leads or is in-sync.</summary>
+    internal void ViewChanged(long now) => Volatile.Write(ref _viewChangedAt, now);
+
+    /// <summary>Whether that happened after a request was sent, so that its response may never come.</summary>
+    internal bool ViewChangedAfter(long sentAt) => sentAt < Volatile.Read(ref _viewChangedAt);
 
     /// <summary>A connection to or from it broke.</summary>
     internal void Lost()

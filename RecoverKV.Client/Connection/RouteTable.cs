@@ -29,6 +29,10 @@ internal sealed class RouteTable
 
     internal NodeRoute[] InSync { get; }
 
+    /// <summary>What this view says about a node.</summary>
+    internal (long Epoch, bool IsSequencer, bool IsInSync) RoleOf(NodeRoute node) =>
+        (View.Epoch, node == Sequencer, InSync.Contains(node));
+
     /// <summary>The nodes that may answer such reads.</summary>
     internal NodeRoute[] Readers(ReadConsistency consistency) =>
         consistency != ReadConsistency.Linearizable || InSync.Length == 0 ? Nodes : InSync;

@@ -6,7 +6,7 @@ namespace RecoverKV.Client.Coordination;
 /// <summary>Who leads an election, one after the other: the whole queue is followed.</summary>
 internal static class Leaders
 {
-    internal static async IAsyncEnumerable<KeyValue> OfAsync(
+    internal static async IAsyncEnumerable<KeyValue[]> OfAsync(
         RecoverKvClient client, string name, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var range = KeyRange.Prefix(Place.Prefix(name));
@@ -27,7 +27,7 @@ internal static class Leaders
                     if (leader is null || leader.ModRevision == told?.ModRevision) continue;
                     var isNews = !IsOnlyLease(told, leader);
                     told = leader;
-                    if (isNews) yield return leader;
+                    if (isNews) yield return [leader];
                 }
                 while (await FollowAsync(name, changes, places).ConfigureAwait(false));
             }

@@ -1,5 +1,6 @@
 using System.Text;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Coordination;
 
@@ -37,13 +38,14 @@ public sealed class Leadership : IAsyncDisposable
 
     /// <summary>Announces a new value to all observers of the election.</summary>
     /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>
-    public async Task ProclaimAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
-    {
-        var result = await _client.Transaction().If(IsOwner).Then(Operation.Put(Key, value, _place.Lease.Id))
-            .CommitAsync(cancellationToken).ConfigureAwait(false);
-        if (!result.Succeeded)
-            throw new LeaseUnknownException("The value was not proclaimed: this client is no longer the leader.");
-    }
+    public Task ProclaimAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        ClientCall.Run(async () =>
+        {
+            var result = await _client.Transaction().If(IsOwner).Then(Operation.Put(Key, value, _place.Lease.Id))
+                .CommitAsync(cancellationToken).ConfigureAwait(false);
+            if (!result.Succeeded)
+                throw new LeaseUnknownException("The value was not proclaimed: this client is no longer the leader.");
+        });
 
     /// <summary>Announces a new string value, encoded as UTF-8, to all observers of the election.</summary>
     /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Coordination;
 
@@ -13,11 +14,7 @@ internal sealed class Place
 {
     private const int Digits = 16;
     private static readonly SearchValues<byte> Hexadecimal = SearchValues.Create("0123456789abcdef"u8);
-    private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestFarewell = TimeSpan.FromSeconds(1);
-
-    // Timers count no further.
-    private static readonly TimeSpan ForEver = TimeSpan.FromDays(40);
 
     private readonly RecoverKvClient _client;
     private readonly string _name;
@@ -54,13 +51,13 @@ internal sealed class Place
             var place = new Place(client, name, lease, made.Revision);
             _ = place.LoseWithKeyAsync();
             await place.TurnAsync(options.Wait, isElection, cancellation).ConfigureAwait(false);
-            return lease.Lost.IsCancellationRequested ? throw place.Ended() : place;
+            return lease.Ended.IsCancellationRequested ? throw place.Ended() : place;
         }
         catch
         {
             // Its place ends by itself, too: who gives up does not wait for a store that does not answer.
             var end = lease.DisposeAsync().AsTask();
-            await Task.WhenAny(end, Task.Delay(LongestFarewell, CancellationToken.None)).ConfigureAwait(false);
+            await client.Loop.WaitAsync(end, LongestFarewell, CancellationToken.None).ConfigureAwait(false);
             throw;
         }
     }
@@ -89,7 +86,7 @@ internal sealed class Place
         try
         {
             while (!await IsGoneAsync().ConfigureAwait(false))
-                await Task.Delay(Retry, Lease.Lost).ConfigureAwait(false);
+                await _client.Loop.DelayAsync(Timing.BackoffMost, Lease.Ended).ConfigureAwait(false);
             Lease.Lose();
         }
         catch (OperationCanceledException)
@@ -104,9 +101,9 @@ internal sealed class Place
         try
         {
             for (var revision = Token;
-                !await _client.DeletedAsync(Key, revision, HoldAsync, Lease.Lost).ConfigureAwait(false);)
+                !await _client.DeletedAsync(Key, revision, HoldAsync, Lease.Ended).ConfigureAwait(false);)
             {
-                var found = await FindAsync(Lease.Lost).ConfigureAwait(false);
+                var found = await FindAsync(Lease.Ended).ConfigureAwait(false);
                 if (found.Items is not [var item] || item.CreateRevision != Token) return true;
                 await HoldAsync(item).ConfigureAwait(false);
                 revision = found.Revision;
@@ -126,17 +123,20 @@ internal sealed class Place
         if (item.Lease == Lease.Id) return;
         await _client.Transaction().If(IsOwner)
             .Then(new TransactionOperation.Put(Key, default, Lease.Id, KeepValue: true))
-            .CommitAsync(Lease.Lost).ConfigureAwait(false);
+            .CommitAsync(Lease.Ended).ConfigureAwait(false);
     }
 
     private Task<RangeResult> FindAsync(CancellationToken cancellation) => _client.RangeAsync(
         new RangeQuery { Range = KeyRange.Only(Key), KeysOnly = true }, cancellationToken: cancellation);
 
     /// <summary>Gives the place up. Failures are not told: then it ends with its lease.</summary>
-    internal async ValueTask LeaveAsync()
+    internal ValueTask LeaveAsync() => new(ClientCall.Run(RevokeAndDeleteAsync));
+
+    private async Task RevokeAndDeleteAsync()
     {
         await Lease.DisposeAsync().ConfigureAwait(false);
-        using var end = new CancellationTokenSource(LongestFarewell);
+        using var end = new CancellationTokenSource();
+        using var timer = _client.Loop.CancelAfter(end, LongestFarewell);
         try
         {
             // Somebody may have taken the key from its lease a moment ago.
@@ -154,8 +154,8 @@ internal sealed class Place
     {
         var before = await BeforeAsync(cancellation).ConfigureAwait(false);
         if (before is null) return;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Lease.Lost);
-        if (wait < ForEver) end.CancelAfter(wait.Value);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Lease.Ended);
+        using var timer = wait is { } limit ? _client.Loop.CancelAfter(end, limit) : null;
         try
         {
             while (before is var (key, revision))
@@ -166,7 +166,7 @@ internal sealed class Place
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw Lease.Lost.IsCancellationRequested ? Ended() : Taken(wait.GetValueOrDefault(), isElection);
+            throw Lease.Ended.IsCancellationRequested ? Ended() : Taken(wait.GetValueOrDefault(), isElection);
         }
     }
 

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Threading;
+
 namespace RecoverKV.Client.Leases;
 
 /// <summary>A lease that this client relies on; cancelled when it is lost. What changes is guarded by the lock of the
@@ -10,6 +12,9 @@ namespace RecoverKV.Client.Leases;
 internal sealed class KeptLease(long id, long granted, long timeToLive, long since) : CancellationTokenSource
 {
     private long _since = since;
+
+    // Behind Lost; null until the application asks for it.
+    private CancellationTokenSource? _signal;
 
     internal long Id { get; } = id;
 
@@ -29,7 +34,39 @@ internal sealed class KeptLease(long id, long granted, long timeToLive, long sin
         if (NextAt != long.MaxValue) NextAt = _since + TimeToLive / 3;
     }
 
-    /// <summary>It cannot be relied on any more. Whoever waits for that is told behind the caller's back: the
-    /// application's code must not run under a lock.</summary>
-    internal void End() => _ = CancelAsync();
+    /// <summary>
+    /// The token for the application. Its callbacks may block, so a worker thread cancels it. Only the client registers
+    /// callbacks on <see cref="CancellationTokenSource.Token"/>.
+    /// </summary>
+    internal CancellationToken Lost
+    {
+        get
+        {
+            if (_signal is null && Interlocked.CompareExchange(ref _signal, new(), null) is null)
+                Token.UnsafeRegister(_ => WorkerThreads.Run(Signal), null);
+            WaitForSignal();
+            return _signal.Token;
+        }
+    }
+
+    /// <summary>If the lease has ended, waits the moment until <see cref="Lost"/> shows that. It does not wait for the
+    /// callbacks.</summary>
+    internal void WaitForSignal()
+    {
+        if (IsCancellationRequested && Volatile.Read(ref _signal) is { } signal)
+            SpinWait.SpinUntil(() => signal.IsCancellationRequested);
+    }
+
+    private void Signal()
+    {
+        try
+        {
+            _signal!.Cancel();
+        }
+        catch (AggregateException e)
+        {
+            // A callback that throws must not end the process. TaskScheduler.UnobservedTaskException reports it.
+            _ = Task.FromException(e);
+        }
+    }
 }

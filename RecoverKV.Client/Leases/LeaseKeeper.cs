@@ -30,7 +30,7 @@ internal sealed class LeaseKeeper(
         lock (_gate)
         {
             lease.KeptAlive(since);
-            if (_closed) lease.End();
+            if (_closed) lease.Cancel();
             else Add(lease);
         }
 
@@ -41,15 +41,19 @@ internal sealed class LeaseKeeper(
     internal void Release(KeptLease lease)
     {
         lock (_gate) Lose(lease);
+        lease.WaitForSignal();
     }
 
     /// <summary>The sequencer said how a lease is when it was asked to keep it alive.</summary>
     internal void Told(LeaseState state, long askedAt)
     {
+        KeptLease? lease;
         lock (_gate)
         {
-            if (_kept.TryGetValue(state.Lease, out var lease)) Told(lease, state, askedAt);
+            if (_kept.TryGetValue(state.Lease, out lease)) Told(lease, state, askedAt);
         }
+
+        lease?.WaitForSignal();
     }
 
     /// <summary>An answer came; false if it is to nothing that was asked here.</summary>
@@ -98,7 +102,7 @@ internal sealed class LeaseKeeper(
             foreach (var leases in due.Chunk(ClientLimits.BatchItems))
             {
                 var id = asks.NewId();
-                _questions.Add(id, new Question(sequencer, leases, now));
+                _questions.Add(id, new Question(sequencer, leases, now, sequencer.Losses));
                 foreach (var lease in leases) lease.NextAt = now + Retry(lease);
                 requests.Add(new(id, LeaseQuestion.KeepAlive, [.. leases.Select(l => l.Id)], table!.View.Cluster));
             }
@@ -110,18 +114,30 @@ internal sealed class LeaseKeeper(
     /// <summary>No lease is kept alive any more.</summary>
     internal void Close()
     {
+        KeptLease[] leases;
         lock (_gate)
         {
             _closed = true;
-            foreach (var lease in _kept.Values) lease.End();
+            leases = [.. _kept.Values];
             _kept.Clear();
         }
+
+        foreach (var lease in leases) lease.Cancel();
+        foreach (var lease in leases) lease.WaitForSignal();
     }
 
     private void SweepQuestions(long now)
     {
         foreach (var (id, question) in _questions)
         {
+            if (question.To.Losses != question.Losses || question.To.ViewChangedAfter(question.AskedAt))
+            {
+                // The response may never come, so the next attempt does not wait for it.
+                _questions.Remove(id);
+                foreach (var lease in question.Leases) lease.NextAt = Math.Min(lease.NextAt, now);
+                continue;
+            }
+
             var waited = now - question.AskedAt;
             if (waited >= Timing.ConnectionSilence) _questions.Remove(id);
             if (waited < Timing.WriteRetry || question.To.LastHeard > question.AskedAt) continue;
@@ -142,15 +158,15 @@ internal sealed class LeaseKeeper(
     private void Lose(KeptLease lease)
     {
         if (_kept.GetValueOrDefault(lease.Id) == lease) _kept.Remove(lease.Id);
-        lease.End();
+        lease.Cancel();
     }
 
     private void Add(KeptLease lease)
     {
         // One that had this id has ended: the nodes gave it away again.
-        if (_kept.TryGetValue(lease.Id, out var before)) before.End();
+        if (_kept.TryGetValue(lease.Id, out var before)) before.Cancel();
         _kept[lease.Id] = lease;
     }
 
-    private sealed record Question(NodeRoute To, KeptLease[] Leases, long AskedAt);
+    private sealed record Question(NodeRoute To, KeptLease[] Leases, long AskedAt, int Losses);
 }

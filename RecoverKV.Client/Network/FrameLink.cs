@@ -76,6 +76,9 @@ internal sealed class FrameLink
         _flush = new Flush(this);
     }
 
+    /// <summary>Runs the work that sends written frames. If null, it runs on the strand.</summary>
+    internal Action<IThreadPoolWorkItem>? RunFlush { get; init; }
+
     /// <summary>Delivers what comes from now on; once.</summary>
     internal void Start(ILinkListener listener)
     {
@@ -102,8 +105,10 @@ internal sealed class FrameLink
         }
 
         if (!added) Close();
-        if (begins) _strand.Execute(_flush);
-        return added;
+        if (!begins) return added;
+        if (RunFlush is null) _strand.Execute(_flush);
+        else RunFlush(_flush);
+        return true;
     }
 
     private bool MayAdd(int length)

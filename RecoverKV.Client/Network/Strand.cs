@@ -6,10 +6,11 @@ namespace RecoverKV.Client.Network;
 /// <summary>
 /// Runs what it is given one after the other, on whatever thread of the pool is free: what reads a socket, decodes,
 /// decides, encodes and writes. So a message changes threads where it enters the process and nowhere else; between
-/// threads a hop costs more than most of these steps. A client has one, and a node. Thread-safe.
+/// threads a hop costs more than most of these steps. A node has one. Thread-safe.
 /// </summary>
 /// <remarks>Nothing on it may block, and nothing may throw: as on the pool itself, that ends the process.</remarks>
-internal sealed class Strand : IThreadPoolWorkItem
+/// <param name="schedule">Runs the strand in place of the thread pool. A client passes its event loop.</param>
+internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : IThreadPoolWorkItem
 {
     /// <summary>How much it does before other work of the pool gets its turn.</summary>
     internal const int Turn = 64;
@@ -38,7 +39,11 @@ internal sealed class Strand : IThreadPoolWorkItem
 
     private bool Take() => Interlocked.Exchange(ref _taken, 1) == 0;
 
-    private void Schedule() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    private void Schedule()
+    {
+        if (schedule is null) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        else schedule(this);
+    }
 
     private void Work(Func<bool>? isWanted)
     {

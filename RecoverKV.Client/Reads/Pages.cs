@@ -10,9 +10,8 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
     /// <summary>The most items to ask for at once.</summary>
     internal const int Items = 4096;
 
-    /// <summary>For the first attempt at a page; doubles with each, as a page may be on its way over a thin
-    /// link.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(1000);
+    /// <summary>The milliseconds allowed for the first attempt at a page.</summary>
+    private const int FirstTimeout = 1000;
 
     private NodeRoute? _node;
     private Key? _last;
@@ -24,21 +23,18 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
     {
         var end = clock() + (long)deadline.TotalMilliseconds;
         var unknown = 0;
-        for (var refusals = 1; ; refusals++)
+        var attempts = new Attempts(map, asks, clock, FirstTimeout);
+        while (true)
         {
             if (map.Replaced is { } why) throw new NotDoneException($"The scan failed: {why}");
-            var left = TimeSpan.FromMilliseconds(end - clock());
-            if (left <= TimeSpan.Zero)
+            if (clock() >= end)
                 throw new NotDoneException(
                     $"The scan failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
                     + map.Explain("in time."));
-            var patience = Patience * (1 << Math.Min(refusals - 1, 3));
-            if (left > patience) left = patience;
-            var asked = clock();
             var store = map.Table!.View.Cluster;
             var node = _node ??= Pick(request.Consistency);
-            var page = await asks.AskAsync<ScanReply>(
-                node, id => request with { Id = id, Cluster = store }, left, cancellation).ConfigureAwait(false);
+            var page = await attempts.AskAsync<ScanReply>(
+                node, id => request with { Id = id, Cluster = store }, end, cancellation).ConfigureAwait(false);
             switch (page?.Status)
             {
                 case ReadStatus.Done:
@@ -57,17 +53,13 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
                 case ReadStatus.RevisionUnknown when request.Cursor.IsEmpty
                     && (request.Consistency == ReadConsistency.Linearizable || ++unknown >= map.Table.Nodes.Length):
                     throw new RevisionUnknownException("The scan failed: the revision does not exist yet.");
-                case null:
-                    if (node.LastHeard < asked) node.Suspect();
-                    break;
                 case ReadStatus.NotAlive:
                     node.NotAlive(clock());
                     break;
             }
 
             _node = Pick(request.Consistency, node);
-            map.WantView();
-            await Task.Delay(Timing.BackoffAfter(refusals, Random.Shared), cancellation).ConfigureAwait(false);
+            await attempts.PauseAsync(cancellation).ConfigureAwait(false);
         }
     }
 

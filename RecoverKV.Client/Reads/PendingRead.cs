@@ -30,6 +30,9 @@ internal abstract class PendingRead(Key[] keys, ReadConsistency consistency, lon
     /// <summary>How often a node failed to answer it.</summary>
     internal int Failures { get; set; }
 
+    /// <summary>How often a node that was responsive did not answer it in time.</summary>
+    internal int Timeouts { get; set; }
+
     /// <summary>When its pause ends; the end of time while it does not pause.</summary>
     internal long PausedUntil { get; set; } = long.MaxValue;
 

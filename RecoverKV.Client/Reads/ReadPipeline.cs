@@ -191,10 +191,13 @@ internal sealed class ReadPipeline
         // A node that answers others may hold this one until a write is committed (R5); and large answers take their
         // time on a thin link, where asking for them once more would only make it longer.
         var heard = lane.Route.LastHeard > read.SentAt;
+        var mayBeHeld = heard && !lane.Route.ViewChangedAfter(read.SentAt);
         var patience = Timing.Crossing(lane.Window.Out)
-            + (heard ? Timing.ReadRetry << Math.Min(read.Failures, 3) : Timing.ReadRetry);
+            + (mayBeHeld ? Timing.ReadRetry << Math.Min(read.Timeouts, 3) : Timing.ReadRetry);
+        if (now - read.SentAt >= Timing.ReadRetry) _map.WantView();
         if (now - read.SentAt < patience) return;
-        if (!heard) lane.Route.Suspect();
+        if (heard) read.Timeouts++;
+        else lane.Route.Suspect();
         Retry(read, now, pause: false);
     }
 

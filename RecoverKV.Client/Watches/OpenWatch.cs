@@ -22,7 +22,7 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
     private static readonly KeyValue s_noKey = new(default, default, 0, 0, 0, 0, 0);
 
     private readonly Channel<WatchBatch> _batches = Channel.CreateUnbounded<WatchBatch>(
-        new UnboundedChannelOptions { SingleReader = true });
+        new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
 
     /// <summary>Of revisions that may have more.</summary>
     private readonly List<WatchEvent> _incomplete = [];
@@ -33,7 +33,8 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
     private bool _hasBegun;
     private bool _isUpToDate;
 
-    /// <summary>What the application has not taken yet, and in the end why nothing more comes.</summary>
+    /// <summary>What the application has not taken yet, and in the end why nothing more comes. A wait for it completes
+    /// under the keeper's lock, and not on the thread pool.</summary>
     internal ChannelReader<WatchBatch> Batches => _batches.Reader;
 
     /// <summary>The first revision that the application was not told completely; 0: what comes from now on.</summary>
@@ -53,6 +54,9 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
 
     /// <summary>How many nodes failed to go on with it in a row.</summary>
     internal int Failures { get; set; }
+
+    /// <summary>How many of those did not begin it in time.</summary>
+    internal int Timeouts { get; set; }
 
     /// <summary>Not asked for before this.</summary>
     internal long PausedUntil { get; set; }

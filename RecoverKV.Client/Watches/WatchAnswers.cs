@@ -60,7 +60,7 @@ internal sealed partial class WatchKeeper
         {
             case WatchStatus.Done:
                 watch.Take(answer);
-                watch.Failures = 0;
+                (watch.Failures, watch.Timeouts) = (0, 0);
                 _beginning.Remove(watch);
                 HoldIfFull(watch);
                 break;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Watches;
 
@@ -17,6 +18,7 @@ internal sealed partial class WatchKeeper
     private readonly Action<NodeRoute, IClientMessage> _send;
     private readonly Func<long> _clock;
     private readonly Random _random;
+    private readonly EventLoop _loop;
     private readonly HashSet<OpenWatch> _open = [];
 
     /// <summary>Those that a node tells, by their ids there.</summary>
@@ -38,26 +40,24 @@ internal sealed partial class WatchKeeper
     private string? _closed;
 
     internal WatchKeeper(
-        ClusterMap map, Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random) =>
-        (_map, _send, _clock, _random) = (map, send, clock, random);
+        ClusterMap map, Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random, EventLoop loop) =>
+        (_map, _send, _clock, _random, _loop) = (map, send, clock, random, loop);
 
     /// <summary>Begins a watch, and ends it with the enumeration.</summary>
-    internal async IAsyncEnumerable<WatchEvent> EventsAsync(
+    internal IAsyncEnumerable<WatchEvent> EventsAsync(
+        KeyRange range, WatchOptions options, CancellationToken cancellation) =>
+        new BatchedEnumerable<WatchEvent>(BatchesAsync(range, options, cancellation), cancellation);
+
+    private async IAsyncEnumerable<WatchEvent[]> BatchesAsync(
         KeyRange range, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var watch = Open(range, options);
         try
         {
-            while (await watch.Batches.WaitToReadAsync(cancellation).ConfigureAwait(false))
+            while (await _loop.ResumeAfterAsync(watch.Batches.WaitToReadAsync(cancellation).AsTask())
+                .ConfigureAwait(false))
             {
-                while (Take(watch) is { } events)
-                {
-                    foreach (var told in events)
-                    {
-                        cancellation.ThrowIfCancellationRequested();
-                        yield return told;
-                    }
-                }
+                while (Take(watch) is { } events) yield return events;
             }
         }
         finally
@@ -135,18 +135,23 @@ internal sealed partial class WatchKeeper
                 foreach (var watch in teller.Watches.ToList()) GoElsewhere(watch);
             foreach (var watch in _beginning.ToList())
             {
-                if (watch.Node is not null)
-                {
-                    if (now - watch.AskedAt >= Timing.WatchBegin << Math.Min(watch.Failures, 3)) GoElsewhere(watch);
-                }
-                else if (now >= watch.PausedUntil)
-                {
-                    Begin(watch, now);
-                }
+                if (watch.Node is { } node) LeaveIfOverdue(watch, node, now);
+                else if (now >= watch.PausedUntil) Begin(watch, now);
             }
         }
 
         Send();
+    }
+
+    /// <summary>Moves a watch that its node has not begun, after a timeout or when the view has changed.</summary>
+    private void LeaveIfOverdue(OpenWatch watch, NodeRoute node, long now)
+    {
+        var waited = now - watch.AskedAt;
+        if (waited < Timing.ReadRetry) return;
+        _map.WantView();
+        var hasTimedOut = waited >= Timing.WatchBegin << Math.Min(watch.Timeouts, 3);
+        if (hasTimedOut) watch.Timeouts++;
+        if (hasTimedOut || node.ViewChangedAfter(watch.AskedAt)) GoElsewhere(watch);
     }
 
     /// <summary>Ends every watch.</summary>

@@ -1,5 +1,6 @@
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Writes;
 
@@ -28,6 +29,9 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     /// <summary>Whether the caller wants the versions before the write.</summary>
     internal bool ReturnPrevious { get; init; }
 
+    /// <summary>Completes a result whose previous versions were omitted, or null to return it as it is.</summary>
+    internal Func<WriteResult, Task<WriteResult>>? FillPrevious { get; init; }
+
     internal int Bytes { get; } = bytes;
 
     internal long Deadline { get; } = deadline;
@@ -44,7 +48,8 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
 
     internal long SentAt { get; private set; }
 
-    internal int Resends { get; private set; }
+    /// <summary>How often a node received it and did not respond in time.</summary>
+    internal int Timeouts { get; set; }
 
     /// <summary>How often connections of that node had broken then.</summary>
     internal int Losses { get; private set; }
@@ -65,7 +70,6 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     {
         // A second copy while the first is out: from now on no single refusal can tell that neither was taken.
         if (_copyOut) _unsure = true;
-        if (SentTo is not null) Resends++;
         _copyOut = true;
         SentTo = to;
         SentAt = now;
@@ -134,7 +138,14 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     internal void End(WriteResult result)
     {
         _registration.Unregister();
-        TrySetResult(result);
+        if (!result.PreviousOmitted || FillPrevious is null || Task.IsCompleted)
+        {
+            TrySetResult(result);
+            return;
+        }
+
+        var filled = FillPrevious(result);
+        filled.OnCompleted(() => TrySetFromTask(filled));
     }
 
     internal void Fail(RecoverKvException failure)

@@ -57,13 +57,15 @@ internal sealed partial class WritePipeline
 
     internal Task<WriteResult> Submit(
         WriteOperation[] operations, bool returnPrevious, int bytes, long deadline,
-        CancellationToken cancellation, Command? command = null)
+        CancellationToken cancellation, Command? command = null,
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) is not null, typeof(RecoverKvClient));
         var write = new PendingWrite(operations, bytes, deadline)
         {
             ReturnPrevious = returnPrevious,
             Command = command,
+            FillPrevious = fillPrevious,
         };
         write.CancelWith(cancellation);
         lock (_gate)
@@ -182,14 +184,21 @@ internal sealed partial class WritePipeline
                 node.Doubt();
                 _map.WantView();
                 if (node.LastHeard <= write.SentAt) node.Suspect();
-                else if (node.HasGot(write.SentAt) && waited >= Patience(write, node)) SendAgain(write);
+                else if (node.HasGot(write.SentAt)) SendAgainIfOverdue(write, node, waited);
             }
         }
     }
 
+    private void SendAgainIfOverdue(PendingWrite write, NodeRoute node, long waited)
+    {
+        var hasTimedOut = waited >= Patience(write, node);
+        if (hasTimedOut) write.Timeouts++;
+        if (hasTimedOut || node.ViewChangedAfter(write.SentAt)) SendAgain(write);
+    }
+
     /// <summary>How long a node may keep a write that it has got, before it is taken for lost there.</summary>
     private static long Patience(PendingWrite write, NodeRoute node) =>
-        Math.Max(Timing.WriteRetryMost, Timing.WriteRetryTrips * node.RoundTrip) << Math.Min(write.Resends, 3);
+        Math.Max(Timing.WriteRetryMost, Timing.WriteRetryTrips * node.RoundTrip) << Math.Min(write.Timeouts, 3);
 
     private void SendAgain(PendingWrite write)
     {

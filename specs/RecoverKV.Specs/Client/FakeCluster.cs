@@ -42,6 +42,9 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>R12: the store of all nodes.</summary>
     internal Guid Store { get; set; }
 
+    /// <summary>The credentials of all nodes, or null for connections without TLS.</summary>
+    internal Credentials? Tls { get; init; }
+
     /// <summary>Sees each message first; true if it has dealt with it.</summary>
     internal Func<FakeNode, IClientMessage, Action<IClientMessage>, bool> Intercept { get; set; } = (_, _, _) => false;
 
@@ -194,7 +197,8 @@ internal sealed class FakeNode
     {
         try
         {
-            var stream = new NetworkStream(socket, ownsSocket: true);
+            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            if (_cluster.Tls is { } tls) stream = (await tls.AcceptAsync(stream, default)).Stream;
             var incoming = new FrameReader(ClientLimits.FrameBytes);
             Assert.Equal(Role.Client, Knock.Decode((await Greeting.ReceiveAsync(stream, incoming, default))!)!.Role);
             await Greeting.SendAsync(stream, new Welcome(Knock.Version).Encode(), default);

@@ -43,6 +43,8 @@ internal sealed class PipelineHarness
 
     internal ReadPipeline Reads => _core.Reads;
 
+    internal Asks Asks => _core.Asks;
+
     internal LeaseKeeper Leases => _core.Leases;
 
     internal WatchKeeper Watches => _core.Watches;

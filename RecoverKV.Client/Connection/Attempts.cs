@@ -1,0 +1,61 @@
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
+
+namespace RecoverKV.Client.Connection;
+
+/// <summary>
+/// The attempts at one request that may be repeated freely, such as a page of a scan. The pause between attempts is
+/// short. The time allowed for a response can be long, because the response may be crossing a slow link, so that wait
+/// ends as soon as the connection breaks or the view changes. Not thread-safe.
+/// </summary>
+/// <param name="map">The client's view of the cluster.</param>
+/// <param name="asks">Sends the requests.</param>
+/// <param name="clock">Monotonic milliseconds.</param>
+/// <param name="timeout">The milliseconds allowed for the first response. They double, up to three times, after each
+/// attempt that timed out although the node was sending.</param>
+internal sealed class Attempts(ClusterMap map, Asks asks, Func<long> clock, int timeout)
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(Timing.Poll);
+
+    private int _failures;
+    private int _timeouts;
+
+    /// <summary>Makes one attempt. Returns the response, or null if the caller should try again.</summary>
+    internal async Task<T?> AskAsync<T>(
+        NodeRoute node, Func<long, IClientMessage> request, long deadline, CancellationToken cancellation)
+        where T : class, IClientMessage
+    {
+        var askedAt = clock();
+        var (sentAt, end) = (askedAt, Math.Min(deadline, askedAt + (timeout << Math.Min(_timeouts, 3))));
+        using var question = asks.Ask(node, request);
+        while (!await asks.Loop.WaitAsync(question.Response, Poll, cancellation).ConfigureAwait(false))
+        {
+            var now = clock();
+            if (node.ViewChangedAfter(askedAt)) return null;
+            if (now >= end)
+            {
+                if (node.LastHeard <= askedAt) node.Suspect();
+                else _timeouts++;
+                return null;
+            }
+
+            if (now - askedAt < Timing.ReadRetry) continue;
+            node.Doubt();
+            map.WantView();
+            // The node has answered a later probe, so the response is not in transit and the request may have been
+            // dropped. The copy has the same id, so a late response to the original still counts.
+            if (now - sentAt < timeout || !node.HasGot(sentAt)) continue;
+            sentAt = now;
+            question.Send();
+        }
+
+        return await question.Response.ConfigureAwait(false) as T;
+    }
+
+    /// <summary>Asks for a newer view and backs off before the next attempt.</summary>
+    internal Task PauseAsync(CancellationToken cancellation)
+    {
+        map.WantView();
+        return asks.Loop.DelayAsync(Timing.BackoffAfter(++_failures, Random.Shared), cancellation);
+    }
+}

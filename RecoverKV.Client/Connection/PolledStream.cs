@@ -1,0 +1,156 @@
+using System.Net;
+using System.Net.Sockets;
+using RecoverKV.Client.Threading;
+
+namespace RecoverKV.Client.Connection;
+
+/// <summary>
+/// A TCP connection whose operations complete on an <see cref="EventLoop"/>; those of <see cref="NetworkStream"/> need
+/// the thread pool. One read and one write may be pending at a time. Cancelling either closes the connection.
+/// </summary>
+internal sealed class PolledStream : Stream
+{
+    private readonly EventLoop _loop;
+    private volatile bool _isClosed;
+
+    // False if the last read emptied the socket's buffer, so that the next one would fail without a wait.
+    private bool _mayHaveData;
+
+    /// <param name="socket">A socket that is not connected yet. The stream owns it.</param>
+    /// <param name="loop">The loop that waits for it.</param>
+    internal PolledStream(Socket socket, EventLoop loop)
+    {
+        (Socket, _loop) = (socket, loop);
+        socket.Blocking = false;
+    }
+
+    internal Socket Socket { get; }
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
+
+    /// <exception cref="SocketException">The connection could not be established.</exception>
+    internal async Task ConnectAsync(IPEndPoint endpoint, CancellationToken cancellation)
+    {
+        var error = SocketError.Success;
+        try
+        {
+            Socket.Connect(endpoint);
+        }
+        catch (SocketException e)
+        {
+            error = e.SocketErrorCode;
+        }
+
+        if (error is SocketError.WouldBlock or SocketError.InProgress)
+        {
+            await WaitAsync(SelectMode.SelectWrite, cancellation).ConfigureAwait(false);
+            error = (SocketError)(int)Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+        }
+
+        if (error != SocketError.Success) throw new SocketException((int)error);
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        while (true)
+        {
+            if (!_mayHaveData) await WaitAsync(SelectMode.SelectRead, cancellationToken).ConfigureAwait(false);
+            _mayHaveData = true;
+            // SslStream waits for data with an empty buffer.
+            if (buffer.IsEmpty) return 0;
+            var count = Socket.Receive(buffer.Span, SocketFlags.None, out var error);
+            _mayHaveData = count == buffer.Length;
+            if (error == SocketError.Success) return count;
+            if (error != SocketError.WouldBlock) throw Broken(error);
+        }
+    }
+
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        while (!buffer.IsEmpty)
+        {
+            var count = Socket.Send(buffer.Span, SocketFlags.None, out var error);
+            if (error is not (SocketError.Success or SocketError.WouldBlock)) throw Broken(error);
+            buffer = buffer[count..];
+            if (!buffer.IsEmpty) await WaitAsync(SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    // The base class would flush on the thread pool.
+    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public override void Flush()
+    {
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing && !_isClosed)
+        {
+            _isClosed = true;
+            OnLoop(() =>
+            {
+                _loop.EndWaits(Socket);
+                Socket.Dispose();
+            });
+        }
+
+        base.Dispose(disposing);
+    }
+
+    private async Task WaitAsync(SelectMode mode, CancellationToken cancellation)
+    {
+        var ready = new TaskCompletionSource();
+        using (cancellation.UnsafeRegister(static stream => ((Stream)stream!).Dispose(), this))
+        {
+            ClientCall.Defer(() => OnLoop(() =>
+            {
+                if (_isClosed) ready.SetResult();
+                else _loop.WhenReady(Socket, mode, ready.SetResult);
+            }));
+            await ready.Task.ConfigureAwait(false);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        ObjectDisposedException.ThrowIf(_isClosed, this);
+    }
+
+    private void OnLoop(Action work)
+    {
+        if (EventLoop.Current == _loop) work();
+        else _loop.Post(work);
+    }
+
+    private static IOException Broken(SocketError error)
+    {
+        var cause = new SocketException((int)error);
+        return new IOException(cause.Message, cause);
+    }
+}

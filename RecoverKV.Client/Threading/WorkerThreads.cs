@@ -1,0 +1,74 @@
+namespace RecoverKV.Client.Threading;
+
+/// <summary>
+/// Runs rare work that may block and must not wait for the thread pool: name resolution, the application's
+/// callbacks on <see cref="Lease.Lost"/>, and the adapters of an <see cref="EnumeratorStep"/>. Work never waits for
+/// other work: if all threads are busy, another one starts. A thread ends soon after it becomes idle. Thread-safe.
+/// </summary>
+internal static class WorkerThreads
+{
+    private static readonly TimeSpan IdleTime = TimeSpan.FromMilliseconds(250);
+    private static readonly object s_gate = new();
+    private static readonly Queue<Action> s_queue = new();
+
+    // Threads that are starting or idle.
+    private static int s_available;
+
+    /// <summary>Runs work that does not throw.</summary>
+    internal static void Run(Action work)
+    {
+        lock (s_gate)
+        {
+            s_queue.Enqueue(work);
+            WakeOrStartThread();
+        }
+    }
+
+    /// <summary>Runs a function. It is not an error if nobody observes its exception.</summary>
+    internal static Task<T> RunAsync<T>(Func<T> function)
+    {
+        var task = new Task<T>(function);
+        Run(() =>
+        {
+            task.RunSynchronously(TaskScheduler.Default);
+            _ = task.Exception;
+        });
+        return task;
+    }
+
+    private static void WakeOrStartThread()
+    {
+        if (s_available > 0)
+        {
+            Monitor.Pulse(s_gate);
+            return;
+        }
+
+        new Thread(Work) { IsBackground = true, Name = "RecoverKV work" }.UnsafeStart();
+        s_available++;
+    }
+
+    private static void Work()
+    {
+        SynchronizationContext.SetSynchronizationContext(new NoInlining());
+        while (Take() is { } work)
+        {
+            work();
+            lock (s_gate) s_available++;
+        }
+    }
+
+    private static Action? Take()
+    {
+        lock (s_gate)
+        {
+            if (s_queue.Count == 0) Monitor.Wait(s_gate, IdleTime);
+            s_available--;
+            if (s_queue.TryDequeue(out var work) && s_queue.Count > 0) WakeOrStartThread();
+            return work;
+        }
+    }
+
+    // On a thread with a context of a derived type, .NET sends the continuations of an await to the thread pool.
+    private sealed class NoInlining : SynchronizationContext;
+}

@@ -1,0 +1,12 @@
+using RecoverKV.Specs.Client;
+
+namespace RecoverKV.Specs;
+
+/// <summary>The entry point for specs that need a process of their own. The test runner does not call it.</summary>
+internal static class Program
+{
+    private static void Main(string[] arguments)
+    {
+        if (arguments is [nameof(StarvedApplication), var contact, .. var tls]) StarvedApplication.Run(contact, tls);
+    }
+}
