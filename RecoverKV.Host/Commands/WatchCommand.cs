@@ -58,11 +58,12 @@ internal static class WatchCommand
                 }
 
                 var json = parsed.GetValue(format) == "ndjson";
-                return (client, _) => Following.RunAsync(interrupt => TellAsync(
-                    client.WatchAsync(keys, options, interrupt), parsed.GetValue(limit),
-                    run is null
-                        ? new EventPrinter(context.Terminal.Output, form, json, interrupt).PrintAsync
-                        : new EventProgram(run, form, interrupt).RunAsync), prints: run is null);
+                return UnreachableWarning.Around(context.Terminal, (client, _) => Following.RunAsync(
+                    interrupt => TellAsync(
+                        client.WatchAsync(keys, options, interrupt), parsed.GetValue(limit),
+                        run is null
+                            ? new EventPrinter(context.Terminal.Output, form, json, interrupt).PrintAsync
+                            : new EventProgram(run, form, interrupt).RunAsync), prints: run is null));
             });
         range = new RangeWords(command, "Watch");
         foreach (var option in new Option[] { only, revision, previous, noPuts, noDeletes, limit, format, exec })

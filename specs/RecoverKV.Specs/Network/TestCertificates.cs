@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Network;
 using RecoverKV.Host.Certificates;
 
 namespace RecoverKV.Specs.Network;
@@ -35,9 +36,9 @@ internal sealed class TestCertificates : IDisposable
     /// <summary>By its name: one of this authority's; <c>foreign</c>, of another one, for b; others that say that they
     /// are b's.
     /// </summary>
-    public X509Certificate2 this[string name] => name == Foreign
+    public X509Certificate2 this[string name] => TlsKeys.Usable(name == Foreign
         ? X509Certificate2.CreateFromPemFile(At("foreign/b.pem"), At("foreign/b.key"))
-        : X509Certificate2.CreateFromPemFile(_own.Certificate(name), _own.Key(name));
+        : X509Certificate2.CreateFromPemFile(_own.Certificate(name), _own.Key(name)));
 
     /// <summary>The settings of a node.</summary>
     public string Settings(string node, string clients = "required") => $$"""
