@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Connection;
 
@@ -37,12 +38,13 @@ internal sealed class Administration(
         {
             return new ClusterStatus(await Task.WhenAll(table.Nodes.Select(async node =>
                 await AskStatusAsync(node, cancellation).ConfigureAwait(false)
-                ?? StatusOfSilent(node, await atContacts.ConfigureAwait(false)))).ConfigureAwait(false));
+                ?? StatusOfSilent(node, await asks.Loop.ResumeAfterAsync(atContacts).ConfigureAwait(false))))
+                .ConfigureAwait(false));
         }
         finally
         {
             needed.Cancel();
-            await ((Task)atContacts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)asks.Loop.ResumeAfterAsync(atContacts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -65,7 +67,7 @@ internal sealed class Administration(
     /// <summary>The same, once a node leads; or as it is at the deadline.</summary>
     internal async Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation)
     {
-        for (var end = End(); ; await Task.Delay(Timing.Poll, cancellation).ConfigureAwait(false))
+        for (var end = End(); ; await asks.Loop.DelayAsync(Timing.Poll, cancellation).ConfigureAwait(false))
         {
             var status = await StatusAsync(cancellation).ConfigureAwait(false);
             if (status.Nodes.Any(n => n.IsSequencer) || clock() >= end) return status;
@@ -92,7 +94,7 @@ internal sealed class Administration(
             && after.ProcessId == before.ProcessId)
         {
             if (clock() >= end) throw new NotDoneException($"Node {node} is still running.");
-            await Task.Delay(Timing.Poll, cancellation).ConfigureAwait(false);
+            await asks.Loop.DelayAsync(Timing.Poll, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -102,7 +104,7 @@ internal sealed class Administration(
         var route = map.Named(node);
         var (end, heardBy) = (clock() + (long)(CheckpointPatience * deadline).TotalMilliseconds, End());
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        (int losses, Task<AdminReply?>? answer) = (0, null);
+        Task<AdminReply?>? answer = null;
         try
         {
             while (clock() < end)
@@ -111,10 +113,11 @@ internal sealed class Administration(
                 if (status is not null)
                 {
                     // Without an epoch its replica is out of service, and may not have seen the question.
-                    if (answer is null || !answer.IsCompleted && (route.Losses != losses || status.Epoch == 0))
-                        (losses, answer) = (route.Losses, asks.AskAsync<AdminReply>(
-                            route, id => new CheckpointNode(id), Timeout.InfiniteTimeSpan, waiting.Token));
-                    await Task.WhenAny(answer, Task.Delay(CheckpointPoll, waiting.Token)).ConfigureAwait(false);
+                    if (answer is null or { IsCompletedSuccessfully: true, Result: null }
+                        || !answer.IsCompleted && status.Epoch == 0)
+                        answer = asks.AskAsync<AdminReply>(
+                            route, id => new CheckpointNode(id), Timeout.InfiniteTimeSpan, waiting.Token);
+                    await asks.Loop.WaitAsync(answer, CheckpointPoll, waiting.Token).ConfigureAwait(false);
                     heardBy = End();
                 }
 
@@ -125,7 +128,7 @@ internal sealed class Administration(
         }
         finally
         {
-            await waiting.CancelAsync().ConfigureAwait(false);
+            waiting.Cancel();
         }
 
         throw new NotDoneException($"Node {node} did not finish the checkpoint in time.");
@@ -173,8 +176,19 @@ internal sealed class Administration(
     private Task<NodeStatus?> AskStatusAsync(NodeRoute node, CancellationToken cancellation) =>
         AskStatusAsync(node, deadline < StatusPatience ? deadline : StatusPatience, cancellation);
 
-    private Task<NodeStatus?> AskStatusAsync(NodeRoute node, TimeSpan patience, CancellationToken cancellation) =>
-        asks.AskAsync<NodeStatus>(node, id => new NodeStatusRequest(id), patience, cancellation);
+    // A broken connection does not mean that the node is DEAD, so the request is repeated on the next one.
+    private async Task<NodeStatus?> AskStatusAsync(NodeRoute node, TimeSpan patience, CancellationToken cancellation)
+    {
+        NodeStatus? status = null;
+        for (var end = clock() + (long)patience.TotalMilliseconds; status is null && end - clock() is > 0 and var left;)
+        {
+            status = await asks.AskAsync<NodeStatus>(
+                node, id => new NodeStatusRequest(id), TimeSpan.FromMilliseconds(left), cancellation)
+                .ConfigureAwait(false);
+        }
+
+        return status;
+    }
 
     private long End() => clock() + (long)deadline.TotalMilliseconds;
 

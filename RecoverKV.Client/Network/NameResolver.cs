@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Network;
 
@@ -13,21 +14,27 @@ internal sealed class NameResolver(Func<string, Task<IPAddress[]>> lookUp)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Task<IPAddress[]>> _lookups = [];
 
-    /// <summary>The resolver of the operating system.</summary>
-    internal static NameResolver System { get; } = new(Dns.GetHostAddressesAsync);
+    /// <summary>The resolver of the operating system. Its lookups do not need the thread pool.</summary>
+    internal static NameResolver System { get; } =
+        new(host => WorkerThreads.RunAsync(() => Dns.GetHostAddresses(host)));
 
     /// <summary>Returns at least one address, without duplicates, in the system's order of preference.</summary>
     /// <param name="host">A name or an IP address. An address is not looked up, because <see cref="Dns"/> rejects
     /// <c>0.0.0.0</c> and <c>::</c>.</param>
     /// <param name="timeLimit">Ends the wait, which counts as a failure to resolve the name.</param>
     /// <exception cref="UnresolvedHostException">The name has no address, or the lookup failed.</exception>
-    internal async Task<IPAddress[]> ResolveAsync(string host, CancellationToken timeLimit = default)
+    internal Task<IPAddress[]> ResolveAsync(string host, CancellationToken timeLimit = default) =>
+        ResolveAsync(host, null, timeLimit);
+
+    /// <summary>Resolves a host, and continues on a client's event loop if one is given.</summary>
+    internal async Task<IPAddress[]> ResolveAsync(string host, EventLoop? loop, CancellationToken timeLimit)
     {
         if (IPAddress.TryParse(Hosts.Bare(host), out var address)) return [address];
         IPAddress[] found;
         try
         {
-            found = await LookupOf(host).WaitAsync(timeLimit).ConfigureAwait(false);
+            var lookup = LookupOf(host).WaitAsync(timeLimit);
+            found = await (loop?.ResumeAfterAsync(lookup) ?? lookup).ConfigureAwait(false);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.TryAgain)
         {

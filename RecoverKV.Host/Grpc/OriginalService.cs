@@ -57,7 +57,7 @@ internal sealed class OriginalService(GrpcOptions options, NodeClient nodes, Cli
             return Answer(await records.OpenAsync(store, request.ClientID, named!, end) ? Codes.Done : Codes.Failed);
         });
 
-    private static readonly TimeSpan SecondLook = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan SecondLook = TimeSpan.FromMilliseconds(250);
 
     // One that is alone answers reads, and so is ALIVE as the original has it.
     private static async Task<bool> AreAliveAsync(

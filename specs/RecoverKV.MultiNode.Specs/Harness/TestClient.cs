@@ -4,6 +4,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
 
@@ -17,7 +18,7 @@ internal sealed class TestClient(TlsOptions? tls)
 
     // A replica that restarts loses the requests in its mailbox. One lost poll must not use up a spec's whole timeout.
     private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(15);
-    private readonly Strand _strand = new();
+    private readonly EventLoop _loop = new();
     private long _lastId;
 
     public Task<NodeStatus?> StatusAsync(TestNode node) =>
@@ -47,7 +48,8 @@ internal sealed class TestClient(TlsOptions? tls)
     {
         try
         {
-            var link = await Dialer.ConnectAsync(new ContactPoint(node.Host, node.Port), _strand, tls);
+            var link = await ClientCall.Run(
+                () => Dialer.ConnectAsync(new ContactPoint(node.Host, node.Port), _loop, tls));
             var answer = new Answer<T>();
             link.Start(answer);
             link.Write([(byte)manifest.Length, .. Encoding.ASCII.GetBytes(manifest)], message);
