@@ -13,9 +13,10 @@ internal sealed class InterruptSource : IDisposable
     /// <param name="onSecond">What a second signal does; by default it ends the process as usual.</param>
     /// <param name="ignoreInteractive">Whether SIGINT is left to whoever started this process: a terminal sends it
     /// to both.</param>
-    /// <param name="hangUp">Whether the end of the terminal is such a signal, too, unless it was said to be none
-    /// (nohup).</param>
-    public InterruptSource(Action? onSecond = null, bool ignoreInteractive = false, bool hangUp = false)
+    /// <param name="hangUp">Whether SIGHUP interrupts too, unless the process was started to ignore it (nohup).</param>
+    /// <param name="otherFatal">Whether the signals in <see cref="Signals.OtherFatal"/> interrupt too.</param>
+    public InterruptSource(
+        Action? onSecond = null, bool ignoreInteractive = false, bool hangUp = false, bool otherFatal = false)
     {
         _onSecond = onSecond;
         _registrations =
@@ -26,6 +27,7 @@ internal sealed class InterruptSource : IDisposable
             .. hangUp && !Signals.IgnoresHangUp()
                 ? [PosixSignalRegistration.Create(PosixSignal.SIGHUP, Handle)]
                 : Array.Empty<PosixSignalRegistration>(),
+            .. (otherFatal ? Signals.OtherFatal() : []).Select(s => PosixSignalRegistration.Create(s, Handle)),
         ];
     }
 
@@ -71,7 +73,8 @@ internal sealed class InterruptSource : IDisposable
 
     private void Handle(PosixSignalContext context)
     {
-        if (!_source.IsCancellationRequested)
+        // A closing terminal can send SIGHUP twice, from the shell and from the kernel. It is never a second signal.
+        if (!_source.IsCancellationRequested || context.Signal == PosixSignal.SIGHUP)
         {
             context.Cancel = true;
             Interrupt();

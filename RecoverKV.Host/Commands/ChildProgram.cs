@@ -8,7 +8,6 @@ namespace RecoverKV.Host.Commands;
 /// output.</summary>
 internal sealed class ChildProgram
 {
-    private const int Terminate = 15;
     private const int BrokenPipe = 13;
     private const UnixFileMode Executable =
         UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
@@ -61,7 +60,7 @@ internal sealed class ChildProgram
     public static void AskToEnd(Process process)
     {
         if (OperatingSystem.IsWindows()) process.Kill();
-        else if (!process.HasExited) _ = Signal(process.Id, Terminate);
+        else if (!process.HasExited) Signals.Send(process.Id, Signals.Terminate);
     }
 
     // .NET would also look beside this program, and in the working folder.
@@ -75,10 +74,6 @@ internal sealed class ChildProgram
 
     private static bool IsProgram(string file) =>
         File.Exists(file) && (OperatingSystem.IsWindows() || (File.GetUnixFileMode(file) & Executable) != 0);
-
-    [DllImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Signal(int process, int signal);
 
     [DllImport("libc", EntryPoint = "signal")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

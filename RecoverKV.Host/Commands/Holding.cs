@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Globalization;
 using RecoverKV.Client;
 using RecoverKV.Client.Coordination;
@@ -57,7 +56,7 @@ internal sealed class Holding
         };
         return async (client, _) =>
         {
-            using var interrupt = new InterruptSource();
+            using var interrupt = new InterruptSource(hangUp: true, otherFatal: true);
             var held = await take(client, options, interrupt.Token);
             await using (held.End)
             {
@@ -79,34 +78,55 @@ internal sealed class Holding
         ProgramTree? tree = null;
         // A terminal sends Ctrl-C to the program, too, which knows what it means.
         using var signals = new InterruptSource(
-            onSecond: () => tree?.Kill(), ignoreInteractive: Signals.IsInForeground(), hangUp: true);
+            onSecond: () => tree?.Kill(), ignoreInteractive: Signals.IsInForeground(), hangUp: true, otherFatal: true);
         interrupt.ThrowIfCancellationRequested();
+        // The name is unique, so that a nested lock adds its marker and does not replace this one.
+        var marker = $"RECOVERKV_HOLDER_{Guid.NewGuid():N}";
+        await using var watchdog = ProgramWatchdog.Start(
+            marker, warning => _context.Terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}"));
         var isShell = _context.FreeInput is null;
-        using (var process = program.Start(
+        using var process = program.Start(
             new Dictionary<string, string?>
             {
                 ["RECOVERKV_TOKEN"] = held.Token.ToString(CultureInfo.InvariantCulture),
                 ["RECOVERKV_LOCK_KEY"] = held.Key,
+                [marker] = "1",
             },
-            takesInput: isShell))
-        {
-            if (isShell) process.StandardInput.Close();
-            var ended = process.WaitForExitAsync(CancellationToken.None);
-            using (var end = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, held.Lost))
-                if (await Task.WhenAny(ended, EndOf(end.Token)) == ended) return process.ExitCode;
-            tree = new ProgramTree(process);
-            tree.AskToEnd();
-            ended = tree.EndedAsync();
-            if (await Task.WhenAny(ended, EndOf(held.Lost)) == ended) return process.ExitCode;
-            // So much sooner than the nodes can end its lease it is lost.
-            var later = Task.Delay(options.TimeToLive / 10, CancellationToken.None);
-            if (await Task.WhenAny(ended, later) != ended) tree.Kill();
-            await ended;
+            takesInput: isShell);
+        var exited = watchdog?.WatchAsync(process) ?? process.WaitForExitAsync(CancellationToken.None);
+        tree = new ProgramTree(process, marker);
+        if (isShell) process.StandardInput.Close();
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, held.Lost);
+        await Task.WhenAny(exited, EndOf(end.Token));
+        // A program that exits by itself may leave a daemon behind on purpose. One that a signal ended had no choice.
+        var isFinished = exited.IsCompleted && !signals.Token.IsCancellationRequested && !IsBySignal(process.ExitCode);
+        if (!isFinished && !await StopAsync(tree, held, options))
             throw new CommandFailedException(
                 $"{what} was lost, so the program was stopped; the key was deleted, or its lease was revoked or could "
                 + "not be renewed");
-        }
+        watchdog?.Dismiss();
+        return process.ExitCode;
     }
+
+    /// <summary>Stops the program and its children; returns whether the lock was held until all had ended.</summary>
+    private static async Task<bool> StopAsync(ProgramTree tree, Held held, LockOptions options)
+    {
+        tree.AskToEnd();
+        var ended = tree.EndedAsync();
+        if (await Task.WhenAny(EndOf(held.Lost), ended) == ended)
+        {
+            await ended;
+            return true;
+        }
+
+        // The loss is reported at least this long before the lease can expire.
+        var later = Task.Delay(options.TimeToLive / 10, CancellationToken.None);
+        if (await Task.WhenAny(ended, later) != ended) tree.Kill();
+        await ended;
+        return false;
+    }
+
+    private static bool IsBySignal(int exitCode) => exitCode is > 128 and <= 128 + 64;
 
     private static Task EndOf(CancellationToken token) =>
         Task.Delay(Timeout.Infinite, token).ContinueWith(

@@ -1,64 +1,117 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>A program that runs, and all that it has started by now: a shell that is told to end does not tell those,
-/// and they are nobody's afterwards.</summary>
-internal sealed class ProgramTree
+/// <summary>
+/// A running program and the processes that it has started. A shell does not pass SIGTERM on to its children, so each
+/// process is signalled separately. On Linux they are found by their parents and by an inherited environment variable,
+/// which also identifies those whose parent has exited. On other systems, only a kill reaches the children.
+/// </summary>
+/// <param name="program">The program.</param>
+/// <param name="marker">A variable that only this program was given; null if there is none.</param>
+internal sealed class ProgramTree(Process program, string? marker = null)
 {
-    private readonly List<Process> _all;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Finds them.</summary>
-    /// <param name="program">The program.</param>
-    public ProgramTree(Process program)
+    private readonly Lock _lock = new();
+    private readonly HashSet<(int Id, long Start)> _known = [];
+    private readonly HashSet<(int Id, long Start)> _asked = [];
+    private bool _isKilled;
+
+    /// <summary>Sends SIGTERM to all processes.</summary>
+    public void AskToEnd()
     {
-        _all = [program];
-        if (!OperatingSystem.IsLinux()) return;
-        var children = Directory.EnumerateDirectories("/proc")
-            .Select(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out var id) ? id : 0)
-            .Where(id => id > 0).ToLookup(ParentOf);
-        var ids = new List<int> { program.Id };
-        for (var i = 0; i < ids.Count; i++) ids.AddRange(children[ids[i]]);
-        foreach (var id in ids.Skip(1))
+        lock (_lock)
         {
-            try
-            {
-                _all.Add(Process.GetProcessById(id));
-            }
-            catch (ArgumentException)
-            {
-                // It has ended meanwhile.
-            }
+            if (OperatingSystem.IsLinux()) AskOnce(Find());
+            else ChildProgram.AskToEnd(program);
         }
     }
 
-    /// <summary>Asks all of them to end.</summary>
-    public void AskToEnd()
-    {
-        foreach (var process in _all) ChildProgram.AskToEnd(process);
-    }
-
-    /// <summary>Ends them, and what they have started since.</summary>
+    /// <summary>Kills all processes. <see cref="EndedAsync"/> kills those that appear later.</summary>
     public void Kill()
     {
-        foreach (var process in _all) process.Kill(entireProcessTree: true);
+        lock (_lock)
+        {
+            _isKilled = true;
+            if (!OperatingSystem.IsLinux()) program.Kill(entireProcessTree: true);
+            foreach (var process in Find()) Signals.Send(process.Id, Signals.Kill);
+        }
     }
 
-    /// <summary>Returns when they have ended.</summary>
-    public Task EndedAsync() => Task.WhenAll(_all.Select(p => p.WaitForExitAsync(CancellationToken.None)));
+    /// <summary>Waits until no process is left, after <see cref="AskToEnd"/>.</summary>
+    public async Task EndedAsync()
+    {
+        await program.WaitForExitAsync(CancellationToken.None);
+        while (SignalRemaining()) await Task.Delay(PollInterval);
+    }
 
-    private static int ParentOf(int id)
+    private bool SignalRemaining()
+    {
+        lock (_lock)
+        {
+            var all = Find();
+            if (_isKilled) Kill();
+            // A new process whose parent still runs may be part of that parent's cleanup, and is left to finish.
+            else AskOnce(all.Where(p => !all.Exists(parent => parent.Id == p.Parent)));
+            return all.Count > 0;
+        }
+    }
+
+    private void AskOnce(IEnumerable<Entry> processes)
+    {
+        foreach (var process in processes)
+        {
+            if (_asked.Add((process.Id, process.Start))) Signals.Send(process.Id, Signals.Terminate);
+        }
+    }
+
+    /// <summary>The processes that run now. The start time tells a known process from one that reuses its id.</summary>
+    private List<Entry> Find()
+    {
+        if (!OperatingSystem.IsLinux()) return [];
+        var since = Read(Environment.ProcessId)?.Start ?? 0;
+        var candidates = Directory.EnumerateDirectories("/proc")
+            .Select(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out var id) ? Read(id) : null)
+            .OfType<Entry>().Where(p => p.Start >= since).OrderBy(p => p.Start).ToList();
+        var found = candidates.FindAll(p =>
+            p.Id == program.Id && !program.HasExited || _known.Contains((p.Id, p.Start)) || HasMarker(p.Id));
+        var children = candidates.Except(found).ToLookup(p => p.Parent);
+        for (var i = 0; i < found.Count; i++) found.AddRange(children[found[i].Id]);
+        _known.UnionWith(found.Select(p => (p.Id, p.Start)));
+        return found;
+    }
+
+    private bool HasMarker(int id) =>
+        marker is not null && ReadFile(id, "environ").Contains($"{marker}=", StringComparison.Ordinal);
+
+    /// <summary>A process; null if it has exited, even if its parent has not collected the exit code.</summary>
+    private static Entry? Read(int id)
+    {
+        // The fields follow the name, which is in parentheses and may contain some. See proc_pid_stat(5).
+        var stat = ReadFile(id, "stat");
+        var fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return fields.Length < 20 || fields[0] is "Z" or "X"
+            ? null
+            : new Entry(
+                id, int.Parse(fields[1], CultureInfo.InvariantCulture),
+                long.Parse(fields[19], CultureInfo.InvariantCulture));
+    }
+
+    private static string ReadFile(int id, string name)
     {
         try
         {
-            // The name before it is in brackets, and may have some itself.
-            var stat = File.ReadAllText($"/proc/{id}/stat");
-            return int.Parse(stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[1], CultureInfo.InvariantCulture);
+            return Encoding.Latin1.GetString(File.ReadAllBytes($"/proc/{id}/{name}"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return 0;
+            // The process has exited, or belongs to another user.
+            return "";
         }
     }
+
+    private sealed record Entry(int Id, int Parent, long Start);
 }
