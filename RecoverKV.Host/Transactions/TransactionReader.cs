@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
@@ -14,17 +15,72 @@ namespace RecoverKV.Host.Transactions;
 /// <param name="form">The form of keys and values.</param>
 /// <param name="ask">Tells a person what is wanted, and what was wrong; null: nobody types, and what is wrong is an
 /// error.</param>
-internal sealed class TransactionReader(InputLines lines, ByteForm form, Action<string>? ask)
+/// <param name="warn">Receives a warning if more input may follow the transaction.</param>
+internal sealed partial class TransactionReader(
+    InputLines lines, ByteForm form, Action<string>? ask, Action<string>? warn = null)
 {
+    private const string Quotes = "\"'`";
+
+    /// <summary>A caller may keep its pipe open until it has the result, so the end of the input may never
+    /// come.</summary>
+    private static readonly TimeSpan EndOfInputTimeout = TimeSpan.FromSeconds(1);
+
     private readonly TransactionRequests _requests = new(form);
 
     /// <summary>Reads it.</summary>
-    /// <exception cref="UsageException">A line is none, or the input has ended before the last list has: who wrote it
-    /// may have died.</exception>
-    public async Task<Transaction> ReadAsync(CancellationToken cancellation) => new(
-        await ListAsync("compares:", l => ConditionOf(WordSplitter.Split(l, "\"'`")), cancellation),
-        await ListAsync("success requests (get, put, del):", RequestOf, cancellation),
-        await ListAsync("failure requests (get, put, del):", RequestOf, cancellation));
+    /// <exception cref="UsageException">A line is invalid, the input ends before the last list does (its writer may
+    /// have died), or the input continues after the transaction.</exception>
+    public async Task<Transaction> ReadAsync(CancellationToken cancellation)
+    {
+        var transaction = new Transaction(
+            await ListAsync("compares:", l => ConditionOf(SplitComparison(l)), cancellation),
+            await ListAsync("success requests (get, put, del):", RequestOf, cancellation),
+            await ListAsync("failure requests (get, put, del):", RequestOf, cancellation));
+        if (ask is null) await ExpectEndAsync(cancellation);
+        return transaction;
+    }
+
+    private async Task ExpectEndAsync(CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(EndOfInputTimeout);
+        try
+        {
+            while (await lines.ReadAsync(timeout.Token) is { } line)
+            {
+                if (line.TrimStart() is not ([] or ['#', ..]))
+                    throw new UsageException(
+                        $"line {lines.Number}: the input continues after the third empty line, which ends the "
+                        + "transaction; run txn once for each transaction; nothing was applied");
+            }
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            warn?.Invoke(
+                $"{Failures.Prefix}warning: the input is still open; txn runs one transaction and reads nothing after "
+                + $"line {lines.Number}");
+        }
+    }
+
+    /// <summary>Splits a comparison into TARGET(KEY), the operator and the operand, however it is spaced.</summary>
+    private static IReadOnlyList<string> SplitComparison(string line)
+    {
+        var words = WordSplitter.Split(line, Quotes);
+        if (words is [[.., ')'], "=" or "!=" or "<" or ">", _]) return words;
+        if (ComparisonParts().Match(line) is not { Success: true } match) return words;
+        var parts = match.Groups;
+        return WordSplitter.Split(
+            $"{parts["target"]}({parts["key"].Value.Trim(' ', '\t')}) {parts["operator"]} {parts["operand"]}", Quotes);
+    }
+
+    [GeneratedRegex(
+        """
+        ^\s* (?<target>\w+) \s*
+        \( (?<key>(?: "(?:\\.|[^"\\])*" | '[^']*' | `[^`]*` | [^"'`] )*?) \)
+        \s* (?<operator>[!=<>]+) (?<operand>.*)
+        """,
+        RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex ComparisonParts();
 
     private TransactionOperation RequestOf(string line) => _requests.Read(WordSplitter.SplitRequest(line));
 
@@ -58,7 +114,7 @@ internal sealed class TransactionReader(InputLines lines, ByteForm form, Action<
             || left.Split('(', 2) is not [var target, var key]) throw Wrong(words);
         var how = comparison switch
         {
-            "=" => Comparison.Equal,
+            "=" or "==" => Comparison.Equal,
             "!=" => Comparison.NotEqual,
             ">" => Comparison.Greater,
             "<" => Comparison.Less,
