@@ -1,11 +1,12 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Host;
 
 /// <summary>Reads a node's settings from its file and the command line.</summary>
-internal static class NodeConfig
+internal static partial class NodeConfig
 {
     /// <summary>The file, with settings of the form KEY=VALUE above it.</summary>
     /// <exception cref="UsageException">A setting has another form.</exception>
@@ -13,7 +14,7 @@ internal static class NodeConfig
     /// what.</exception>
     public static NodeSettings Load(string file, IReadOnlyList<string> settings)
     {
-        var text = HoconFile.Read(file);
+        var text = HoconFile.Read(HomePath.Expand(file).Path);
         try
         {
             return Of(text, settings);
@@ -30,12 +31,13 @@ internal static class NodeConfig
     public static NodeSettings Of(string text, IReadOnlyList<string> settings)
     {
         var config = NodeSettings.Parse(text);
+        MisplacedSettings.Refuse(text, config);
         foreach (var setting in settings) config = ParseSetting(setting).WithFallback(config);
         return NodeSettings.Load(config);
     }
 
     /// <summary>Reads KEY=VALUE. A value that does not look like a list, an object or a quoted string is taken as
-    /// it stands.</summary>
+    /// it stands, except for <c>${NAME}</c> and <c>${?NAME}</c>.</summary>
     /// <exception cref="UsageException">It is something else.</exception>
     public static Config ParseSetting(string setting)
     {
@@ -47,7 +49,7 @@ internal static class NodeConfig
             throw new UsageException(
                 $"--set: {key} is not a setting; setting names start with \"recoverkv.\" or \"akka.\"");
         var value = setting[(equals + 1)..].Trim();
-        if (value is not ['[' or '{' or '"', ..]) value = JsonSerializer.Serialize(value);
+        if (value is not ['[' or '{' or '"', ..]) value = Quote(value);
         try
         {
             return NodeSettings.Parse($"{key} = {value}");
@@ -57,4 +59,13 @@ internal static class NodeConfig
             throw new UsageException($"--set {key}: {e.Message}");
         }
     }
+
+    /// <summary>Quotes the text around the variables, which are the odd parts of the split.</summary>
+    private static string Quote(string value) => value.Length == 0
+        ? "\"\""
+        : string.Concat(Variable().Split(value).Select(
+            (part, i) => i % 2 == 1 || part.Length == 0 ? part : JsonSerializer.Serialize(part)));
+
+    [GeneratedRegex(@"(\$\{\??[A-Za-z_][A-Za-z0-9_]*\})")]
+    private static partial Regex Variable();
 }

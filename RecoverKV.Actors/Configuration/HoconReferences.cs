@@ -11,12 +11,12 @@ internal sealed class HoconReferences
 
     /// <summary>Notes one.</summary>
     /// <param name="place">The path of the key whose value it is in.</param>
-    /// <param name="target">What stands between its braces.</param>
+    /// <param name="target">The path that it names.</param>
     /// <param name="line">Its line.</param>
     /// <returns>Whether there is room for it.</returns>
     public bool TryAdd(string place, string target, int line)
     {
-        _all.Add((place, target.TrimStart('?').Replace("\"", "", StringComparison.Ordinal).Trim(), line));
+        _all.Add((place, target, line));
         return _all.Count <= Most;
     }
 
@@ -57,7 +57,7 @@ internal sealed class HoconReferences
     }
 
     /// <summary>Whether one path is another one or leads to it.</summary>
-    private static bool Holds(string outer, string inner) =>
+    public static bool Holds(string outer, string inner) =>
         outer.Length == 0 || inner.StartsWith(outer, StringComparison.Ordinal)
         && (inner.Length == outer.Length || inner[outer.Length] == '.');
 }

@@ -8,12 +8,14 @@ namespace RecoverKV.Actors.Configuration;
 internal sealed class HoconShape
 {
     private const string NeedQuotes = "$`^?!@*&\\";
+    private const string NotInNames = NeedQuotes + "{[]:=,#";
     private const int MostDepth = 32;
     private const int MostDots = 20;
     private readonly string _text;
     private readonly Stack<(char Bracket, int Line, string Path)> _open = new();
     private readonly HoconReferences _references = new();
     private readonly List<Range> _comments = [];
+    private readonly List<Substitution> _substitutions = [];
     private int _position;
     private int _line = 1;
     private bool _assigned;
@@ -21,13 +23,25 @@ internal sealed class HoconShape
     private int _keyStart;
     private int _dots;
 
+    /// <summary>The start of the assignment whose value has not begun yet; null if there is none.</summary>
+    private int? _openAssignment;
+
+    /// <summary>Whether the current value or list item has begun.</summary>
+    private bool _hasValue;
+
     private HoconShape(string text) => _text = text;
 
+    /// <summary>Checks a text and returns its substitutions, in order.</summary>
     /// <exception cref="InvalidSettingsException">Something is wrong, in the line that the message names.</exception>
-    public static void Check(string text) => new HoconShape(text).Run();
+    public static IReadOnlyList<Substitution> Substitutions(string text)
+    {
+        var shape = new HoconShape(text);
+        shape.Run();
+        return shape._substitutions;
+    }
 
     /// <summary>The positions of the comments in a text, in order.</summary>
-    /// <exception cref="InvalidSettingsException">As for <see cref="Check"/>.</exception>
+    /// <exception cref="InvalidSettingsException">As for <see cref="Substitutions"/>.</exception>
     public static IReadOnlyList<Range> Comments(string text)
     {
         var shape = new HoconShape(text);
@@ -54,6 +68,7 @@ internal sealed class HoconShape
 
     private void Take(char c)
     {
+        if (!char.IsWhiteSpace(c)) BeginValue();
         switch (c)
         {
             case '\n':
@@ -80,7 +95,7 @@ internal sealed class HoconShape
                     throw Wrong(
                         _line, $"unexpected second '{c}'; write one key per line, and quote values that contain '{c}'");
                 EndKey();
-                _assigned = true;
+                (_assigned, _openAssignment) = (true, _keyStart);
                 break;
             case '.' when !_assigned && !InList:
                 if (++_dots > MostDots) throw Wrong(_line, $"a key has more than {MostDots} parts");
@@ -103,7 +118,9 @@ internal sealed class HoconShape
         }
     }
 
-    private void BeginKey() => (_assigned, _key, _keyStart, _dots) = (false, "", _position, 0);
+    private void BeginKey() => (_assigned, _key, _keyStart, _dots, _hasValue) = (false, "", _position, 0, false);
+
+    private void BeginValue() => (_hasValue, _openAssignment) = (true, null);
 
     private void EndKey()
     {
@@ -113,18 +130,23 @@ internal sealed class HoconShape
 
     private void TakeReference()
     {
-        var (begin, start) = (_position, _position + 2);
+        var begin = _position;
+        // A value may start on the line after its key.
+        _assigned |= _openAssignment is not null;
+        if (!_assigned && !InList) throw Wrong(_line, "a substitution is allowed only in a value");
         SkipTo("}", wanted: true);
-        // The parser never comes back from one beside a text.
-        if (InList
-            && !(EndsItem(_text.AsSpan(0, begin).TrimEnd(" \t\r"), ^1)
-                && EndsItem(_text.AsSpan(_position).TrimStart(" \t\r"), 0)))
-            throw Wrong(_line, "a substitution in a list must be an item of its own");
-        if (!_references.TryAdd(Here, _text[start..(_position - 1)], _line))
-            throw Wrong(_line, "too many substitutions");
+        var inner = _text[(begin + 2)..(_position - 1)];
+        var isOptional = inner.StartsWith('?');
+        var target = inner[(isOptional ? 1 : 0)..].Replace("\"", "", StringComparison.Ordinal).Trim();
+        // Akka's parser ends the name at any of these, and can then loop forever on the rest.
+        if (target.Length == 0 || target.Contains("//", StringComparison.Ordinal)
+            || target.Any(c => char.IsWhiteSpace(c) || char.IsControl(c) || NotInNames.Contains(c)))
+            throw Wrong(_line, "expected a substitution such as ${NAME} or ${?NAME}");
+        if (!_references.TryAdd(Here, target, _line)) throw Wrong(_line, "too many substitutions");
+        var entryStart = InList && !_hasValue ? begin : _openAssignment;
+        _substitutions.Add(new Substitution(begin.._position, _line, target, isOptional, entryStart));
+        BeginValue();
     }
-
-    private static bool EndsItem(ReadOnlySpan<char> rest, Index at) => rest.IsEmpty || ",[]\n#".Contains(rest[at]);
 
     private void Close(char c)
     {
@@ -143,6 +165,7 @@ internal sealed class HoconShape
     private void SkipText(string quote)
     {
         var start = _line;
+        BeginValue();
         _position += quote.Length;
         while (_position < _text.Length && !At(quote))
         {

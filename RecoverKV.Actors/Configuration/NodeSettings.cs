@@ -85,6 +85,9 @@ public sealed record NodeSettings
     /// <summary>The settings of the protocol, complete but for what each start and data folder brings.</summary>
     private ProtocolOptions Protocol { get; init; } = null!;
 
+    /// <summary>Problems of the settings that do not prevent the start.</summary>
+    internal IReadOnlyList<string> Warnings { get; private init; } = [];
+
     /// <summary>What the user set for Akka.</summary>
     public required Config AkkaOverrides { get; init; }
 
@@ -92,11 +95,12 @@ public sealed record NodeSettings
     public static Config Reference { get; } =
         ConfigurationFactory.FromResource("RecoverKV.Actors.reference.conf", typeof(NodeSettings).Assembly);
 
-    /// <summary>Reads HOCON.</summary>
-    /// <exception cref="InvalidSettingsException">It is no HOCON.</exception>
-    public static Config Parse(string hocon)
+    /// <summary>Reads HOCON. Substitutions that name no key of the text are read from the environment.</summary>
+    /// <exception cref="InvalidSettingsException">It is not valid HOCON, or a variable is not set.</exception>
+    public static Config Parse(string hocon) => HoconSubstitutions.Parse(hocon, ParseWithAkka);
+
+    private static Config ParseWithAkka(string hocon)
     {
-        HoconShape.Check(hocon);
         try
         {
             return ConfigurationFactory.ParseString(
@@ -174,6 +178,7 @@ public sealed record NodeSettings
                 read.Int("checkpoint.writes", 1000, 1_000_000_000),
                 read.Size("checkpoint.bytes", 1024 * 1024, 1024L * 1024 * 1024 * 1024)),
             AkkaOverrides = config.HasPath("akka") ? config.GetValue("akka").AtKey("akka") : Config.Empty,
+            Warnings = read.Warnings,
         };
     }
 
@@ -204,11 +209,8 @@ public sealed record NodeSettings
     {
         // SQLite opens no file whose path has more than 512 bytes; names within the folder take some of them.
         const int most = 450;
-        var text = read.RequiredText("data", "the path of this node's data directory");
-        if (text.Contains('\0', StringComparison.Ordinal))
-            throw InvalidSettingsException.Expected(
-                "recoverkv.data", "a string with a NUL character", "the path of a directory");
-        var path = Path.GetFullPath(text);
+        read.RequiredText("data", "the path of this node's data directory");
+        var path = read.FullPath("data");
         var bytes = Encoding.UTF8.GetByteCount(path);
         return bytes <= most
             ? path

@@ -25,7 +25,10 @@ public sealed record QuotaSettings(long Memory, long? Disk, int Sharers)
     /// <param name="read">The settings.</param>
     /// <param name="sharers">So many nodes share the machine.</param>
     internal static QuotaSettings Read(SettingsReader read, int sharers) => new(
-        read.Text("quota.memory") == Auto ? AutoMemory(sharers) : read.Size("quota.memory", LeastMemory, Most),
-        read.Text("quota.disk") == Auto ? null : read.Size("quota.disk", LeastDisk, Most),
+        IsAuto(read, "quota.memory") ? AutoMemory(sharers) : read.Size("quota.memory", LeastMemory, Most),
+        IsAuto(read, "quota.disk") ? null : read.Size("quota.disk", LeastDisk, Most),
         sharers);
+
+    private static bool IsAuto(SettingsReader read, string path) =>
+        read.Text(path).Equals(Auto, StringComparison.OrdinalIgnoreCase);
 }

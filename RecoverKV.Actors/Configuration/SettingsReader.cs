@@ -10,11 +10,21 @@ internal sealed class SettingsReader
 {
     private const string Root = "recoverkv", Akka = "akka";
 
-    /// <summary>The choices of a switch.</summary>
-    public static readonly IReadOnlyDictionary<string, bool> OnOff =
-        new Dictionary<string, bool> { ["on"] = true, ["off"] = false };
+    /// <summary>The spellings of a switch.</summary>
+    public static readonly IReadOnlyDictionary<string, bool> OnOff = new Dictionary<string, bool>
+    {
+        ["on"] = true,
+        ["off"] = false,
+        ["true"] = true,
+        ["false"] = false,
+        ["yes"] = true,
+        ["no"] = false,
+        ["1"] = true,
+        ["0"] = false,
+    };
 
     private readonly Config _config;
+    private readonly List<string> _warnings = [];
 
     /// <param name="config">What the user wrote.</param>
     /// <param name="reference">Every key with its default.</param>
@@ -28,6 +38,9 @@ internal sealed class SettingsReader
         RefuseUnknown(config.GetValue(Root), reference.GetValue(Root), Root);
         _config = config.WithFallback(reference);
     }
+
+    /// <summary>The warnings about the settings that have been read.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     public string Text(string path)
     {
@@ -43,6 +56,14 @@ internal sealed class SettingsReader
     {
         var text = Text(path);
         return text.Length > 0 ? text : throw InvalidSettingsException.Expected(Full(path), text, right);
+    }
+
+    /// <summary>The absolute path of a file or directory, with <c>~</c> expanded; empty if it is not set.</summary>
+    public string FullPath(string path)
+    {
+        var (file, warning) = HomePath.Expand(Text(path));
+        if (warning is not null) _warnings.Add($"{Full(path)}: {warning}");
+        return file.Length == 0 ? file : Path.GetFullPath(file);
     }
 
     public IReadOnlyList<string> List(string path, string right)
@@ -69,12 +90,14 @@ internal sealed class SettingsReader
             ?? throw InvalidSettingsException.Expected(Full(path), Quote(host), "a host name or an IP address");
     }
 
+    /// <summary>One of the choices, in any letter case. An error lists the first spelling of each value.</summary>
     public T Choice<T>(string path, IReadOnlyDictionary<string, T> choices)
     {
         var text = Text(path);
-        return choices.TryGetValue(text, out var choice) ? choice
+        return choices.Keys.FirstOrDefault(k => k.Equals(text, StringComparison.OrdinalIgnoreCase)) is { } choice
+            ? choices[choice]
             : throw InvalidSettingsException.Expected(
-                Full(path), Quote(text), Alternatives([.. choices.Keys]));
+                Full(path), Quote(text), Alternatives([.. choices.DistinctBy(c => c.Value).Select(c => c.Key)]));
     }
 
     public int Int(string path, int least, int most)
@@ -89,22 +112,21 @@ internal sealed class SettingsReader
     public long Size(string path, long least, long most)
     {
         var text = Text(path);
-        // Nothing is nothing in every unit.
-        return (text == "0" ? 0 : ParseUnits(text, SizeUnits)) is { } size && size >= least && size <= most
+        return Units.Bytes(text) is { } size && size >= least && size <= most
             ? (long)size
             : throw InvalidSettingsException.Expected(
                 Full(path), Quote(text),
-                $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit (B, KiB, MiB or GiB)");
+                $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit such as B, kB, KiB, MB or MiB");
     }
 
     public TimeSpan Duration(string path, int mostHours = 1)
     {
         var text = Text(path);
-        return ParseUnits(text, DurationUnits) is { } milliseconds && milliseconds >= 1
+        return Units.Milliseconds(text) is { } milliseconds && milliseconds >= 1
             && milliseconds <= mostHours * 3_600_000m
             ? TimeSpan.FromMilliseconds((double)milliseconds)
             : throw InvalidSettingsException.Expected(
-                Full(path), Quote(text), $"a duration from 1ms to {mostHours}h with a unit (ms, s, m or h)");
+                Full(path), Quote(text), $"a duration from 1ms to {mostHours}h with a unit such as ms, s, m or h");
     }
 
     public static string Full(string path) => $"{Root}.{path}";
@@ -120,35 +142,6 @@ internal sealed class SettingsReader
 
     public static string ShowDuration(TimeSpan duration) =>
         string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds}ms");
-
-    private static readonly Dictionary<string, decimal> SizeUnits = new(StringComparer.OrdinalIgnoreCase)
-    {
-        ["B"] = 1,
-        ["KiB"] = 1024,
-        ["MiB"] = 1024 * 1024,
-        ["GiB"] = 1024 * 1024 * 1024,
-    };
-
-    private static readonly Dictionary<string, decimal> DurationUnits = new(StringComparer.OrdinalIgnoreCase)
-    {
-        ["ms"] = 1,
-        ["s"] = 1000,
-        ["m"] = 60_000,
-        ["h"] = 3_600_000,
-    };
-
-    /// <summary>A number and one of the units, which must be there: a bare number would be a guess.</summary>
-    private static decimal? ParseUnits(string text, Dictionary<string, decimal> units)
-    {
-        var digits = 0;
-        while (digits < text.Length && (char.IsAsciiDigit(text[digits]) || text[digits] == '.')) digits++;
-        return digits is > 0 and <= 15
-            && decimal.TryParse(
-                text[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
-            && units.TryGetValue(text[digits..].Trim(), out var factor)
-            ? number * factor
-            : null;
-    }
 
     private HoconValue Value(string path) =>
         _config.GetValue(Full(path)) ?? throw InvalidSettingsException.Expected(Full(path), "", "a value");

@@ -34,8 +34,9 @@ internal static class NodeCommand
 
     private static async Task<int> RunAsync(Terminal terminal, NodeSettings settings, bool stopWithInput)
     {
+        foreach (var warning in settings.Warnings) terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}");
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
-        using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput);
+        using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
         Collector.Start();
         // It outlives the node's last moments, in which its calls go to other nodes.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host.Certificates;
 using RecoverKV.Host.Grpc;
@@ -17,8 +18,15 @@ internal sealed record LocalClusterOptions
     /// <summary>How many nodes.</summary>
     public required int Nodes { get; init; }
 
-    /// <summary>The folder above those of the nodes.</summary>
-    public required string Data { get; init; }
+    /// <summary>The parent of the nodes' data directories. A leading <c>~</c> is expanded when it is set.</summary>
+    public required string Data
+    {
+        get;
+        init => (field, DataWarning) = HomePath.Expand(value);
+    }
+
+    /// <summary>The warning if <see cref="Data"/> is under a directory named <c>~</c>; otherwise null.</summary>
+    public string? DataWarning { get; private init; }
 
     /// <summary>The port of node1; the others follow.</summary>
     public required int Port { get; init; }

@@ -40,10 +40,12 @@ internal sealed class Runner
         // A wrong setting is told at once, not by nodes that do not come up, and before anything is deleted.
         var nodes = runner._cluster.Nodes;
         var settings = NodeConfig.Of(NodeConfigFile.Text(nodes[0], nodes, options), options.Settings);
+        foreach (var warning in settings.Warnings.Prepend(options.DataWarning).OfType<string>())
+            terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}");
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
         await using var grpc = options.GrpcPort > 0 ? await runner.ServeGrpcAsync(settings.LongestWrite) : null;
-        using var interrupt = new InterruptSource(runner._cluster.KillAll);
+        using var interrupt = new InterruptSource(runner._cluster.KillAll, hangUp: true);
         await runner.RunAsync(grpc, interrupt.Token);
         return ExitCode.Done;
     }

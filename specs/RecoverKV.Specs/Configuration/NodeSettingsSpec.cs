@@ -213,14 +213,14 @@ public class NodeSettingsSpec
     [InlineData("batch.size = 3", "recoverkv.batch.size: unknown setting", "are requests, bytes, in-flight")]
     [InlineData("batch = 3", "recoverkv.batch: expected a block, got \"3\"")]
     [InlineData("durability = none", "recoverkv.durability: expected full or os", "got \"none\"")]
-    [InlineData("durability = Full", "recoverkv.durability: expected", "got \"Full\"")]
-    [InlineData("chaos = true", "recoverkv.chaos: expected on or off, got \"true\"")]
+    [InlineData("durability = on", "recoverkv.durability: expected", "got \"on\"")]
+    [InlineData("chaos = maybe", "recoverkv.chaos: expected on or off, got \"maybe\"")]
     [InlineData(
         "log-level = LOUD", "recoverkv.log-level: expected", "got \"LOUD\"", "DEBUG, INFO, WARNING, ERROR or OFF")]
     [InlineData("frame-size = 1KiB", "recoverkv.frame-size: expected a size from 64KiB to 64MiB", "got \"1KiB\"")]
     [InlineData(
         "frame-size = 4194304", "recoverkv.frame-size: expected", "got \"4194304\"",
-        "with a unit (B, KiB, MiB or GiB)")]
+        "with a unit such as B, kB, KiB, MB or MiB")]
     [InlineData("frame-size = 1MiB", "recoverkv.limits.value: expected a size from 1B to ", "got \"1MiB\"")]
     [InlineData("limits.value = 3MiB", "recoverkv.limits.value: expected a size from 1B to ", "got \"3MiB\"")]
     [InlineData("limits.value = 0B", "recoverkv.limits.value: expected", "got \"0B\"")]
@@ -278,7 +278,7 @@ public class NodeSettingsSpec
     [InlineData("recoverkv { members = [h:1] }", "Line 1", "a list item that contains ':' must be quoted")]
     [InlineData("recoverkv { data = C:/x }", "Line 1", "quote values that contain ':'")]
     [InlineData("a = ${b", "Line 1", "'}' is missing")]
-    [InlineData("a = ${b}", "The configuration is not valid HOCON", "b")]
+    [InlineData("a = ${b}", "Line 1: b is neither a key of the configuration nor a variable")]
     [InlineData("a = ${a}", "Line 1", "the substitution of a is circular")]
     [InlineData("recoverkv {\n node = ${b}\n}\nb = ${c}\nc = ${b}", "Line 2", "is circular")]
     [InlineData("b = ${c}\nc = ${b}\nd = ${b.x}", "Line 1", "is circular")]
