@@ -73,7 +73,8 @@ internal sealed class HoconShape
         {
             case '\n':
                 _line++;
-                BeginKey();
+                // A value may start on the line after its key.
+                if (_openAssignment is null) BeginKey();
                 break;
             case ',':
                 BeginKey();
@@ -131,9 +132,8 @@ internal sealed class HoconShape
     private void TakeReference()
     {
         var begin = _position;
-        // A value may start on the line after its key.
-        _assigned |= _openAssignment is not null;
-        if (!_assigned && !InList) throw Wrong(_line, "a substitution is allowed only in a value");
+        var continuesValue = _text.AsSpan(0, begin).TrimEnd(" \t") is [.., ']' or '}'];
+        if (!_assigned && !InList && !continuesValue) throw Wrong(_line, "a substitution is allowed only in a value");
         SkipTo("}", wanted: true);
         var inner = _text[(begin + 2)..(_position - 1)];
         var isOptional = inner.StartsWith('?');
@@ -143,7 +143,7 @@ internal sealed class HoconShape
             || target.Any(c => char.IsWhiteSpace(c) || char.IsControl(c) || NotInNames.Contains(c)))
             throw Wrong(_line, "expected a substitution such as ${NAME} or ${?NAME}");
         if (!_references.TryAdd(Here, target, _line)) throw Wrong(_line, "too many substitutions");
-        var entryStart = InList && !_hasValue ? begin : _openAssignment;
+        var entryStart = InList && !_hasValue && !continuesValue ? begin : _openAssignment;
         _substitutions.Add(new Substitution(begin.._position, _line, target, isOptional, entryStart));
         BeginValue();
     }

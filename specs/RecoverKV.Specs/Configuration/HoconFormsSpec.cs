@@ -73,6 +73,7 @@ public sealed class HoconFormsSpec
     [InlineData("${?FORMS_UNSET}\r", "earlier")]
     [InlineData("${?FORMS_UNSET}, chaos = on", "earlier")]
     [InlineData("\n  ${?FORMS_UNSET}", "earlier")]
+    [InlineData("\n  \"a\"${recoverkv.node}", "aa")]
     [InlineData("${?FORMS_UNSET} ${?FORMS_UNSET_TOO}", "earlier")]
     [InlineData("${?FORMS_UNSET}${?FORMS_SET}", "value")]
     [InlineData("\"\"${?FORMS_UNSET}\"b\"", "b")]
