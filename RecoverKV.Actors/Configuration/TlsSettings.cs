@@ -35,9 +35,9 @@ public sealed record TlsSettings
         var settings = new TlsSettings
         {
             On = isGiven && read.Choice("tls.mode", SettingsReader.OnOff),
-            Certificate = FullPath(read.Text("tls.certificate")),
-            Key = FullPath(read.Text("tls.key")),
-            Authority = FullPath(read.Text("tls.authority")),
+            Certificate = read.FullPath("tls.certificate"),
+            Key = read.FullPath("tls.key"),
+            Authority = read.FullPath("tls.authority"),
             ClientsNeedCertificates = read.Choice("tls.client-certificates", new Dictionary<string, bool>
             {
                 ["required"] = true,
@@ -105,6 +105,4 @@ public sealed record TlsSettings
         };
         return InvalidSettingsException.Of($"{Path}.{key}", SettingsReader.Quote(e.Path), e.Message);
     }
-
-    private static string FullPath(string path) => path.Length == 0 ? path : System.IO.Path.GetFullPath(path);
 }

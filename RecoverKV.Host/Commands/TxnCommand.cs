@@ -19,7 +19,7 @@ internal static class TxnCommand
                 var terminal = context.Terminal;
                 using var lines = new InputLines(terminal.Input);
                 var reader = new TransactionReader(
-                    lines, form, terminal.InputIsTerminal ? terminal.Error.WriteLine : null);
+                    lines, form, terminal.InputIsTerminal ? terminal.Error.WriteLine : null, terminal.Error.WriteLine);
                 var transaction = await reader.ReadAsync(cancellation);
                 var result = await client.TransactAsync(transaction, cancellation);
                 Write(terminal, transaction, result, form);

@@ -74,8 +74,8 @@ internal static class HelpTopics
             "recoverkv up --port 5051 --data second --set recoverkv.durability=os"),
         "node" => new(
             """
-            Runs in the foreground and logs to standard error. SIGTERM or SIGINT shuts the node down gracefully. The
-            settings are described in docs/configuration.md.
+            Runs in the foreground and logs to standard error. SIGTERM, SIGINT or SIGHUP shuts the node down gracefully.
+            The settings are described in docs/configuration.md.
             """,
             "recoverkv node --config node1.conf",
             "recoverkv node --config node1.conf --set recoverkv.data=/var/lib/recoverkv"),
@@ -207,7 +207,8 @@ internal static class HelpTopics
 
             If the lock is lost, or its lease cannot be renewed and is about to expire, the program and its children
             receive SIGTERM, then SIGKILL after a tenth of --ttl. A paused process can outlast its lease, so protect
-            external resources with the fencing token.
+            external resources with the fencing token. A signal that ends this command stops the program first; on
+            Linux, even kill -9 does not leave it running.
             """,
             "recoverkv lock nightly -- ./job.sh",
             "recoverkv lock nightly --wait 0 --ttl 30 -- ./job.sh"),

@@ -40,7 +40,7 @@ public sealed class TlsSettingsSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("mode", "yes", "recoverkv.tls.mode: expected on or off, got \"yes\"")]
+    [InlineData("mode", "maybe", "recoverkv.tls.mode: expected on or off, got \"maybe\"")]
     [InlineData(
         "client-certificates", "none",
         "recoverkv.tls.client-certificates: expected required or optional, got \"none\"")]

@@ -181,11 +181,8 @@ public sealed class FoundInputsSpec
     [Theory]
     [InlineData("a = [\"b\", ${?c}\"d\"]")]
     [InlineData("a = [\"b\"${?c}, \"d\"]")]
-    public void A_substitution_in_a_list_stands_alone(string text)
-    {
-        var wrong = Assert.Throws<InvalidSettingsException>(() => NodeSettings.Parse(text));
-        Assert.Contains("an item of its own", wrong.Message, StringComparison.Ordinal);
-    }
+    public void An_optional_substitution_in_a_list_may_stand_beside_a_string(string text) =>
+        Assert.Equal(["b", "d"], NodeSettings.Parse(text).GetStringList("a"));
 
     [Fact]
     public void A_setting_with_a_nul_is_named()
