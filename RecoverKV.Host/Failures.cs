@@ -84,11 +84,10 @@ internal static class Failures
     private static string Place(Exception failure) =>
         failure.StackTrace?.Split('\n', 2)[0].Trim() is { Length: > 0 } first ? $" ({first})" : "";
 
-    /// <summary>A text as a single line, without what would upset a terminal.</summary>
+    /// <summary>A text as a single line, with control characters escaped.</summary>
     public static string OneLine(string text)
     {
         var words = text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var line = string.Join(' ', words);
-        return line.Any(char.IsControl) ? new string([.. line.Select(c => char.IsControl(c) ? '?' : c)]) : line;
+        return ControlCharacters.Escape(string.Join(' ', words));
     }
 }

@@ -10,12 +10,16 @@ internal sealed class Terminal
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
-    /// <summary>On given streams, none of which is a terminal.</summary>
-    public Terminal(Stream input, Stream output, TextWriter error)
+    /// <summary>On given streams. If the output is a terminal, control characters in it are escaped.</summary>
+    public Terminal(Stream input, Stream output, TextWriter error, bool outputIsTerminal = false)
     {
         Input = input;
-        Output = output;
-        Out = new StreamWriter(output, Utf8, leaveOpen: true) { AutoFlush = true };
+        OutputIsTerminal = outputIsTerminal;
+        Output = outputIsTerminal ? new EscapingStream(output) : output;
+        Out = new StreamWriter(Output, Utf8, leaveOpen: true) { AutoFlush = true };
+        // The CR of a Windows line ending would be escaped.
+        if (outputIsTerminal) Out.NewLine = "\n";
+        Screen = outputIsTerminal ? new StreamWriter(output, Utf8, leaveOpen: true) { AutoFlush = true } : Out;
         Error = error;
     }
 
@@ -28,14 +32,17 @@ internal sealed class Terminal
     /// <summary>Standard output, as text.</summary>
     public TextWriter Out { get; }
 
-    /// <summary>Standard error.</summary>
+    /// <summary>Standard output without escaping, for the program's own colors and cursor movements.</summary>
+    public TextWriter Screen { get; }
+
+    /// <summary>Standard error. It is not escaped: pass foreign text through <see cref="Failures.OneLine"/>.</summary>
     public TextWriter Error { get; }
 
     /// <summary>Whether a person types the input.</summary>
     public bool InputIsTerminal { get; private init; }
 
     /// <summary>Whether a person sees the output.</summary>
-    public bool OutputIsTerminal { get; private init; }
+    public bool OutputIsTerminal { get; }
 
     /// <summary>Whether a person sees the errors.</summary>
     public bool ErrorIsTerminal { get; private init; }
@@ -48,7 +55,7 @@ internal sealed class Terminal
         {
             Ansi = OutputIsTerminal ? AnsiSupport.Detect : AnsiSupport.No,
             Interactive = InteractionSupport.No,
-            Out = new AnsiConsoleOutput(Out),
+            Out = new AnsiConsoleOutput(Screen),
         });
         if (!OutputIsTerminal) console.Profile.Width = widthOfFiles;
         return console;
@@ -59,10 +66,10 @@ internal sealed class Terminal
         new(
             new CancellableInput(StandardStream.WasOpen(0) ? Console.OpenStandardInput() : null),
             StandardStream.Output,
-            TextWriter.Synchronized(new StreamWriter(StandardStream.Error, Utf8, leaveOpen: true) { AutoFlush = true }))
+            TextWriter.Synchronized(new StreamWriter(StandardStream.Error, Utf8, leaveOpen: true) { AutoFlush = true }),
+            outputIsTerminal: !Console.IsOutputRedirected)
         {
             InputIsTerminal = !Console.IsInputRedirected,
-            OutputIsTerminal = !Console.IsOutputRedirected,
             ErrorIsTerminal = !Console.IsErrorRedirected,
         };
 }

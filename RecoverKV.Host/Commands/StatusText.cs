@@ -11,6 +11,7 @@ internal static class StatusText
     private static readonly JsonSerializerOptions Indented = new()
     {
         WriteIndented = true,
+        NewLine = "\n",
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
     };
 
@@ -30,7 +31,7 @@ internal static class StatusText
     public static string Table(IReadOnlyList<NodeStatus> nodes)
     {
         var store = StoreOfMost(nodes);
-        List<string[]> rows = [Heading, .. nodes.Select(n => Row(n, store))];
+        List<string[]> rows = [Heading, .. nodes.Select(n => Array.ConvertAll(Row(n, store), Failures.OneLine))];
         var text = new StringBuilder();
         foreach (var row in rows)
         {

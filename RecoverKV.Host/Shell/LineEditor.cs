@@ -48,6 +48,6 @@ internal sealed class LineEditor(Terminal terminal, string prompt, History histo
         var from = Math.Max(0, buffer.Cursor - width);
         var shown = buffer.Text.AsSpan(from, Math.Min(width, buffer.Text.Length - from));
         var column = prompt.Length + buffer.Cursor - from;
-        terminal.Out.Write($"\r{prompt}{shown}\e[K\r\e[{column}C");
+        terminal.Screen.Write($"\r{prompt}{shown}\e[K\r\e[{column}C");
     }
 }

@@ -29,7 +29,7 @@ public sealed class FailuresSpec
             "too many open files: raise the limit of this process (ulimit -n)"
         },
         { new FileNotFoundException("Could not load file or assembly 'System.X'"), 3, Failures.CannotLoad },
-        { new ArgumentException("odd\e[2J"), 3, "unexpected ArgumentException: odd?[2J" },
+        { new ArgumentException("odd\e[2J"), 3, "unexpected ArgumentException: odd\\x1b[2J" },
     };
 
     [Theory]

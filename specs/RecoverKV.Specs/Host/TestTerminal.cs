@@ -9,23 +9,35 @@ internal sealed class TestTerminal : IDisposable
     private readonly MemoryStream _output = new();
     private readonly StringWriter _error = new();
     private readonly MemoryStream _input;
+    private readonly TextWriter _sharedError;
 
-    public TestTerminal(string input = "")
+    public TestTerminal(string input = "", bool outputIsTerminal = false)
     {
         _input = new MemoryStream(Encoding.UTF8.GetBytes(input));
-        Terminal = new Terminal(_input, _output, _error);
+        _sharedError = TextWriter.Synchronized(_error);
+        Terminal = new Terminal(_input, _output, _sharedError, outputIsTerminal);
     }
 
     public Terminal Terminal { get; }
 
     public string Output => Encoding.UTF8.GetString(_output.ToArray());
 
-    public string Error => _error.ToString();
+    public byte[] OutputBytes => _output.ToArray();
+
+    public string Error
+    {
+        get
+        {
+            // A synchronized writer locks itself.
+            lock (_sharedError) return _error.ToString();
+        }
+    }
 
     public void Dispose()
     {
         _input.Dispose();
         _output.Dispose();
+        _sharedError.Dispose();
         _error.Dispose();
     }
 }
