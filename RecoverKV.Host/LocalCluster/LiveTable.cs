@@ -6,52 +6,75 @@ using Spectre.Console.Rendering;
 
 namespace RecoverKV.Host.LocalCluster;
 
-/// <summary>Draws a cluster as a table with the last notices under it.</summary>
+/// <summary>Draws a cluster as a table of at most 80 columns. Each node's note, and the latest notices, follow on
+/// lines of their own.</summary>
 internal static class LiveTable
 {
-    private const string Note = "note";
+    private const int Width = 80;
+    private const string Spacing = "  ";
 
-    private static readonly string[] Columns =
-        ["node", "address", "pid", "mode", "epoch", "uid", "committed", "gap", "sequencer", Note];
+    /// <summary>The columns that are left out, in this order, when the numbers are too long to fit.</summary>
+    private static readonly string[] Dispensable = ["committed", "pid", "port"];
 
     /// <summary>The drawing.</summary>
     public static IRenderable Draw(IReadOnlyList<NodeSnapshot> nodes, IReadOnlyList<string> notices, string footer)
     {
-        var table = new Table().Border(TableBorder.Rounded);
-        foreach (var column in Columns)
+        var columns = Columns(nodes);
+        foreach (var heading in Dispensable)
         {
-            var cell = new TableColumn(column);
-            if (column is "pid" or "epoch" or "uid" or "committed" or "gap") cell.RightAligned();
-            // Where the terminal is narrow, the note gives way.
-            table.AddColumn(column == Note ? cell : cell.NoWrap());
+            if (columns.Sum(c => c.Width + Spacing.Length) - Spacing.Length > Width)
+                columns.RemoveAll(c => c.Heading == heading);
         }
 
-        foreach (var node in nodes) table.AddRow(Row(node));
-        return new Rows([table, .. notices.Select(n => new Text(n, Color.Grey)), new Text(footer)]);
+        var headings = string.Join(Spacing, columns.Select(c => c.Pad(c.Heading)));
+        return new Rows(
+        [
+            new Text(headings, new Style(decoration: Decoration.Bold)),
+            .. nodes.Select((node, row) => Row(columns, row, node.Mode)),
+            .. nodes.Select(Note).OfType<IRenderable>(),
+            .. notices.Select(n => new Text(Failures.OneLine(n), Color.Grey)),
+            new Text(footer),
+        ]);
     }
 
-    private static IEnumerable<IRenderable> Row(NodeSnapshot node)
+    private static List<Column> Columns(IReadOnlyList<NodeSnapshot> nodes)
     {
-        var status = node.Status;
         return
         [
-            new Text(node.Id),
-            new Text(node.Address),
-            new Text(node.Pid == 0 ? "-" : Number(node.Pid)),
-            new Text(StatusText.Name(node.Mode), ModeColor(node.Mode)),
-            Number(status?.Epoch),
-            Number(status?.Uid),
-            Number(status?.CommittedUid),
-            Number(status?.Gap),
-            new Text(status is { IsSequencer: true } ? "sequencer" : ""),
-            // What a node says of itself need be no error: how far it has come with a peer's state, for one.
-            status?.Reason is { } reason ? new Text(reason) : new Text(node.Error ?? "", Color.Red),
+            Words("node", n => n.Id),
+            Words("port", n => n.Address[(n.Address.LastIndexOf(':') + 1)..]),
+            Numbers("pid", n => n.Pid == 0 ? null : n.Pid),
+            Words("mode", n => StatusText.Name(n.Mode)),
+            Numbers("epoch", n => n.Status?.Epoch),
+            Numbers("uid", n => n.Status?.Uid),
+            Numbers("committed", n => n.Status?.CommittedUid),
+            Numbers("gap", n => n.Status?.Gap),
+            Words("role", n => n.Status is { IsSequencer: true } ? "sequencer" : ""),
         ];
+
+        Column Words(string heading, Func<NodeSnapshot, string> cell) => new(heading, [.. nodes.Select(cell)], false);
+
+        Column Numbers(string heading, Func<NodeSnapshot, long?> cell) =>
+            new(heading, [.. nodes.Select(n => cell(n)?.ToString(CultureInfo.InvariantCulture) ?? "-")], true);
     }
 
-    private static Text Number(long? value) => new(value is { } number ? Number(number) : "-");
+    private static Paragraph Row(List<Column> columns, int row, NodeMode mode)
+    {
+        var line = new Paragraph();
+        foreach (var (i, column) in columns.Index())
+        {
+            if (i > 0) line.Append(Spacing);
+            line.Append(column.Pad(column.Cells[row]), column.Heading == "mode" ? ModeColor(mode) : Style.Plain);
+        }
 
-    private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
+        return line;
+    }
+
+    // What a node reports about itself need not be an error. It may be the progress of a state transfer.
+    private static Paragraph? Note(NodeSnapshot node) => (node.Status?.Reason ?? node.Error) is { Length: > 0 } note
+        ? new Paragraph($"{node.Id}: ")
+            .Append(Failures.OneLine(note), node.Status?.Reason is null ? new Style(Color.Red) : Style.Plain)
+        : null;
 
     private static Style ModeColor(NodeMode mode) => mode switch
     {
@@ -60,4 +83,11 @@ internal static class LiveTable
         NodeMode.Zombie => Color.Yellow,
         _ => Color.Red,
     };
+
+    private sealed record Column(string Heading, string[] Cells, bool IsNumeric)
+    {
+        public int Width => Cells.Append(Heading).Max(cell => cell.Length);
+
+        public string Pad(string cell) => IsNumeric ? cell.PadLeft(Width) : cell.PadRight(Width);
+    }
 }
