@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using System.CommandLine.Parsing;
-using System.Globalization;
 using RecoverKV.Host.Bench;
 using RecoverKV.Host.Commands;
 using RecoverKV.Host.Help;
@@ -22,10 +20,16 @@ internal static class Cli
     /// <summary>Runs the program with these arguments and returns its exit code.</summary>
     public static Task<int> RunAsync(string[] args, Terminal terminal)
     {
-        if (args is not ["node", ..]) return InvokeAsync(NewProgram(terminal), args, terminal, CancellationToken.None);
-        // All others are of no use to it, and would take a twentieth of a second of its start.
-        var root = NewRoot(HelpTopics.Introduction);
-        root.Add(NodeCommand.Create(terminal));
+        // Start-up time matters most to these commands, so they do not build the whole tree.
+        var only = args switch
+        {
+            ["node", ..] => NodeCommand.Create(terminal),
+            ["get", ..] => GetCommand.Create(new CommandContext(terminal)),
+            ["put", ..] => PutCommand.Create(new CommandContext(terminal)),
+            _ => null,
+        };
+        var root = only is null ? NewProgram(terminal) : NewRoot(HelpTopics.Introduction);
+        if (only is not null) root.Add(only);
         return InvokeAsync(root, args, terminal, CancellationToken.None);
     }
 
@@ -45,6 +49,8 @@ internal static class Cli
         root.Add(UpCommand.Create(terminal));
         root.Add(CheckCommand.Create(terminal));
         root.Add(CertsCommand.Create(terminal));
+        root.Add(HelpCommand.Create(terminal));
+        root.Add(CompletionCommand.Create(terminal));
         root.SetAction((_, cancellation) => root.Parse(["up"], Parsing).InvokeAsync(Quiet(terminal), cancellation));
         return root;
     }
@@ -81,27 +87,16 @@ internal static class Cli
         }
     }
 
-    /// <summary>Parses the words of a command.</summary>
-    /// <exception cref="UsageException">They are none, and why.</exception>
+    /// <summary>Parses a command line.</summary>
+    /// <exception cref="UsageException">It is invalid.</exception>
     public static ParseResult Parse(Command root, IReadOnlyList<string> args)
     {
-        var parsed = root.Parse(args, Parsing);
-        if (parsed.Action is ParseErrorAction)
-            throw new UsageException($"{parsed.Errors[0].Message} (see --help)");
-        return UnknownOption(parsed) is { } word
-            ? throw new UsageException(
-                $"unknown option {Failures.OneLine(word)}; put -- before a key or value that starts with a dash (see "
-                + "--help)")
+        var parsed = root.Parse(CommandTree.CommandFirst(root, args), Parsing);
+        // An unknown option comes first, because it is usually the cause of the other errors.
+        if (parsed.Action is not ShowHelpAction) CommandTree.CheckOptions(parsed);
+        return parsed.Action is ParseErrorAction
+            ? throw new UsageException($"{parsed.Errors[0].Message} (see --help)")
             : parsed;
-    }
-
-    // Where a word is wanted, the parser takes an option that it does not know for one.
-    private static string? UnknownOption(ParseResult parsed)
-    {
-        var words = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens).ToList();
-        var literal = parsed.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count();
-        return words.SkipLast(literal).Select(t => t.Value).FirstOrDefault(w => w.Length > 1 && w[0] == '-'
-            && !double.TryParse(w, NumberStyles.Float, CultureInfo.InvariantCulture, out _));
     }
 
     private static InvocationConfiguration Quiet(Terminal terminal) => new()

@@ -45,7 +45,7 @@ internal sealed record BenchSettings
 /// <summary>The options that all benchmarks take.</summary>
 internal sealed class BenchOptions
 {
-    private readonly Option<string> _contact = CommandContext.NewContactOption(
+    private readonly Option<string> _contact = Contacts.NewOption(
         "Measure the running cluster with these nodes. Default: $RECOVERKV_CONTACT, or else a temporary three-node "
         + "cluster.");
 
@@ -68,13 +68,14 @@ internal sealed class BenchOptions
 
     private readonly Option<string[]> _settings = SettingsOption.Create();
 
-    private readonly Option<double> _warmUp = Arguments.Real(
-        "--warmup", 10, 0, 3600, "SECONDS", "How long to warm up, on separate keys, before measuring.");
+    private readonly Option<double> _warmUp = Arguments.Seconds(
+        "--warmup", 10, "How long to warm up, on separate keys, before measuring.", min: 0, max: 3600);
 
     private readonly Option<string> _json = Arguments.NeverEmpty(new Option<string>("--json")
     {
-        Description = "Write the report as JSON to FILE. With -, print it instead of the table.",
+        Description = "Write the report as JSON to FILE. With - or without FILE, print it instead of the table.",
         HelpName = "FILE|-",
+        Arity = ArgumentArity.ZeroOrOne,
     });
 
     private readonly Option<string> _html = Arguments.NeverEmpty(new Option<string>("--html")
@@ -114,7 +115,7 @@ internal sealed class BenchOptions
     /// <exception cref="UsageException">They contradict each other, or a file cannot be written.</exception>
     public BenchSettings Read(ParseResult parsed, string? own = null)
     {
-        var contact = CommandContext.GivenContact(parsed, _contact);
+        var contact = Contacts.Given(parsed, _contact, _tls);
         var settings = parsed.GetValue(_settings) ?? [];
         var durability = parsed.GetValue(_durability);
         if (contact is not null && own is not null)
@@ -127,7 +128,8 @@ internal sealed class BenchOptions
                 "--durability, --data, --tls and --set apply only to a temporary cluster; omit --contact and unset "
                 + "RECOVERKV_CONTACT");
         if (durability is not null) settings = [.. settings, $"recoverkv.durability={durability}"];
-        var (json, html) = (parsed.GetValue(_json), parsed.GetValue(_html));
+        var json = parsed.GetResult(_json) is { Implicit: false } ? parsed.GetValue(_json) ?? "-" : null;
+        var html = parsed.GetValue(_html);
         if (json is not null and not "-") CheckWritable("--json", json);
         if (html is not null) CheckWritable("--html", html);
         return new BenchSettings

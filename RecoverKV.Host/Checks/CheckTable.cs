@@ -19,7 +19,7 @@ internal static class CheckTable
         {
             table.AddRow(
                 new Text((i + 1).ToString(CultureInfo.InvariantCulture)), new Text(result.Name),
-                new Text(Name(result.Verdict), Color(result.Verdict)), new Text(result.Seen));
+                new Text(Name(result.Verdict), Color(result.Verdict)), new Text(Failures.OneLine(result.Seen)));
         }
 
         console.Write(table);

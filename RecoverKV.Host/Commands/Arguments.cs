@@ -7,8 +7,12 @@ namespace RecoverKV.Host.Commands;
 /// <summary>Arguments and options that several commands take.</summary>
 internal static class Arguments
 {
+    /// <summary>The name of a duration in help pages.</summary>
+    public const string Duration = "DURATION";
+
     /// <summary>A key.</summary>
-    public static Argument<string> Key()
+    /// <param name="mayBeEmpty">Whether the command checks for an empty key itself.</param>
+    public static Argument<string> Key(bool mayBeEmpty = false)
     {
         var argument = new Argument<string>("KEY")
         {
@@ -16,7 +20,7 @@ internal static class Arguments
         };
         argument.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<string>() is "") result.AddError("the key must not be empty");
+            if (!mayBeEmpty && result.GetValueOrDefault<string>() is "") result.AddError("the key must not be empty");
         });
         return argument;
     }
@@ -65,30 +69,42 @@ internal static class Arguments
         return option;
     }
 
-    /// <summary>A number of seconds, a thousandth at least.</summary>
-    public static Option<double> Seconds(string name, double defaultValue, string description)
+    /// <summary>A duration, in seconds.</summary>
+    public static Option<double> Seconds(
+        string name, double defaultValue, string description, double min = 0.001, double max = Day)
     {
-        const double day = 86_400;
-        var option = Parsed<double>(name, description, "SECONDS", "a number of seconds from 0.001 to 86400",
-            text => RealOf(text, 0.001, day));
+        var option = Parsed<double>(
+            name, description, Duration, DurationText(min, max), text => Durations.Parse(text, min, max));
         option.DefaultValueFactory = _ => defaultValue;
         return option;
     }
 
-    /// <summary>How long to wait, or not at all.</summary>
-    public static Option<double> Wait(string description) => Parsed<double>(
-        "--wait", description, "SECONDS", "a non-negative number of seconds", text => RealOf(text, 0, 1e9));
+    /// <summary>How long to wait, in seconds; may be 0.</summary>
+    public static Option<double> Wait(string description) =>
+        Parsed<double>("--wait", description, Duration, DurationText(0, 1e9), text => Durations.Parse(text, 0, 1e9));
 
-    /// <summary>For how long something lives by itself; 0 if it is not said.</summary>
+    /// <summary>A time to live, in seconds; 0 if it is not given.</summary>
     public static Option<double> TimeToLive(string description) =>
-        Parsed<double>("--ttl", description, "SECONDS", TimeToLiveText, TimeToLiveOf);
+        Parsed<double>("--ttl", description, Duration, TimeToLiveText, TimeToLiveOf);
 
-    /// <summary>The same as a word of its own.</summary>
-    public static Argument<double> TimeToLive() => new("SECONDS")
+    /// <summary>The same as an argument.</summary>
+    public static Argument<double> TimeToLive() => new(Duration)
     {
-        Description = "The time to live (TTL) of the lease, in seconds.",
-        CustomParser = result => Parse(result, "SECONDS", TimeToLiveText, TimeToLiveOf),
+        Description = "The time to live (TTL) of the lease.",
+        CustomParser = result => Parse(result, Duration, TimeToLiveText, TimeToLiveOf),
     };
+
+    /// <summary>A whole number of days, with or without a unit.</summary>
+    public static Option<int> Days(string name, int defaultValue, int max, string description)
+    {
+        var option = Parsed<int>(name, description, "N", $"a whole number of days from 1 to {max}", text =>
+            (RealOf(text, 1, max) ?? Durations.WithUnits(text) / Day) is >= 1 and var days
+            && days <= max && double.IsInteger(days)
+                ? (int)days
+                : null);
+        option.DefaultValueFactory = _ => defaultValue;
+        return option;
+    }
 
     /// <summary>A number within bounds, not necessarily a whole one.</summary>
     public static Option<double> Real(
@@ -155,11 +171,16 @@ internal static class Arguments
     public static bool IsBehindDashes(ParseResult parsed, Token word) =>
         parsed.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Any(t => ReferenceEquals(t, word));
 
-    private const string TimeToLiveText = "a number of seconds from 0.001 to 9000000000";
+    private const double Day = 86_400;
+    private const string DurationExamples = "a duration such as 30, 500ms or 1h30m";
+    private const string TimeToLiveText = $"{DurationExamples}, from 0.001 to 9000000000 seconds";
     private const string RevisionText = "a revision (a positive integer)";
     private const string LeaseText = "a lease ID (a positive decimal integer)";
 
-    private static double? TimeToLiveOf(string text) => RealOf(text, 0.001, 9e9);
+    private static double? TimeToLiveOf(string text) => Durations.Parse(text, 0.001, 9e9);
+
+    private static string DurationText(double min, double max) =>
+        $"{DurationExamples}, from {min.ToString(CultureInfo.InvariantCulture)} to {(long)max} seconds";
 
     private static double? RealOf(string text, double min, double max) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
@@ -44,7 +45,9 @@ internal static class BackupCommands
                         cancellation);
                     File.Move(partial, name, overwrite: false);
                     DurableFiles.FlushFolder(Path.GetDirectoryName(name)!);
-                    context.Terminal.Out.WriteLine($"{name}: {Describe(info)}, {new FileInfo(name).Length} bytes");
+                    JsonOutput.Print(
+                        context.Terminal, parsed, $"{name}: {Describe(info)}, {new FileInfo(name).Length} bytes",
+                        json => WriteFile(json, name, info));
                     return ExitCode.Done;
                 }
                 catch (Exception e) when (e is BadBackupException or IOException or UnauthorizedAccessException
@@ -61,6 +64,7 @@ internal static class BackupCommands
             timeout: 30);
         command.Add(file);
         command.Add(node);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 
@@ -68,11 +72,12 @@ internal static class BackupCommands
     {
         var file = FileArgument("The backup file.");
         var command = new Command(
-            "verify", "Check the integrity of a backup file") { file };
+            "verify", "Check the integrity of a backup file") { file, JsonOutput.NewOption() };
         command.SetAction(parsed => Run(() =>
         {
             var name = parsed.GetRequiredValue(file);
-            terminal.Out.WriteLine($"{name}: {Describe(Backup.Verify(name))}");
+            var info = Backup.Verify(name);
+            JsonOutput.Print(terminal, parsed, $"{name}: {Describe(info)}", json => WriteFile(json, name, info));
         }));
         return command;
     }
@@ -97,10 +102,17 @@ internal static class BackupCommands
             var bump = bumpRevision.ValueOf(parsed);
             var target = Path.GetFullPath(parsed.GetRequiredValue(folder));
             var (info, cluster) = Backup.Restore(parsed.GetRequiredValue(file), target, names, bump);
+            BumpRevisionOption.Report(terminal, info, bump);
+            if (JsonOutput.IsRequested(parsed))
+            {
+                JsonOutput.Write(terminal, json => WriteNewCluster(json, target, info, cluster, names));
+                return;
+            }
+
             terminal.Out.WriteLine($"{target}: {Describe(info)}");
             terminal.Out.WriteLine($"restored as a new store, {cluster:D}, of {string.Join(", ", names)}");
-            BumpRevisionOption.Report(terminal, info, bump);
         }));
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 
@@ -173,6 +185,33 @@ internal static class BackupCommands
         CultureInfo.InvariantCulture,
         $"{info.Totals.Keys} keys of store {info.Cluster:D} at uid {info.At}, "
         + $"revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}");
+
+    /// <summary>Writes the JSON fields of a cluster that was created from a backup.</summary>
+    public static void WriteNewCluster(
+        Utf8JsonWriter json, string directory, BackupInfo source, Guid cluster, IEnumerable<string> nodes)
+    {
+        json.WriteString("directory", directory);
+        json.WriteString("store", cluster);
+        json.WriteStrings("nodes", nodes);
+        json.WriteStartObject("source");
+        WriteContents(json, source);
+        json.WriteEndObject();
+    }
+
+    private static void WriteFile(Utf8JsonWriter json, string file, BackupInfo info)
+    {
+        json.WriteString("file", file);
+        json.WriteNumber("bytes", new FileInfo(file).Length);
+        WriteContents(json, info);
+    }
+
+    private static void WriteContents(Utf8JsonWriter json, BackupInfo info)
+    {
+        json.WriteString("store", info.Cluster);
+        json.WriteNumber("keys", info.Totals.Keys);
+        json.WritePosition(info.At.Value, info.Totals.Revision);
+        json.WriteString("digest", info.Totals.Digest.ToString("x16", CultureInfo.InvariantCulture));
+    }
 
     private static async Task<BackupInfo> TakeAsync(
         Terminal terminal, RecoverKvClient client, string? node, string path, CancellationToken cancellation)

@@ -19,12 +19,14 @@ internal static class CasCommand
                 {
                     var result = await client.CompareAndSetAsync(
                         key, value, expected, returnPrevious: true, cancellation);
-                    if (result.Applied)
+                    JsonOutput.Print(context.Terminal, parsed, result.Applied ? $"uid {result.Uid}" : null, json =>
                     {
-                        context.Terminal.Out.WriteLine($"uid {result.Uid}");
-                        return ExitCode.Done;
-                    }
-
+                        json.WriteBoolean("succeeded", result.Applied);
+                        if (result.Applied) json.WritePosition(result.Uid, result.Revision);
+                        else if (result.PreviousOmitted) json.WriteBoolean("omitted", true);
+                        else if (result.Previous is [{ } current, ..]) json.WriteNumber("currentUid", current.Uid);
+                    });
+                    if (result.Applied) return ExitCode.Done;
                     var now = result.PreviousOmitted ? "has a different uid"
                         : result.Previous is [{ } version, ..] ? $"has uid {version.Uid}" : "is absent";
                     context.Terminal.Error.WriteLine($"recoverkv: condition failed: the key {now}");
@@ -34,6 +36,7 @@ internal static class CasCommand
         words = Words.KeyAndValue(command);
         command.Add(uid);
         command.Add(absent);
+        command.Add(JsonOutput.NewOption());
         command.Validators.Add(result =>
         {
             if (result.GetResult(uid) is null == result.GetResult(absent) is null)

@@ -27,11 +27,11 @@ internal static class CertsCommand
             Description = "Create a client certificate with this name. Can be repeated.",
             HelpName = "NAME",
         };
-        var days = Arguments.Number("--days", 365, 1, 3650, "The validity period of the certificates, in days.");
+        var days = Arguments.Days("--days", 365, 3650, "The validity period of the certificates, in days.");
         var command = new Command("certs",
             "Create a CA and TLS certificates for nodes and clients")
         {
-            folder, nodes, clients, days,
+            folder, nodes, clients, days, JsonOutput.NewOption(),
         };
         command.SetAction(parsed =>
         {
@@ -53,20 +53,28 @@ internal static class CertsCommand
             foreach (var node in hosts)
             {
                 made.MakeNode(node.Key, node, parsed.GetValue(days));
-                terminal.Out.WriteLine($"{made.Certificate(node.Key)}");
+                Print(terminal, parsed, "node", node.Key, made.Certificate(node.Key));
             }
 
             foreach (var name in names)
             {
                 made.MakeClient(name, parsed.GetValue(days));
-                terminal.Out.WriteLine($"{made.Certificate(name)}");
+                Print(terminal, parsed, "client", name, made.Certificate(name));
             }
 
-            terminal.Out.WriteLine(made.Authority);
+            Print(terminal, parsed, "ca", "authority", made.Authority);
             return ExitCode.Done;
         });
         return command;
     }
+
+    private static void Print(Terminal terminal, ParseResult parsed, string role, string name, string file) =>
+        JsonOutput.Print(terminal, parsed, file, json =>
+        {
+            json.WriteString("role", role);
+            json.WriteString("name", name);
+            json.WriteString("file", file);
+        });
 
     private static (string Node, string Host) Parse(string text)
     {

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using System.Text.Json;
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Host.Checks;
+using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Commands;
 
@@ -25,13 +27,13 @@ internal static class CheckCommand
             HelpName = "HOST:PORT,...",
             DefaultValueFactory = _ => DefaultServers,
         };
-        var contact = CommandContext.NewContactOption(
+        var contact = Contacts.NewOption(
             "Use the native protocol with these nodes instead of gRPC. The nodes must run with recoverkv.chaos = on.");
         var timeout = Arguments.Seconds("--timeout", 60, "How long to wait for all nodes to become ALIVE.");
         var command = new Command(
             "check", "Run ten acceptance checks (kills and partitions nodes)")
         {
-            grpc, servers, contact, timeout,
+            grpc, servers, contact, timeout, JsonOutput.NewOption(),
         };
         var tls = new TlsArguments(command);
         command.Validators.Add(result =>
@@ -44,26 +46,39 @@ internal static class CheckCommand
         {
             using var interrupt = new InterruptSource();
             var patience = TimeSpan.FromSeconds(parsed.GetValue(timeout));
-            await using ICheckedStore store = parsed.GetResult(contact) is { Implicit: false } given
-                ? await NativeStore.OpenAsync(
-                    CommandContext.ParseContact(given.GetValueOrDefault<string>(), "--contact"),
-                    tls.Read(parsed), interrupt.Token)
+            bool HasTls() => tls.Read(parsed, ofNodes: false) is not null;
+            await using ICheckedStore store = parsed.GetResult(contact) is { Implicit: false }
+                ? await NativeStore.OpenAsync(Contacts.Given(parsed, contact, tls)!, tls.Read(parsed), interrupt.Token)
                 : await OpenAsync(
-                    CommandContext.ParseContact(parsed.GetRequiredValue(grpc), "--grpc")[0],
+                    Contacts.Parse(parsed.GetRequiredValue(grpc), "--grpc", HasTls, GrpcOptions.DefaultPort)[0],
                     tls.Read(parsed, ofNodes: false),
-                    CommandContext.ParseContact(parsed.GetRequiredValue(servers), "--servers"),
+                    Contacts.Parse(parsed.GetRequiredValue(servers), "--servers", HasTls, GrpcOptions.DefaultPort + 1),
                     patience, interrupt.Token);
             var number = 0;
             var results = await new CheckRun(store, patience, interrupt.Token).RunAsync(result =>
             {
                 // The table comes at the end; who waits at a terminal sees how far it is.
-                if (terminal.ErrorIsTerminal) terminal.Error.WriteLine($"{++number}. {result.Name}: {result.Seen}");
+                if (terminal.ErrorIsTerminal)
+                    terminal.Error.WriteLine($"{++number}. {result.Name}: {Failures.OneLine(result.Seen)}");
             });
-            CheckTable.Write(terminal, results);
+            if (JsonOutput.IsRequested(parsed)) WriteJson(terminal, results);
+            else CheckTable.Write(terminal, results);
             return results.Any(r => r.Verdict == Verdict.Failed) ? ExitCode.Negative : ExitCode.Done;
         });
         return command;
     }
+
+    private static void WriteJson(Terminal terminal, IReadOnlyList<CheckResult> results) =>
+        JsonOutput.Write(terminal, json =>
+        {
+            json.WriteBoolean("succeeded", results.All(r => r.Verdict != Verdict.Failed));
+            json.WriteObjects("checks", results, result =>
+            {
+                json.WriteString("name", result.Name);
+                json.WriteString("result", JsonNamingPolicy.CamelCase.ConvertName(result.Verdict.ToString()));
+                json.WriteString("details", result.Seen);
+            });
+        });
 
     private static async Task<GrpcStore> OpenAsync(
         string grpc, TlsOptions? tls, IReadOnlyList<string> servers, TimeSpan patience, CancellationToken interrupt)

@@ -25,11 +25,16 @@ internal static class CheckpointCommand
                 {
                     try
                     {
-                        context.Terminal.Out.WriteLine($"{name}: {await client.CheckpointAsync(name, cancellation)}");
+                        var message = await client.CheckpointAsync(name, cancellation);
+                        JsonOutput.Print(context.Terminal, parsed, Failures.OneLine($"{name}: {message}"), json =>
+                        {
+                            json.WriteString("node", name);
+                            json.WriteString("message", message);
+                        });
                     }
                     catch (NotDoneException e) when (nodes.Length > 1)
                     {
-                        context.Terminal.Error.WriteLine($"recoverkv: not applied: {e.Message}");
+                        context.Terminal.Error.WriteLine($"recoverkv: not applied: {Failures.OneLine(e.Message)}");
                         code = ExitCode.NotDone;
                     }
                 }
@@ -37,6 +42,7 @@ internal static class CheckpointCommand
                 return code;
             });
         command.Add(node);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using RecoverKV.Client;
-using RecoverKV.Client.Connection;
 
 namespace RecoverKV.Host.Commands;
 
@@ -11,9 +10,6 @@ internal delegate Task<int> StoreCall(RecoverKvClient client, CancellationToken 
 /// own open client; elsewhere each opens one from the options that it was called with.</summary>
 internal sealed class CommandContext
 {
-    private const string ContactVariable = "RECOVERKV_CONTACT";
-    internal const string DefaultContact = "127.0.0.1:4051,127.0.0.1:4052,127.0.0.1:4053";
-
     private readonly RecoverKvClient? _shared;
 
     /// <summary>Each command opens a client of its own.</summary>
@@ -29,7 +25,9 @@ internal sealed class CommandContext
     public Stream? FreeInput => _shared is null ? Terminal.Input : null;
 
     /// <summary>The nodes to ask first.</summary>
-    public Option<string> Contact { get; } = ContactOption();
+    public Option<string> Contact { get; } = Contacts.NewOption(
+        $"The nodes to connect to; the rest are discovered. Default: ${Contacts.Variable}, or else "
+        + $"{Contacts.Default}.");
 
     /// <summary>A command that talks to the store.</summary>
     public Command NewCommand(
@@ -62,58 +60,26 @@ internal sealed class CommandContext
         command.SetAction(async (parsed, cancellation) =>
         {
             var run = read(parsed);
-            await using var client = await ConnectAsync(
-                parsed, parsed.GetValue(seconds), tls.Read(parsed), cancellation);
+            await using var client = await ConnectAsync(parsed, parsed.GetValue(seconds), tls, cancellation);
             return await run(client, cancellation);
         });
         return command;
     }
 
-    /// <summary>Reads HOST:PORT[,HOST:PORT...].</summary>
-    /// <exception cref="UsageException">It is something else.</exception>
-    public static IReadOnlyList<string> ParseContact(string text, string origin)
+    private async Task<RecoverKvClient> ConnectAsync(
+        ParseResult parsed, double seconds, TlsArguments tls, CancellationToken cancellation)
     {
-        var points = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (points.Length == 0) throw new UsageException($"{origin}: expected HOST:PORT[,HOST:PORT...]");
-        try
-        {
-            // What the client takes, and nothing else.
-            ContactPoint.ParseAll(points);
-            return points;
-        }
-        catch (ArgumentException e)
-        {
-            throw new UsageException($"{origin}: {e.Message}");
-        }
-    }
-
-    /// <summary>An option that names nodes.</summary>
-    public static Option<string> NewContactOption(string description) => new("--contact", "-c")
-    {
-        Description = description,
-        HelpName = "HOST:PORT,...",
-    };
-
-    /// <summary>The nodes that the option, or else the environment, names; null if neither does.</summary>
-    /// <exception cref="UsageException">They are no nodes.</exception>
-    public static IReadOnlyList<string>? GivenContact(ParseResult parsed, Option<string> option)
-    {
-        if (parsed.GetResult(option) is { Implicit: false } given)
-            return ParseContact(given.GetValueOrDefault<string>(), "--contact");
-        return Environment.GetEnvironmentVariable(ContactVariable) is { Length: > 0 } text
-            ? ParseContact(text, $"the environment variable {ContactVariable}")
-            : null;
-    }
-
-    private Task<RecoverKvClient> ConnectAsync(
-        ParseResult parsed, double seconds, TlsOptions? tls, CancellationToken cancellation)
-    {
-        var contact = GivenContact(parsed, Contact) ?? ParseContact(DefaultContact, "the default");
         var timeout = TimeSpan.FromSeconds(seconds);
-        var options = new RecoverKvClientOptions { Deadline = timeout, ConnectTimeout = timeout, Tls = tls };
-        return RecoverKvClient.ConnectAsync(contact, options, cancellation);
+        var options = new RecoverKvClientOptions
+        {
+            Deadline = timeout,
+            ConnectTimeout = timeout,
+            Tls = tls.Read(parsed),
+        };
+        var contact = Contacts.Given(parsed, Contact, tls) ?? Contacts.Default.Split(',');
+        var connecting = RecoverKvClient.ConnectAsync(contact, options, cancellation);
+        if (await Task.WhenAny(connecting, Task.Delay(StartupHint.Delay, CancellationToken.None)) != connecting)
+            StartupHint.Show(Terminal, contact, timeout);
+        return await connecting;
     }
-
-    private static Option<string> ContactOption() => NewContactOption(
-        $"The nodes to connect to; the rest are discovered. Default: ${ContactVariable}, or else {DefaultContact}.");
 }

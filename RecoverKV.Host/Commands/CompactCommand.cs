@@ -11,9 +11,12 @@ internal static class CompactCommand
             async (parsed, client, cancellation) =>
             {
                 await client.CompactAsync(parsed.GetValue(revision), cancellation);
+                JsonOutput.Print(
+                    context.Terminal, parsed, null, json => json.WriteNumber("revision", parsed.GetValue(revision)));
                 return ExitCode.Done;
             });
         command.Add(revision);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 }

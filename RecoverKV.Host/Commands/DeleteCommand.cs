@@ -1,3 +1,4 @@
+using System.CommandLine;
 using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
@@ -16,8 +17,8 @@ internal static class DeleteCommand
             return async (client, cancellation) =>
             {
                 var isDone = parsed.GetValue(prefix)
-                    ? await DeletePrefixAsync(context.Terminal, client, key, cancellation)
-                    : await DeleteAsync(context.Terminal, client, key, words.FormOf(parsed), cancellation);
+                    ? await DeletePrefixAsync(context.Terminal, parsed, client, key, cancellation)
+                    : await DeleteAsync(context.Terminal, parsed, client, key, words.FormOf(parsed), cancellation);
                 if (isDone) return ExitCode.Done;
                 context.Terminal.Error.WriteLine($"recoverkv: absent: {words.Name(parsed)}");
                 return ExitCode.Negative;
@@ -26,32 +27,37 @@ internal static class DeleteCommand
         command.Aliases.Add("del");
         words = Words.Key(command);
         command.Add(prefix);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 
     private static async Task<bool> DeleteAsync(
-        Terminal terminal, RecoverKvClient client, Key key, ByteForm form, CancellationToken cancellation)
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, Key key, ByteForm form,
+        CancellationToken cancellation)
     {
         var result = await client.DeleteAsync(key, returnPrevious: true, cancellation);
         if (!result.PreviousOmitted && result.Previous is not [{ }, ..]) return false;
-        VersionOutput.WriteWritten(terminal, result, form);
+        if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(terminal, result, form, isDelete: true);
+        else VersionOutput.WriteWritten(terminal, result, form);
         return true;
     }
 
     private static async Task<bool> DeletePrefixAsync(
-        Terminal terminal, RecoverKvClient client, Key prefix, CancellationToken cancellation)
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, Key prefix, CancellationToken cancellation)
     {
         var result = await client.Transaction().Then(Operation.Delete(KeyRange.Prefix(prefix)))
             .CommitAsync(cancellation);
-        if (result.IsOmitted)
-        {
+        long? count = result.IsOmitted ? null : result.Outcomes[0].Count;
+        if (count == 0) return false;
+        if (count is null)
             terminal.Error.WriteLine(
                 "recoverkv: the keys were deleted, but their number is unknown because the original response was lost");
-            return true;
-        }
-
-        var count = result.Outcomes[0].Count;
-        if (count > 0) terminal.Out.WriteLine($"deleted {count}");
-        return count > 0;
+        JsonOutput.Print(terminal, parsed, count is null ? null : $"deleted {count}", json =>
+        {
+            if (count is { } known) json.WriteNumber("deleted", known);
+            json.WritePosition(result.Uid, result.Revision);
+            if (result.IsOmitted) json.WriteBoolean("omitted", true);
+        });
+        return true;
     }
 }

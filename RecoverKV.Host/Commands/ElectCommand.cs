@@ -5,7 +5,7 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>elect NAME VALUE [--ttl SECONDS] [--wait SECONDS] [-- PROGRAM ARGS...]</c> and
+/// <summary><c>elect NAME VALUE [--ttl DURATION] [--wait DURATION] [-- PROGRAM ARGS...]</c> and
 /// <c>elect NAME --observe</c></summary>
 internal static class ElectCommand
 {
@@ -37,7 +37,7 @@ internal static class ElectCommand
                     return holding.HasProgram(parsed)
                         ? throw new UsageException("elect: --observe cannot be used with a program")
                         : (client, _) => Following.RunAsync(
-                            interrupt => ObserveAsync(context.Terminal.Output, client, election, interrupt));
+                            interrupt => ObserveAsync(context.Terminal, parsed, client, election, interrupt));
                 }
 
                 return holding.Read(
@@ -50,23 +50,35 @@ internal static class ElectCommand
         command.Add(name);
         command.Add(value);
         command.Add(observe);
+        command.Add(JsonOutput.NewOption());
         holding = new Holding(context, command);
         return command;
     }
 
     private static async Task ObserveAsync(
-        Stream output, RecoverKvClient client, string election, CancellationToken interrupt)
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, string election, CancellationToken interrupt)
     {
         await foreach (var leader in client.ObserveAsync(election, interrupt))
         {
+            if (JsonOutput.IsRequested(parsed))
+            {
+                JsonOutput.Write(terminal, json =>
+                {
+                    json.WriteNumber("token", leader.CreateRevision);
+                    json.WriteBytes("key", leader.Key.Bytes, ByteForm.Text);
+                    json.WriteBytes("value", leader.Value, ByteForm.Text);
+                });
+                continue;
+            }
+
             var token = leader.CreateRevision.ToString(CultureInfo.InvariantCulture);
             byte[] line =
             [
                 .. Encoding.ASCII.GetBytes(token), (byte)' ',
                 .. ByteForm.Text.PrintInLine(leader.Value.Span), (byte)'\n',
             ];
-            await output.WriteAsync(line, CancellationToken.None);
-            await output.FlushAsync(CancellationToken.None);
+            await terminal.Output.WriteAsync(line, CancellationToken.None);
+            await terminal.Output.FlushAsync(CancellationToken.None);
         }
     }
 }

@@ -61,7 +61,7 @@ internal sealed class Holding
             await using (held.End)
             {
                 if (program is not null) return await RunAsync(program, held, what, options, interrupt.Token);
-                _context.Terminal.Out.WriteLine($"{held.Token} {held.Key}");
+                LockCommand.Print(_context.Terminal, parsed, held);
                 using var end = CancellationTokenSource.CreateLinkedTokenSource(interrupt.Token, held.Lost);
                 await EndOf(end.Token);
                 return interrupt.Token.IsCancellationRequested

@@ -14,12 +14,13 @@ internal static class IncrCommand
                 return async (client, cancellation) =>
                 {
                     var sum = await client.IncrementAsync(key, parsed.GetValue(by), cancellation);
-                    context.Terminal.Out.WriteLine($"{sum}");
+                    JsonOutput.Print(context.Terminal, parsed, $"{sum}", json => json.WriteNumber("sum", sum));
                     return ExitCode.Done;
                 };
             });
         words = Words.Key(command);
         command.Add(by);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 }

@@ -4,7 +4,7 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>When a key that is put ends by itself: <c>--lease ID</c>, <c>--ttl SECONDS</c> or
+/// <summary>When a key that is put ends by itself: <c>--lease ID</c>, <c>--ttl DURATION</c> or
 /// <c>--keep-lease</c>.</summary>
 internal sealed class KeyLifeOptions
 {

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Globalization;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -10,11 +11,15 @@ internal static class LeaseCommands
     private static readonly TimeSpan Again = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestPause = TimeSpan.FromHours(1);
 
-    public static Command Create(CommandContext context) => new("lease",
-        "Manage leases, which delete their keys when they expire")
+    public static Command Create(CommandContext context)
     {
-        Grant(context), Revoke(context), KeepAlive(context), List(context), Show(context),
-    };
+        var lease = new Command("lease", "Manage leases, which delete their keys when they expire")
+        {
+            Grant(context), Revoke(context), KeepAlive(context), List(context), Show(context),
+        };
+        foreach (var command in lease.Subcommands) command.Add(JsonOutput.NewOption());
+        return lease;
+    }
 
     private static Command Grant(CommandContext context)
     {
@@ -27,7 +32,11 @@ internal static class LeaseCommands
                 var lease = await client.GrantLeaseAsync(
                     TimeSpan.FromSeconds(parsed.GetValue(timeToLive)), parsed.GetValue(id), keepAlive: false,
                     cancellation);
-                context.Terminal.Out.WriteLine($"{lease.Id}");
+                JsonOutput.Print(context.Terminal, parsed, $"{lease.Id}", json =>
+                {
+                    json.WriteNumber("lease", lease.Id);
+                    json.WriteNumber("ttl", parsed.GetValue(timeToLive));
+                });
                 return ExitCode.Done;
             });
         command.Add(timeToLive);
@@ -44,6 +53,8 @@ internal static class LeaseCommands
                 try
                 {
                     await client.RevokeLeaseAsync(parsed.GetValue(id), cancellation);
+                    JsonOutput.Print(
+                        context.Terminal, parsed, null, json => json.WriteNumber("lease", parsed.GetValue(id)));
                     return ExitCode.Done;
                 }
                 catch (LeaseUnknownException)
@@ -64,7 +75,13 @@ internal static class LeaseCommands
             {
                 var lease = parsed.GetValue(id);
                 if (parsed.GetValue(once))
-                    return Tell(context.Terminal, lease, await client.KeepAliveAsync(lease, cancellation));
+                {
+                    if (await client.KeepAliveAsync(lease, cancellation) is not { } state)
+                        return Absent(context.Terminal, lease);
+                    Write(context.Terminal, parsed, state);
+                    return ExitCode.Done;
+                }
+
                 using var interrupt = new InterruptSource();
                 try
                 {
@@ -83,9 +100,9 @@ internal static class LeaseCommands
 
     private static Command List(CommandContext context) => context.NewCommand(
         "list", "List all leases",
-        async (_, client, cancellation) =>
+        async (parsed, client, cancellation) =>
         {
-            foreach (var state in await client.ListLeasesAsync(cancellation)) Write(context.Terminal, state);
+            foreach (var state in await client.ListLeasesAsync(cancellation)) Write(context.Terminal, parsed, state);
             return ExitCode.Done;
         });
 
@@ -98,14 +115,12 @@ internal static class LeaseCommands
             async (parsed, client, cancellation) =>
             {
                 var state = await client.GetLeaseAsync(parsed.GetValue(id), cancellation);
-                var code = Tell(context.Terminal, parsed.GetValue(id), state);
-                if (state is null || !parsed.GetValue(keys)) return code;
-                foreach (var key in state.Keys)
-                    VersionOutput.WriteValue(context.Terminal, key.Bytes.Span, bytes.Read(parsed));
-                if (state.MoreKeys)
+                if (state is null) return Absent(context.Terminal, parsed.GetValue(id));
+                Write(context.Terminal, parsed, state, parsed.GetValue(keys) ? bytes.Read(parsed) : null);
+                if (parsed.GetValue(keys) && state.MoreKeys)
                     context.Terminal.Error.WriteLine(
                         "recoverkv: the list is incomplete: the lease has more keys than fit in one response");
-                return code;
+                return ExitCode.Done;
             });
         command.Add(id);
         command.Add(keys);
@@ -135,20 +150,33 @@ internal static class LeaseCommands
         }
     }
 
-    private static int Tell(Terminal terminal, long lease, LeaseState? state)
-    {
-        if (state is null) return Absent(terminal, lease);
-        Write(terminal, state);
-        return ExitCode.Done;
-    }
-
     private static int Absent(Terminal terminal, long lease)
     {
         terminal.Error.WriteLine($"recoverkv: absent: lease {lease}");
         return ExitCode.Negative;
     }
 
-    private static void Write(Terminal terminal, LeaseState state) => terminal.Out.WriteLine(string.Create(
-        CultureInfo.InvariantCulture,
-        $"{state.Lease} ttl {state.TimeToLive / 1000.0:0.###} left {state.Left / 1000.0:0.###}"));
+    /// <summary>Prints a lease, and its keys if a form is given for them.</summary>
+    private static void Write(Terminal terminal, ParseResult parsed, LeaseState state, ByteForm? keys = null)
+    {
+        var (timeToLive, left) = (state.TimeToLive / 1000.0, state.Left / 1000.0);
+        if (JsonOutput.IsRequested(parsed))
+        {
+            JsonOutput.Write(terminal, json =>
+            {
+                json.WriteNumber("lease", state.Lease);
+                json.WriteNumber("ttl", timeToLive);
+                json.WriteNumber("left", left);
+                if (keys is null) return;
+                json.WriteObjects("items", state.Keys, key => json.WriteBytes("key", key.Bytes, keys.Value));
+                json.WriteBoolean("more", state.MoreKeys);
+            });
+            return;
+        }
+
+        terminal.Out.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"{state.Lease} ttl {timeToLive:0.###} left {left:0.###}"));
+        if (keys is null) return;
+        foreach (var key in state.Keys) VersionOutput.WriteLine(terminal, key.Bytes.Span, keys.Value);
+    }
 }

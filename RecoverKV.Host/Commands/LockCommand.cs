@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>lock NAME [--ttl SECONDS] [--wait SECONDS] [-- PROGRAM ARGS...]</c></summary>
+/// <summary><c>lock NAME [--ttl DURATION] [--wait DURATION] [-- PROGRAM ARGS...]</c></summary>
 internal static class LockCommand
 {
     public static Command Create(CommandContext context)
@@ -25,7 +25,16 @@ internal static class LockCommand
             });
         });
         command.Add(name);
+        command.Add(JsonOutput.NewOption());
         holding = new Holding(context, command);
         return command;
     }
+
+    /// <summary>Prints the fencing token and the key of a lock or leadership that was acquired.</summary>
+    public static void Print(Terminal terminal, ParseResult parsed, Held held) =>
+        JsonOutput.Print(terminal, parsed, $"{held.Token} {held.Key}", json =>
+        {
+            json.WriteNumber("token", held.Token);
+            json.WriteString("key", held.Key);
+        });
 }

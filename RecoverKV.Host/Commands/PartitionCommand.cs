@@ -26,12 +26,15 @@ internal static class PartitionCommand
                 IReadOnlyList<string>? nodes = parsed.GetValue(off) ? null : Names(parsed.GetValue(reachable));
                 await client.PartitionAsync(
                     parsed.GetRequiredValue(node), nodes, parsed.GetValue(healOnly), cancellation);
+                JsonOutput.Print(
+                    context.Terminal, parsed, null, json => json.WriteString("node", parsed.GetValue(node)));
                 return ExitCode.Done;
             });
         command.Add(node);
         command.Add(reachable);
         command.Add(healOnly);
         command.Add(off);
+        command.Add(JsonOutput.NewOption());
         command.Validators.Add(result =>
         {
             if (result.GetResult(off) is not null && result.GetResult(reachable) is not null)

@@ -1,6 +1,6 @@
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>put KEY VALUE|-|--file FILE [--lease ID|--ttl SECONDS|--keep-lease] [--hex|--base64]</c></summary>
+/// <summary><c>put KEY VALUE|-|--file FILE [--lease ID|--ttl DURATION|--keep-lease] [--hex|--base64]</c></summary>
 internal static class PutCommand
 {
     public static Command Create(CommandContext context)
@@ -17,12 +17,15 @@ internal static class PutCommand
                 var result = options is null
                     ? await client.PutAsync(key, value, returnPrevious: true, cancellation)
                     : await client.PutAsync(key, value, options with { ReturnPrevious = true }, cancellation);
-                VersionOutput.WriteWritten(context.Terminal, result, words.FormOf(parsed));
+                var form = words.FormOf(parsed);
+                if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(context.Terminal, result, form);
+                else VersionOutput.WriteWritten(context.Terminal, result, form);
                 return ExitCode.Done;
             };
         });
         words = Words.KeyAndValue(command);
         life = new KeyLifeOptions(command);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 }

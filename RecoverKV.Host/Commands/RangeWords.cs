@@ -25,6 +25,7 @@ internal sealed class RangeWords
         command.Add(Prefix);
         command.Add(_from);
         command.Add(_to);
+        command.Add(Arguments.Flag("--prefix", "Accepted as in etcdctl. It has no effect: PREFIX is always a prefix."));
     }
 
     /// <summary>What the keys begin with.</summary>

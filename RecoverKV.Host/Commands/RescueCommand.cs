@@ -34,7 +34,9 @@ internal static class RescueCommand
             string[] paths = [.. parsed.GetRequiredValue(folders).Select(Folder)];
             if (paths.Distinct().Count() < paths.Length)
                 throw new UsageException("DIR: the same directory is listed more than once");
-            var (made, lines) = (Folder(parsed.GetRequiredValue(target)), terminal.Out);
+            using var report = new StringWriter();
+            var made = Folder(parsed.GetRequiredValue(target));
+            var lines = JsonOutput.IsRequested(parsed) ? report : terminal.Out;
             if (paths.FirstOrDefault(p => IsWithin(made, p)) is { } within)
                 throw new UsageException(
                     $"OUT: {made} is inside the source directory {within}; choose a location outside it");
@@ -43,7 +45,14 @@ internal static class RescueCommand
             lines.WriteLine(
                 $"rescued from {rescued.From} as a new store, {rescued.Cluster:D}, of {string.Join(", ", names)}");
             BumpRevisionOption.Report(terminal, rescued.Backup, bump);
+            JsonOutput.Print(terminal, parsed, null, json =>
+            {
+                BackupCommands.WriteNewCluster(json, made, rescued.Backup, rescued.Cluster, names);
+                json.WriteString("from", rescued.From);
+                json.WriteStrings("report", report.ToString().TrimEnd().Split(report.NewLine));
+            });
         }));
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 

@@ -7,7 +7,7 @@ using RecoverKV.Host.Records;
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>scan [PREFIX] [--from KEY] [--to KEY] [--after KEY] [--revision N] [--limit N] [--reverse]
-/// [--count|--keys] [--hex|--base64] [--stale] [--format F]</c></summary>
+/// [--count|--keys] [--hex|--base64] [--stale] [--format F|--json]</c></summary>
 internal static class ScanCommand
 {
     public static Command Create(CommandContext context)
@@ -23,6 +23,7 @@ internal static class ScanCommand
         var count = Arguments.Flag("--count", "Print only the number of keys.");
         var stale = Arguments.Stale();
         var format = FormatOption.Create();
+        var json = JsonOutput.NewOption();
         var command = context.NewCommand(
             "scan", "List the keys and values in a range", parsed =>
             {
@@ -39,25 +40,26 @@ internal static class ScanCommand
                 {
                     return async (client, cancellation) =>
                     {
-                        context.Terminal.Out.WriteLine($"{await CountAsync(client, options, cancellation)}");
+                        var found = await CountAsync(client, options, cancellation);
+                        JsonOutput.Print(context.Terminal, parsed, $"{found}", o => o.WriteNumber("count", found));
                         return ExitCode.Done;
                     };
                 }
 
-                // Where reserved keys may stand between, nobody knows how many more are to be read.
-                var most = parsed.GetValue(limit);
-                if (most < long.MaxValue && ReservedKeys.In(options.Range) is null)
-                    options = options with { Limit = most };
-                var chosen = parsed.GetValue(keys) ? null : RecordFormat.Choose(parsed.GetValue(format), null);
+                var isJson = parsed.GetValue(json);
+                var chosen = parsed.GetValue(keys)
+                    ? null
+                    : RecordFormat.Choose(isJson ? "ndjson" : parsed.GetValue(format), null);
                 return (client, cancellation) => PrintAsync(
-                    context.Terminal, ReservedKeys.LeaveOut(client.ScanAsync(options, cancellation), most), chosen,
-                    form);
+                    context.Terminal, ItemsAsync(client, options, parsed.GetValue(limit), cancellation), chosen, form,
+                    isJson);
             });
         range = new RangeWords(command, "Print");
         foreach (var option in new Option[] { after, revision, limit, reverse, keys, count }) command.Add(option);
         bytes = new ByteFormOptions(command, "PREFIX, range bounds and printed keys and values");
         command.Add(stale);
         command.Add(format);
+        command.Add(json);
         command.Validators.Add(result =>
         {
             if (result.GetValue(count)
@@ -66,8 +68,19 @@ internal static class ScanCommand
                 result.AddError("scan: --count cannot be used with --after, --limit, --reverse, --keys or --format");
             if (result.GetValue(keys) && result.GetResult(format) is { Implicit: false })
                 result.AddError("scan: --keys and --format cannot be used together");
+            if (result.GetValue(json) && result.GetResult(format) is { Implicit: false })
+                result.AddError("scan: --json and --format cannot be used together");
         });
         return command;
+    }
+
+    /// <summary>At most <paramref name="limit"/> items of a scan, without the reserved keys.</summary>
+    public static IAsyncEnumerable<ScanItem> ItemsAsync(
+        RecoverKvClient client, ScanOptions options, long limit, CancellationToken cancellation)
+    {
+        // The nodes would count reserved keys toward the limit.
+        if (limit < long.MaxValue && ReservedKeys.In(options.Range) is null) options = options with { Limit = limit };
+        return ReservedKeys.LeaveOut(client.ScanAsync(options, cancellation), limit);
     }
 
     private static async Task<long> CountAsync(
@@ -84,13 +97,20 @@ internal static class ScanCommand
     /// <param name="items">What is printed.</param>
     /// <param name="format">Null for keys only.</param>
     /// <param name="form">The form of keys and values.</param>
+    /// <param name="isJson">Whether keys alone are printed as JSON.</param>
     private static async Task<int> PrintAsync(
-        Terminal terminal, IAsyncEnumerable<ScanItem> items, RecordFormat? format, ByteForm form)
+        Terminal terminal, IAsyncEnumerable<ScanItem> items, RecordFormat? format, ByteForm form, bool isJson)
     {
         string? Write(ScanItem item, IBufferWriter<byte> output)
         {
             var key = form.Print(item.Key.Bytes.Span);
             if (format is not null) return format.Write(key, form.Print(item.Version.Value.Span), output);
+            if (isJson)
+            {
+                JsonOutput.Write(output, json => json.WriteBytes("key", item.Key.Bytes, form));
+                return null;
+            }
+
             if (key.Contains((byte)'\n')) return "contains a newline; use --hex";
             output.Write(key);
             output.Write("\n"u8);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Host.Help;
 using RecoverKV.Host.Shell;
 
 namespace RecoverKV.Host.Commands;
@@ -16,6 +17,7 @@ internal static class ShellCommand
                 + "are literal, and double quotes accept the escapes \\n, \\t, \\\" and \\\\. Type \"exit\" to quit.",
                 isShell: true);
             foreach (var command in ClientCommands.All(new CommandContext(terminal, client))) root.Add(command);
+            root.Add(HelpCommand.Create(terminal, isShell: true));
             var interpreter = new Interpreter(terminal, async words =>
             {
                 using var interrupt = new InterruptSource();

@@ -16,10 +16,13 @@ internal static class StopCommand
             async (parsed, client, cancellation) =>
             {
                 await client.StopNodeAsync(parsed.GetRequiredValue(node), !parsed.GetValue(unclean), cancellation);
+                JsonOutput.Print(
+                    context.Terminal, parsed, null, json => json.WriteString("node", parsed.GetValue(node)));
                 return ExitCode.Done;
             });
         command.Add(node);
         command.Add(unclean);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 }

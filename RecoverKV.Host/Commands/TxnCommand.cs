@@ -19,17 +19,42 @@ internal static class TxnCommand
                 var terminal = context.Terminal;
                 using var lines = new InputLines(terminal.Input);
                 var reader = new TransactionReader(
-                    lines, form, terminal.InputIsTerminal ? terminal.Error.WriteLine : null, terminal.Error.WriteLine);
+                    lines, form, terminal.InputIsTerminal ? t => terminal.Error.WriteLine(Failures.OneLine(t)) : null,
+                    terminal.Error.WriteLine);
                 var transaction = await reader.ReadAsync(cancellation);
                 var result = await client.TransactAsync(transaction, cancellation);
-                Write(terminal, transaction, result, form);
+                var requests = result.Succeeded ? transaction.Then : transaction.Else;
+                if (JsonOutput.IsRequested(parsed)) WriteJson(terminal, requests, result, form);
+                else Write(terminal, requests, result, form);
                 return result.Succeeded ? ExitCode.Done : ExitCode.Negative;
             });
         bytes = new ByteFormOptions(command, "keys and values, in both input and output");
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 
-    private static void Write(Terminal terminal, Transaction transaction, TransactionResult result, ByteForm form)
+    private static void WriteJson(
+        Terminal terminal, IEnumerable<TransactionOperation> requests, TransactionResult result, ByteForm form) =>
+        JsonOutput.Write(terminal, json =>
+        {
+            json.WriteBoolean("succeeded", result.Succeeded);
+            json.WritePosition(result.Uid, result.Revision);
+            if (result.IsOmitted) json.WriteBoolean("omitted", true);
+            json.WriteObjects("responses", requests.Zip(result.Outcomes), response =>
+            {
+                var (request, outcome) = response;
+                var query = (request as TransactionOperation.Read)?.Query;
+                var isPut = request is TransactionOperation.Put;
+                json.WriteString("request", isPut ? "put" : query is null ? "delete" : "get");
+                if (!isPut) json.WriteNumber("count", outcome.Count);
+                var withValues = query is not { KeysOnly: true };
+                json.WriteObjects("items", outcome.Items, item => json.WriteItem(item, form, withValues));
+                json.WriteBoolean("more", outcome.More);
+            });
+        });
+
+    private static void Write(
+        Terminal terminal, IEnumerable<TransactionOperation> requests, TransactionResult result, ByteForm form)
     {
         terminal.Out.WriteLine(result.Succeeded ? "SUCCESS" : "FAILURE");
         if (result.IsOmitted)
@@ -39,7 +64,6 @@ internal static class TxnCommand
             return;
         }
 
-        var requests = result.Succeeded ? transaction.Then : transaction.Else;
         foreach (var (request, outcome) in requests.Zip(result.Outcomes))
         {
             terminal.Out.WriteLine();
@@ -48,8 +72,8 @@ internal static class TxnCommand
             else if (query is null or { CountOnly: true }) terminal.Out.WriteLine($"{outcome.Count}");
             foreach (var item in outcome.Items)
             {
-                VersionOutput.WriteValue(terminal, item.Key.Bytes.Span, form);
-                if (query is not { KeysOnly: true }) VersionOutput.WriteValue(terminal, item.Value.Span, form);
+                VersionOutput.WriteLine(terminal, item.Key.Bytes.Span, form);
+                if (query is not { KeysOnly: true }) VersionOutput.WriteLine(terminal, item.Value.Span, form);
             }
 
             var wanted = request is TransactionOperation.Put ? 1

@@ -9,7 +9,7 @@ namespace RecoverKV.Host.Commands;
 internal static class UpCommand
 {
     /// <summary>The gRPC endpoint of the original has 50050 and above; these are far from them.</summary>
-    private const int DefaultPort = 4051;
+    private const int DefaultPort = Contacts.DefaultPort;
 
     public static Command Create(Terminal terminal)
     {

@@ -2,10 +2,10 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>How values are printed: in their form, with a newline after.</summary>
+/// <summary>Prints keys, values and the results of writes.</summary>
 internal static class VersionOutput
 {
-    /// <summary>A value alone.</summary>
+    /// <summary>Prints a value that stands alone, and so may span several lines.</summary>
     public static void WriteValue(Terminal terminal, ReadOnlySpan<byte> value, ByteForm form)
     {
         terminal.Output.Write(form.Print(value));
@@ -13,16 +13,43 @@ internal static class VersionOutput
         terminal.Output.Flush();
     }
 
-    /// <summary>What a write of one key did: its uid, and the version before it if there was one.</summary>
+    /// <summary>Prints a key or value among other lines.</summary>
+    public static void WriteLine(Terminal terminal, ReadOnlySpan<byte> bytes, ByteForm form) =>
+        WriteValue(terminal, AsLine(terminal, bytes, form), ByteForm.Text);
+
+    /// <summary>A key or value for a line among others. On a terminal its newlines are escaped, so that it cannot
+    /// imitate those lines.</summary>
+    public static ReadOnlySpan<byte> AsLine(Terminal terminal, ReadOnlySpan<byte> bytes, ByteForm form) =>
+        terminal.OutputIsTerminal ? form.PrintInLine(bytes) : form.Print(bytes);
+
+    /// <summary>Prints the uid of a write of one key, and the previous value if there was one.</summary>
     public static void WriteWritten(Terminal terminal, WriteResult result, ByteForm form)
     {
         terminal.Out.WriteLine($"uid {result.Uid}");
+        ReportOmitted(terminal, result);
+        if (result.Previous is not [{ } previous, ..]) return;
+        terminal.Out.Write("old ");
+        WriteLine(terminal, previous.Value.Span, form);
+    }
+
+    /// <summary>Prints the same as JSON.</summary>
+    public static void WriteWrittenJson(Terminal terminal, WriteResult result, ByteForm form, bool isDelete = false)
+    {
+        JsonOutput.Write(terminal, json =>
+        {
+            if (isDelete && !result.PreviousOmitted) json.WriteNumber("deleted", 1);
+            json.WritePosition(result.Uid, result.Revision);
+            if (result.PreviousOmitted) json.WriteBoolean("omitted", true);
+            if (result.Previous is [{ } previous, ..]) json.WriteBytes("previous", previous.Value, form);
+        });
+        ReportOmitted(terminal, result);
+    }
+
+    private static void ReportOmitted(Terminal terminal, WriteResult result)
+    {
         if (result.PreviousOmitted)
             terminal.Error.WriteLine(
                 "recoverkv: the write was applied, but the previous value is unknown because the original response was "
                 + "lost");
-        if (result.Previous is not [{ } previous, ..]) return;
-        terminal.Out.Write("old ");
-        WriteValue(terminal, previous.Value.Span, form);
     }
 }

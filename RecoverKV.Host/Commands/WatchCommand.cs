@@ -4,7 +4,7 @@ using RecoverKV.Client;
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>watch [PREFIX|--only KEY|--from KEY --to KEY] [--revision N] [--previous] [--no-puts|--no-deletes]
-/// [--limit N] [--format text|ndjson] [--hex|--base64] [-- PROGRAM ARGS...]</c></summary>
+/// [--limit N] [--format text|ndjson|--json] [--hex|--base64] [-- PROGRAM ARGS...]</c></summary>
 internal static class WatchCommand
 {
     public static Command Create(CommandContext context)
@@ -15,6 +15,7 @@ internal static class WatchCommand
         var only = RangeWords.KeyOption("--only", "Watch only this key.");
         var revision = Arguments.Revision("Start at this revision (inclusive). Default: only new changes.");
         var previous = Arguments.Flag("--previous", "Also print the previous value, on a separate \"old\" line.");
+        previous.Aliases.Add("--prev-kv");
         var noPuts = Arguments.Flag("--no-puts", "Report only deletes.");
         var noDeletes = Arguments.Flag("--no-deletes", "Report only puts.");
         var limit = Arguments.Limit("Exit after N events.");
@@ -26,6 +27,7 @@ internal static class WatchCommand
             DefaultValueFactory = _ => "text",
         };
         format.AcceptOnlyFromAmong("text", "ndjson");
+        var json = JsonOutput.NewOption();
         var exec = new Option<string?>("--exec")
         {
             HelpName = "COMMAND",
@@ -57,16 +59,16 @@ internal static class WatchCommand
                     run = new ChildProgram(OperatingSystem.IsWindows() ? ["cmd", "/c", line] : ["sh", "-c", line]);
                 }
 
-                var json = parsed.GetValue(format) == "ndjson";
+                var isJson = parsed.GetValue(json) || parsed.GetValue(format) == "ndjson";
                 return UnreachableWarning.Around(context.Terminal, (client, _) => Following.RunAsync(
                     interrupt => TellAsync(
                         client.WatchAsync(keys, options, interrupt), parsed.GetValue(limit),
                         run is null
-                            ? new EventPrinter(context.Terminal.Output, form, json, interrupt).PrintAsync
+                            ? new EventPrinter(context.Terminal.Output, form, isJson, interrupt).PrintAsync
                             : new EventProgram(run, form, interrupt).RunAsync), prints: run is null));
             });
         range = new RangeWords(command, "Watch");
-        foreach (var option in new Option[] { only, revision, previous, noPuts, noDeletes, limit, format, exec })
+        foreach (var option in new Option[] { only, revision, previous, noPuts, noDeletes, limit, format, json, exec })
             command.Add(option);
         bytes = new ByteFormOptions(command, "PREFIX, key options and reported keys and values");
         program = new ProgramWords(
@@ -79,6 +81,8 @@ internal static class WatchCommand
         {
             if (result.GetValue(noPuts) && result.GetValue(noDeletes))
                 result.AddError("watch: --no-puts and --no-deletes cannot be used together");
+            if (result.GetValue(json) && result.GetResult(format) is { Implicit: false })
+                result.AddError("watch: --json and --format cannot be used together");
         });
         return command;
     }

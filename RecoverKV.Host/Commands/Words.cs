@@ -10,13 +10,14 @@ internal sealed class Words
     /// <summary>No value is larger; the store's own limit is below it, and is told by the store.</summary>
     private const int MostBytes = 64 * 1024 * 1024;
 
-    private readonly Argument<string> _key = Arguments.Key();
+    private readonly Argument<string> _key;
     private readonly ByteFormOptions _form;
     private readonly Argument<string>? _value;
     private readonly Option<string>? _file;
 
-    private Words(Command command, bool hasValue)
+    private Words(Command command, bool hasValue, bool mayBeEmpty = false)
     {
+        _key = Arguments.Key(mayBeEmpty);
         command.Add(_key);
         if (hasValue)
         {
@@ -46,7 +47,7 @@ internal sealed class Words
     }
 
     /// <summary>Adds KEY and its form to a command.</summary>
-    public static Words Key(Command command) => new(command, hasValue: false);
+    public static Words Key(Command command, bool mayBeEmpty = false) => new(command, hasValue: false, mayBeEmpty);
 
     /// <summary>Adds KEY, VALUE, <c>--file</c> and their form to a command.</summary>
     public static Words KeyAndValue(Command command) => new(command, hasValue: true);

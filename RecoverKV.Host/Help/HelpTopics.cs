@@ -17,6 +17,9 @@ internal static class HelpTopics
         + "One node, the sequencer (leader), orders all writes, and the cluster stays available while a majority of "
         + "its nodes is up.";
 
+    /// <summary>The note on the pages of commands that take a duration.</summary>
+    public const string Durations = "A DURATION is a number of seconds, or has units: 500ms, 30s, 5m, 1h30m, 7d.";
+
     /// <summary>All top-level commands, in the order in which they are listed.</summary>
     public static IReadOnlyList<CommandGroup> Groups =>
     [
@@ -26,6 +29,7 @@ internal static class HelpTopics
         new("Import and export", "load", "dump"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "restore", "rescue"),
         new("Test and benchmark", "bench", "check", "stop", "partition"),
+        new("Get help", "help", "completion"),
     ];
 
     /// <summary>The examples in the program's help.</summary>
@@ -97,17 +101,18 @@ internal static class HelpTopics
             previous value if there was one.
             """,
             "recoverkv put greeting hello",
-            "recoverkv put service/web1 10.0.0.7:80 --ttl 30",
+            "recoverkv put service/web1 10.0.0.7:80 --ttl 30s",
             "recoverkv put config/app --file app.json"),
         "get" => new(
             """
             Prints the value followed by a newline, or exits with code 1 if the key does not exist. Reads are
-            linearizable by default: they see every write that has been acknowledged.
+            linearizable by default: they see every write that has been acknowledged. On a terminal, control characters
+            are shown as escapes such as \x1b; pipes and files get the exact bytes.
 
             Every write that changes something creates a new revision. Recent revisions stay readable; see `compact`.
             """,
             "recoverkv get greeting",
-            "recoverkv get greeting --with-uid",
+            "recoverkv get --prefix config/",
             "recoverkv get greeting --revision 18"),
         "delete" => new(
             """
@@ -169,14 +174,14 @@ internal static class HelpTopics
             A lease has a time to live (TTL) and expires unless it is renewed. Attach keys to it with `put --lease ID`.
             They are deleted when the lease expires or is revoked. Lease IDs are decimal numbers.
             """,
-            "recoverkv lease grant 30 --id 7",
+            "recoverkv lease grant 30s --id 7",
             "recoverkv put service/web1 10.0.0.7:80 --lease 7",
             "recoverkv lease keep-alive 7"),
         "lease grant" => new(
             """
-            The lease expires after SECONDS unless it is renewed with `lease keep-alive`.
+            The lease expires after DURATION unless it is renewed with `lease keep-alive`.
             """,
-            "recoverkv lease grant 30"),
+            "recoverkv lease grant 30s"),
         "lease revoke" => new(
             """
             Exits with code 1 if the lease does not exist.
@@ -211,7 +216,7 @@ internal static class HelpTopics
             Linux, even kill -9 does not leave it running.
             """,
             "recoverkv lock nightly -- ./job.sh",
-            "recoverkv lock nightly --wait 0 --ttl 30 -- ./job.sh"),
+            "recoverkv lock nightly --wait 0 --ttl 30s -- ./job.sh"),
         "elect" => new(
             """
             Elects a leader among your own processes; this is unrelated to the cluster's sequencer. Candidates become
@@ -373,6 +378,21 @@ internal static class HelpTopics
             "recoverkv partition node1",
             "recoverkv partition node1 --reachable node2",
             "recoverkv partition node1 --off"),
+        "help" => new(
+            """
+            Prints the same page as `COMMAND --help`.
+            """,
+            "recoverkv help put",
+            "recoverkv help lease grant"),
+        "completion" => new(
+            """
+            The script completes commands, options and the values of options. To load it in every shell, add this line
+            to ~/.bashrc, or with "zsh" to ~/.zshrc after compinit:
+
+              source <(recoverkv completion bash)
+            """,
+            "recoverkv completion bash > /etc/bash_completion.d/recoverkv",
+            "recoverkv completion zsh > /usr/local/share/zsh/site-functions/_recoverkv"),
         _ => null,
     };
 }

@@ -15,17 +15,25 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
     /// <summary>Help is shown even if required arguments are missing.</summary>
     public override bool ClearsParseErrors => true;
 
+    /// <summary>Whether this is the help of the shell.</summary>
+    public bool IsShell => isShell;
+
     private string Prefix => isShell ? "" : Program;
 
     /// <inheritdoc/>
     public override int Invoke(ParseResult parseResult)
     {
+        parseResult.InvocationConfiguration.Output.Write(PageOf(parseResult.CommandResult.Command));
+        return ExitCode.Done;
+    }
+
+    /// <summary>The help page of a command.</summary>
+    public string PageOf(Command command)
+    {
         var page = new HelpWriter();
-        var command = parseResult.CommandResult.Command;
         if (command is RootCommand) WriteOverview(page, command);
         else WriteCommand(page, command);
-        parseResult.InvocationConfiguration.Output.Write(page.ToString());
-        return ExitCode.Done;
+        return page.ToString();
     }
 
     /// <summary>The name of a command after those of its parents, such as "lease grant".</summary>
@@ -47,22 +55,26 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
         if (!isShell)
         {
             page.Lines("Examples", HelpTopics.Examples);
-            page.Table("Connection options (after the command)", OptionColumn,
+            page.Table("Connection options (before or after the command)", OptionColumn,
             [
-                ("-c, --contact HOST:PORT,...", "The nodes to connect to. The default matches `up`: "
-                    + $"{CommandContext.DefaultContact}."),
-                ("--timeout SECONDS", "The time limit for each request."),
+                ("-c, --contact HOST[:PORT],...", "The nodes to connect to; --endpoints is an alias. The default "
+                    + $"matches `up`: {Contacts.Default}."),
+                ("--timeout DURATION", "The time limit for each request."),
                 ("--cacert FILE", "Use TLS, with this CA certificate."),
                 ("--cert FILE", "The client certificate."),
                 ("--key FILE", "The client's private key."),
             ]);
             page.Table("Other options", OptionColumn,
-                [("-h, --help", "Show help."), ("--version", "Show the version.")]);
+            [
+                ("--json", "Print the result of a command as JSON."),
+                ("-h, --help", "Show help."),
+                ("--version", "Show the version."),
+            ]);
             page.Table("Environment variables", OptionColumn, HelpTopics.Variables);
             page.Table("Exit codes", ExitCodeColumn, [.. HelpTopics.ExitCodes.Select(e => ($"{e.Code}", e.Meaning))]);
         }
 
-        page.Paragraphs($"Run `{Prefix}COMMAND --help` for the options and examples of a command.");
+        page.Paragraphs($"Run `{Prefix}help COMMAND` for the options and examples of a command.");
     }
 
     private void WriteCommand(HelpWriter page, Command command)
@@ -81,6 +93,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
         ]);
         page.Table("Options", OptionColumn, Rows(options.Where(o => !IsForConnection(o))));
         page.Table("Connection options", OptionColumn, Rows(options.Where(IsForConnection)));
+        if (options.Exists(o => o.HelpName == Arguments.Duration)) page.Paragraphs(HelpTopics.Durations);
         var examples = topic?.Examples ?? [];
         // The shell has no pipes.
         page.Lines("Examples", isShell
@@ -102,8 +115,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
         }
     }
 
-    private static bool IsForConnection(Option option) =>
-        option.Name is "--contact" or "--timeout" or "--cacert" or "--cert" or "--key";
+    private static bool IsForConnection(Option option) => CommandTree.ConnectionOptions.Contains(option.Name);
 
     private static List<(string, string)> Rows(IEnumerable<Command> commands) =>
         [.. commands.Where(c => !c.Hidden).Select(c => (c.Name, c.Description ?? ""))];
@@ -113,7 +125,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
 
     private static string LabelOf(Option option)
     {
-        var names = string.Join(", ", option.Aliases.Prepend(option.Name).OrderBy(name => name.Length > 2));
+        var names = string.Join(", ", CommandTree.NamesOf(option).OrderBy(name => name.Length > 2));
         if (option.ValueType == typeof(bool)) return names;
         return option.Arity.MinimumNumberOfValues == 0 && option.Arity.MaximumNumberOfValues == 1
             ? $"{names} [{option.HelpName}]"

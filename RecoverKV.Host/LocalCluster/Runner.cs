@@ -140,7 +140,7 @@ internal sealed class Runner
     }
 
     private Spectre.Console.Rendering.IRenderable Draw() => LiveTable.Draw(
-        Snapshot(), Notices(), "Press Ctrl-C to stop all nodes. In another terminal, try: recoverkv put KEY VALUE");
+        Snapshot(), Notices(), "Ctrl-C stops all nodes. In another terminal, try: recoverkv put KEY VALUE");
 
     /// <summary>Waits for the next refresh; false once interrupted.</summary>
     private static async Task<bool> IntervalAsync(TimeSpan interval, CancellationToken interrupt)

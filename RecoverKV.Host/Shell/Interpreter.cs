@@ -14,7 +14,7 @@ internal sealed class Interpreter(Terminal terminal, Func<IReadOnlyList<string>,
     /// <summary>Says why a line is not run.</summary>
     public void Refuse(string why)
     {
-        terminal.Error.WriteLine($"recoverkv: {why}");
+        terminal.Error.WriteLine($"recoverkv: {Failures.OneLine(why)}");
         ExitCode = Host.ExitCode.Usage;
     }
 
@@ -34,7 +34,7 @@ internal sealed class Interpreter(Terminal terminal, Func<IReadOnlyList<string>,
 
         if (words is []) return true;
         if (words is ["exit" or "quit"]) return false;
-        Last = await run(words is ["help"] ? ["--help"] : words);
+        Last = await run(words);
         if (Last != Host.ExitCode.Done) ExitCode = Last;
         return true;
     }

@@ -8,6 +8,7 @@ internal static class ReportOutput
     private static readonly JsonSerializerOptions JsonOptions = new()
     {
         WriteIndented = true,
+        NewLine = "\n",
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
@@ -20,7 +21,8 @@ internal static class ReportOutput
         if (html is not null) File.WriteAllText(html, ReportHtml.Page(report));
         if (json == "-") terminal.Out.WriteLine(Json(report));
         else ReportTable.Write(terminal, report);
-        if (Complaint(report) is { } complaint) terminal.Error.WriteLine($"{Failures.Prefix}{complaint}");
+        if (Complaint(report) is { } complaint)
+            terminal.Error.WriteLine($"{Failures.Prefix}{Failures.OneLine(complaint)}");
         if (!report.Check.Holds) return ExitCode.Negative;
         return report.Errors > 0 ? ExitCode.NotDone : ExitCode.Done;
     }
@@ -31,7 +33,7 @@ internal static class ReportOutput
     private static string? Complaint(Report report)
     {
         var check = report.Check;
-        if (check.Wrong > 0) return Failures.OneLine($"{check.Wrong} reads were wrong: {check.AWrong}");
+        if (check.Wrong > 0) return $"{check.Wrong} reads were wrong: {check.AWrong}";
         if (!check.Holds) return $"{check.Acknowledged - check.ReadBack} acknowledged writes could not be read back";
         return report.Errors > 0
             ? $"{report.Errors} requests failed, "

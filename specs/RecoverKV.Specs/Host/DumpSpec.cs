@@ -41,7 +41,7 @@ public sealed class DumpSpec : IDisposable
     {
         Assert.Equal(2, await DumpAsync("-", "tsv", ("a", "1"), ("tab\there", "2"), ("b", "two\nlines")));
         Assert.Equal("a\t1\n", _terminal.Output);
-        Assert.Contains("key tab?here: tsv cannot hold a key with a tab", _terminal.Error, StringComparison.Ordinal);
+        Assert.Contains("key tab\\there: tsv cannot hold a key with a tab", _terminal.Error, StringComparison.Ordinal);
         Assert.Contains("left out 2", _terminal.Error, StringComparison.Ordinal);
         Assert.Contains("--format ndjson", _terminal.Error, StringComparison.Ordinal);
     }

@@ -43,7 +43,7 @@ public sealed class HelpSpec : IDisposable
     [InlineData("\n  4  Outcome unknown")]
     [InlineData("sequencer (leader)")]
     [InlineData("checkpoint (snapshot)")]
-    [InlineData("--contact HOST:PORT")]
+    [InlineData("--contact HOST[:PORT]")]
     [InlineData("RECOVERKV_CONTACT")]
     public async Task The_overview_explains_exit_codes_terms_and_connections(string text) =>
         Assert.Contains(text, await HelpAsync(""), StringComparison.Ordinal);
@@ -86,7 +86,8 @@ public sealed class HelpSpec : IDisposable
         var examples = Commands(_root).SelectMany(c => HelpTopics.Of(ShowHelpAction.PathOf(c))!.Examples);
         Assert.All(examples.Concat(HelpTopics.Examples), example =>
         {
-            var words = WordSplitter.Split(example).SkipWhile(w => w != "recoverkv").Skip(1);
+            var words = WordSplitter.Split(example).SkipWhile(w => w != "recoverkv").Skip(1)
+                .TakeWhile(w => w != ">");
             var parsed = Cli.Parse(_root, [.. words.Select(w => w == "data.tsv" ? input : w)]);
             Assert.NotSame(_root, parsed.CommandResult.Command);
             Assert.Empty(parsed.Errors);

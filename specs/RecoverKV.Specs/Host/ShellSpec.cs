@@ -47,7 +47,7 @@ public sealed class ShellSpec
         Assert.True(await interpreter.RunAsync("put \"open"));
         Assert.Equal(2, interpreter.ExitCode);
         Assert.False(await interpreter.RunAsync(" exit "));
-        Assert.Equal(["put|a|b", "get|a b", "--help"], ran);
+        Assert.Equal(["put|a|b", "get|a b", "help"], ran);
         Assert.Equal("recoverkv: missing closing quote (\")", terminal.Error.Trim());
     }
 
