@@ -2,11 +2,13 @@ using System.CommandLine;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Loading;
 using RecoverKV.Host.Records;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>dump [FILE|-] [--format F] [--stale [--node NODE]|--at-one-point]</c></summary>
+/// <summary><c>dump [FILE|-] [--format F] [--stale [--node NODE]|--at-one-point] [--include-leased] [--json]</c>
+/// </summary>
 internal static class DumpCommand
 {
     public static Command Create(CommandContext context)
@@ -33,19 +35,24 @@ internal static class DumpCommand
             Description =
                 "Export a consistent point-in-time view. A node writes a checkpoint (snapshot) for this purpose.",
         };
+        var includeLeased = Arguments.Flag(
+            "--include-leased", "Also export keys that have a lease or TTL. Loading them makes them permanent.");
+        var json = Arguments.Flag(
+            "--json", "Print the result as JSON. Without FILE, it goes to standard error, and the format is ndjson.");
         var command = context.NewCommand("dump", "Export all keys and values to a file or standard output",
             async (parsed, client, cancellation) =>
             {
                 var name = parsed.GetRequiredValue(file);
                 var consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
-                var chosen = RecordFormat.Choose(parsed.GetValue(format), name);
+                var fallback = parsed.GetValue(json) && DumpRun.IsStandardOutput(name) ? "ndjson" : null;
+                var chosen = RecordFormat.Choose(parsed.GetValue(format) ?? fallback, name);
                 Task<int> Dump(CancellationToken ended) => RunAsync(
                     context.Terminal,
                     parsed.GetValue(atOnePoint)
                         ? StateParts.ItemsAsync(client, ended)
                         : client.ScanAsync(
                             new ScanOptions { Consistency = consistency, Node = parsed.GetValue(node) }, ended),
-                    name, chosen);
+                    name, chosen, parsed.GetValue(includeLeased), parsed.GetValue(json));
                 return name == "-"
                     ? await Dump(cancellation)
                     : await InterruptSource.RunAsync($"{name} was not written", Dump, cancellation);
@@ -55,6 +62,8 @@ internal static class DumpCommand
         command.Add(stale);
         command.Add(node);
         command.Add(atOnePoint);
+        command.Add(includeLeased);
+        command.Add(json);
         command.Validators.Add(result =>
         {
             if (result.GetValue(stale) && result.GetValue(atOnePoint))
@@ -65,11 +74,20 @@ internal static class DumpCommand
         return command;
     }
 
-    /// <summary>Writes all items to a file, which appears under its name only when it is complete.</summary>
+    /// <summary>Writes all items, prints the result, and returns the exit code.</summary>
     internal static async Task<int> RunAsync(
-        Terminal terminal, IAsyncEnumerable<ScanItem> items, string name, RecordFormat format)
+        Terminal terminal, IAsyncEnumerable<ScanItem> items, string name, RecordFormat format,
+        bool includeLeased = false, bool json = false)
     {
-        if (name is "-" or "/dev/stdout") return await WriteAsync(terminal, items, terminal.Output, format);
+        var run = new DumpRun(terminal, name, format) { IncludeLeased = includeLeased, Json = json };
+        if (DumpRun.IsStandardOutput(name)) await run.WriteAsync(items, terminal.Output);
+        else await WriteFileAsync(name, output => run.WriteAsync(items, output));
+        return run.Report();
+    }
+
+    /// <summary>Writes a file, which appears under its name only when it is complete.</summary>
+    private static async Task WriteFileAsync(string name, Func<Stream, Task> write)
+    {
         string? partial = null;
         try
         {
@@ -78,23 +96,25 @@ internal static class DumpCommand
             if (target.LinkTarget is not null) target = (FileInfo)target.ResolveLinkTarget(returnFinalTarget: true)!;
             await using (var place = OpenInPlace(name, target.FullName))
             {
-                if (place is not null) return await WriteAsync(terminal, items, place, format);
+                if (place is not null)
+                {
+                    await write(place);
+                    return;
+                }
             }
 
             // Who may read the old one may read the new one.
             var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
             if (target.Exists && !OperatingSystem.IsWindows()) options.UnixCreateMode = target.UnixFileMode;
             var beside = $"{target.FullName}.{Guid.NewGuid():N}.partial";
-            int code;
             await using (var output = new FileStream(beside, options))
             {
                 partial = beside;
-                code = await WriteAsync(terminal, items, output, format);
+                await write(output);
                 FileSync.Flush(output);
             }
 
             DurableFiles.Move(partial, target.FullName);
-            return code;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -129,22 +149,4 @@ internal static class DumpCommand
         path.StartsWith("/proc/", StringComparison.Ordinal)
         || path.StartsWith("/dev/", StringComparison.Ordinal)
         && !path.StartsWith("/dev/shm/", StringComparison.Ordinal);
-
-    private static async Task<int> WriteAsync(
-        Terminal terminal, IAsyncEnumerable<ScanItem> items, Stream output, RecordFormat format)
-    {
-        var writer = new RecordWriter(
-            terminal, output, (item, buffer) => format.Write(item.Key.Bytes.Span, item.Version.Value.Span, buffer));
-        await writer.WriteAsync(ReservedKeys.LeaveOut(items));
-        if (writer.Refused == 0)
-        {
-            terminal.Error.WriteLine($"dumped {writer.Written}");
-            return ExitCode.Done;
-        }
-
-        terminal.Error.WriteLine(
-            $"dumped {writer.Written}, left out {writer.Refused} that {format.Name} cannot represent; use --format "
-            + "ndjson");
-        return ExitCode.Usage;
-    }
 }

@@ -3,7 +3,7 @@ using RecoverKV.Host.Records;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>--format</c> of <c>load</c> and <c>dump</c>.</summary>
+/// <summary><c>--format</c> of <c>dump</c> and <c>scan</c>.</summary>
 internal static class FormatOption
 {
     public static Option<string?> Create()

@@ -1,77 +1,60 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using RecoverKV.Client;
 using RecoverKV.Host.Loading;
-using RecoverKV.Host.Records;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>load FILE|- [--format F]</c></summary>
+/// <summary><c>load FILE|- [--dry-run] [--json] [OPTIONS]</c></summary>
 internal static class LoadCommand
 {
-    private const int NamedBadLines = 10;
-
     public static Command Create(CommandContext context)
     {
         var file = Arguments.NeverEmpty(
             new Argument<string>("FILE") { Description = "The input file, or - for standard input." });
-        // Told at once, and not after a search for the store.
+        // Checked before the command connects to the cluster.
         file.Validators.Add(result =>
         {
             if (result.Tokens is not [{ Value: not "-" and { Length: > 0 } name }]) return;
             if (Directory.Exists(name)) result.AddError($"cannot read {name}: it is a directory");
             else if (!File.Exists(name)) result.AddError($"cannot read {name}: no such file");
         });
-        var format = FormatOption.Create();
+        var dryRun = Arguments.Flag(
+            "--dry-run", "Check the input and show its first records. Store nothing, and do not connect.");
+        var json = Arguments.Flag("--json", "Print the result as JSON.");
+        LoadOptions options = null!;
+        LoadRun NewRun(ParseResult parsed) =>
+            new(context.Terminal, options.Read(parsed, parsed.GetRequiredValue(file)), parsed.GetValue(json));
+
         var command = context.NewCommand("load",
-            "Import keys and values from a TSV, CSV or NDJSON file",
-            async (parsed, client, _) =>
+            "Import keys and values from TSV, CSV, JSON or .env files",
+            parsed =>
             {
-                var name = parsed.GetRequiredValue(file);
-                await using var input = Open(context, name);
-                return await RunAsync(
-                    context.Terminal, client, input, RecordFormat.Choose(parsed.GetValue(format), name));
+                var run = NewRun(parsed);
+                return async (client, _) =>
+                {
+                    await using var input = Open(context, parsed.GetRequiredValue(file));
+                    return await run.StoreAsync(
+                        input,
+                        record => client.PutAsync(
+                            new Key(record.Key), record.Value, returnPrevious: false, CancellationToken.None),
+                        client.MaxKeyAndValueBytes);
+                };
             },
-            // A load goes on by itself even after an outage of all nodes.
+            // Long enough for a load to continue after an outage of all nodes.
             timeout: 60);
-        command.Add(file);
-        command.Add(format);
-        return command;
-    }
-
-    private static async Task<int> RunAsync(
-        Terminal terminal, RecoverKvClient client, Stream input, RecordFormat format)
-    {
-        using var interrupt = new InterruptSource();
-        var reader = new RecordReader(input, format);
-        long named = 0;
-        var loader = new Loader(
-            record => client.PutAsync(new Key(record.Key), record.Value, returnPrevious: false, CancellationToken.None),
-            (line, error) =>
-            {
-                if (named++ < NamedBadLines) terminal.Error.WriteLine($"line {line}: {Failures.OneLine(error)}");
-            });
-        long? length = input.CanSeek ? input.Length : null;
-        var result = await LoadProgress.ShowAsync(
-            terminal, length, () => reader.Position, () => loader.Loaded,
-            () => loader.RunAsync(reader.ReadAsync(interrupt.Token), interrupt.Token));
-        return Report(terminal, result);
-    }
-
-    /// <summary>Says how a load ended, and gives its exit code.</summary>
-    internal static int Report(Terminal terminal, LoadResult result)
-    {
-        if (result.Bad > NamedBadLines)
-            terminal.Error.WriteLine($"... and {result.Bad - NamedBadLines} more bad lines");
-        if (result.Failure is { } failure)
+        var connectAndLoad = (AsynchronousCommandLineAction)command.Action!;
+        command.SetAction(async (parsed, cancellation) =>
         {
-            var where = result.FailedLine > 0 ? $"line {result.FailedLine}: " : "";
-            terminal.Error.WriteLine(
-                $"recoverkv: {where}{Failures.Describe(failure).TrimEnd('.')}; the load stopped and can be run again");
-        }
-
-        terminal.Out.WriteLine($"loaded {result.Loaded}, bad {result.Bad}");
-        if (result.Failure is not null) return Failures.CodeOf(result.Failure);
-        return result.Bad > 0 ? ExitCode.Usage : ExitCode.Done;
+            if (!parsed.GetValue(dryRun)) return await connectAndLoad.InvokeAsync(parsed, cancellation);
+            await using var input = Open(context, parsed.GetRequiredValue(file));
+            return await NewRun(parsed).CheckAsync(input);
+        });
+        command.Add(file);
+        options = new LoadOptions(command);
+        command.Add(dryRun);
+        command.Add(json);
+        return command;
     }
 
     private static Stream Open(CommandContext context, string name)

@@ -85,7 +85,10 @@ internal static class StateParts
         await foreach (var (_, chunk) in ReadAsync(client, null, cancellation))
         {
             foreach (var record in chunk.Part.Keys)
-                yield return new ScanItem(new Key(record.Key), new Version(record.Value, record.Fields.Uid));
+            {
+                yield return new ScanItem(
+                    new Key(record.Key), new Version(record.Value, record.Fields.Uid), record.Fields.Numbers);
+            }
         }
     }
 }

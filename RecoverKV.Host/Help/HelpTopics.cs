@@ -233,14 +233,20 @@ internal static class HelpTopics
             Writes each record as a separate put, so the import is not atomic, but it can be run again after a failure.
             If a key occurs more than once, the last record wins. Invalid lines are reported and skipped, and the exit
             code is then 2.
+
+            The format, gzip, UTF-16, line endings, the delimiter and a header or title are detected from the first MiB
+            and reported on standard error. An ambiguous or foreign input stores nothing, and the message names the
+            option that decides it.
             """,
             "recoverkv load data.tsv",
+            "etcdctl get --prefix / -w json | recoverkv load - --dry-run",
             "find /usr -type f -printf '%p\\t%s\\n' | recoverkv load -"),
         "dump" => new(
             """
             Writes the records sorted by key, in a format that `load` reads. Without --at-one-point, the output may
             include writes made during the export. Records that the format cannot represent are reported and skipped,
-            and the exit code is then 2. For disaster recovery, use `backup`.
+            and the exit code is then 2. Keys with a lease or TTL, such as those of locks, are left out and counted. For
+            disaster recovery, use `backup`.
             """,
             "recoverkv dump data.ndjson --at-one-point",
             "recoverkv dump --format csv"),

@@ -52,13 +52,9 @@ internal sealed class Loader(Func<Record, Task> put, Action<long, string> report
                 if (Volatile.Read(ref _failure) is not null) break;
             }
         }
-        catch (OperationCanceledException) when (interrupt.IsCancellationRequested)
+        catch (Exception e) when (InputFailure(e, interrupt) is { } failure)
         {
-            Fail(0, new CommandFailedException("interrupted"));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            Fail(0, new CommandFailedException($"cannot read the rest of the input: {e.Message}"));
+            Fail(0, failure);
         }
         finally
         {
@@ -67,6 +63,16 @@ internal sealed class Loader(Func<Record, Task> put, Action<long, string> report
 
         return new LoadResult(_loaded, _bad, _failure, _failedLine);
     }
+
+    /// <summary>What to report when reading the input threw an exception; null for an unexpected one.</summary>
+    public static Exception? InputFailure(Exception thrown, CancellationToken interrupt) => thrown switch
+    {
+        OperationCanceledException when interrupt.IsCancellationRequested => new CommandFailedException("interrupted"),
+        IOException or UnauthorizedAccessException =>
+            new CommandFailedException($"cannot read the rest of the input: {thrown.Message}"),
+        UsageException => thrown,
+        _ => null,
+    };
 
     private async Task StartAsync(InputRecord record)
     {

@@ -9,6 +9,7 @@ namespace RecoverKV.Host.Records;
 internal sealed class CsvFormat : RecordFormat
 {
     private static readonly SearchValues<byte> Special = SearchValues.Create(",\"\r\n"u8);
+    private static readonly CsvSyntax Syntax = new((byte)',', (byte)'\n');
 
     /// <inheritdoc/>
     public override string Name => "csv";
@@ -20,40 +21,7 @@ internal sealed class CsvFormat : RecordFormat
     public override bool AllowsByteOrderMark => true;
 
     /// <inheritdoc/>
-    public override int Frame(ReadOnlySpan<byte> data, bool last)
-    {
-        var at = 0;
-        while (true)
-        {
-            if (at < data.Length && data[at] == '"')
-            {
-                var close = ClosingQuote(data, at);
-                // A quote that never closes spoils its line only: the next line is read afresh.
-                if (close < 0) return last ? base.Frame(data, last) : -1;
-                at = close + 1;
-            }
-
-            var end = data[at..].IndexOfAny((byte)',', (byte)'\n');
-            if (end < 0) return last ? data.Length : -1;
-            at += end + 1;
-            if (data[at - 1] == '\n') return at;
-        }
-    }
-
-    /// <inheritdoc/>
-    public override string? Parse(ReadOnlySpan<byte> frame, out Record record)
-    {
-        record = default;
-        var rest = Content(frame);
-        if (rest is [.. var content, (byte)'\r']) rest = content;
-        if (rest.IsEmpty) return "the line is empty";
-        if (Field(ref rest, out var key, out var more) is { } keyError) return keyError;
-        if (!more) return "expected two comma-separated fields (key and value), got one";
-        if (Field(ref rest, out var value, out more) is { } valueError) return valueError;
-        return more
-            ? "expected two fields (key and value), got more; quote fields that contain commas"
-            : Make(key, value, out record);
-    }
+    public override bool HasQuotedFields => true;
 
     /// <inheritdoc/>
     public override string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output)
@@ -65,58 +33,18 @@ internal sealed class CsvFormat : RecordFormat
         return null;
     }
 
-    private static string? Field(ref ReadOnlySpan<byte> rest, out ReadOnlySpan<byte> field, out bool more)
+    /// <inheritdoc/>
+    protected override int Frame(ReadOnlySpan<byte> data, bool last) => Syntax.Frame(data, last);
+
+    /// <inheritdoc/>
+    protected override InputRecord Parse(ReadOnlySpan<byte> content)
     {
-        field = default;
-        more = false;
-        var quoted = rest is [(byte)'"', ..];
-        int end;
-        if (quoted)
-        {
-            var close = ClosingQuote(rest, 0);
-            if (close < 0) return "missing closing quote";
-            field = Unescape(rest[1..close]);
-            end = close + 1;
-            if (end < rest.Length && rest[end] != ',') return "unexpected text after a closing quote";
-        }
-        else
-        {
-            end = rest.IndexOf((byte)',');
-            if (end < 0) end = rest.Length;
-            field = rest[..end];
-            if (field.Contains((byte)'"')) return "unexpected quote in an unquoted field";
-        }
-
-        more = end < rest.Length;
-        rest = more ? rest[(end + 1)..] : default;
-        return null;
-    }
-
-    private static int ClosingQuote(ReadOnlySpan<byte> data, int open)
-    {
-        var at = open + 1;
-        while (true)
-        {
-            var quote = data[at..].IndexOf((byte)'"');
-            if (quote < 0) return -1;
-            at += quote;
-            if (at + 1 >= data.Length || data[at + 1] != '"') return at;
-            at += 2;
-        }
-    }
-
-    private static ReadOnlySpan<byte> Unescape(ReadOnlySpan<byte> field)
-    {
-        if (!field.Contains((byte)'"')) return field;
-        var plain = new byte[field.Length];
-        var length = 0;
-        for (var i = 0; i < field.Length; i++)
-        {
-            plain[length++] = field[i];
-            if (field[i] == '"') i++;
-        }
-
-        return plain.AsSpan(0, length);
+        var rest = content is [.. var row, (byte)'\r'] ? row : content;
+        if (rest.IsEmpty) return InputRecord.Bad("the line is empty");
+        if (Syntax.Field(ref rest, out var key, out var more) is { } keyError) return InputRecord.Bad(keyError);
+        if (!more) return InputRecord.Bad(CsvSyntax.OneField);
+        if (Syntax.Field(ref rest, out var value, out more) is { } valueError) return InputRecord.Bad(valueError);
+        return more ? InputRecord.Bad(CsvSyntax.TooManyFields) : InputRecord.Of(key, value);
     }
 
     private static void WriteField(ReadOnlySpan<byte> field, IBufferWriter<byte> output)

@@ -2,9 +2,11 @@ using System.Buffers;
 
 namespace RecoverKV.Host.Records;
 
-/// <summary>A text format for keys and values. Stateless; works on bytes, so that nothing is lost in decoding.
+/// <summary>
+/// A format that <c>dump</c> and <c>scan</c> write. As a parser it reads literally what it writes, which is what
+/// <c>load --literal</c> uses. Stateless.
 /// </summary>
-internal abstract class RecordFormat
+internal abstract class RecordFormat : RecordParser
 {
     /// <summary>All formats.</summary>
     public static readonly IReadOnlyList<RecordFormat> All = [new TsvFormat(), new CsvFormat(), new NdjsonFormat()];
@@ -15,19 +17,14 @@ internal abstract class RecordFormat
     /// <summary>File name extensions that stand for it.</summary>
     public abstract IReadOnlyList<string> Extensions { get; }
 
-    /// <summary>Whether a UTF-8 byte order mark may stand at the start of an input, and is no part of the data.
-    /// </summary>
-    public abstract bool AllowsByteOrderMark { get; }
-
-    /// <summary>The length of the first record of <paramref name="data"/> with its line end; -1 if more data is
-    /// needed to know.</summary>
-    /// <param name="data">Input from the start of a record; not empty.</param>
-    /// <param name="last">No more data will come.</param>
-    public virtual int Frame(ReadOnlySpan<byte> data, bool last) =>
-        data.IndexOf((byte)'\n') is >= 0 and var end ? end + 1 : last ? data.Length : -1;
-
-    /// <summary>Reads one record, as framed. Null and a record, or what is wrong.</summary>
-    public abstract string? Parse(ReadOnlySpan<byte> frame, out Record record);
+    /// <inheritdoc/>
+    public sealed override int Read(ReadOnlySpan<byte> data, bool last, out InputRecord item)
+    {
+        item = default;
+        var length = Frame(data, last);
+        if (length > 0) item = Parse(data[..(data[length - 1] == '\n' ? length - 1 : length)]);
+        return length;
+    }
 
     /// <summary>Writes one record with its line end. Null, or why this format cannot hold it; then nothing is
     /// written.</summary>
@@ -41,16 +38,9 @@ internal abstract class RecordFormat
         return All.FirstOrDefault(f => f.Extensions.Contains(extension)) ?? All[0];
     }
 
-    /// <summary>The frame without its line end.</summary>
-    protected static ReadOnlySpan<byte> Content(ReadOnlySpan<byte> frame) =>
-        frame is [.. var content, (byte)'\n'] ? content : frame;
+    /// <summary>The length of the first record with its line ending, or -1 if it is incomplete.</summary>
+    protected virtual int Frame(ReadOnlySpan<byte> data, bool last) => LineLength(data, LineEnd, last);
 
-    /// <summary>A record, unless the key is empty.</summary>
-    protected static string? Make(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out Record record)
-    {
-        record = default;
-        if (key.IsEmpty) return "the key is empty";
-        record = new Record(key.ToArray(), value.ToArray());
-        return null;
-    }
+    /// <summary>Parses one record without its final LF.</summary>
+    protected abstract InputRecord Parse(ReadOnlySpan<byte> content);
 }

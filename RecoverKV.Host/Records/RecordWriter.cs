@@ -12,6 +12,9 @@ internal sealed class RecordWriter(Terminal terminal, Stream output, Func<ScanIt
     private const int NamedRefusals = 10;
     private const int FlushBytes = 64 * 1024;
 
+    /// <summary>Prints the line about a record that cannot be written.</summary>
+    public Action<string> Report { get; init; } = terminal.Error.WriteLine;
+
     /// <summary>How many records were written.</summary>
     public long Written { get; private set; }
 
@@ -26,7 +29,7 @@ internal sealed class RecordWriter(Terminal terminal, Stream output, Func<ScanIt
         {
             if (write(item, buffer) is not { } error) Written++;
             else if (Refused++ < NamedRefusals)
-                terminal.Error.WriteLine($"key {Failures.OneLine(item.Key.ToString())}: {error}");
+                Report($"key {Failures.OneLine(item.Key.ToString())}: {error}");
             if (buffer.WrittenCount < FlushBytes) continue;
             await output.WriteAsync(buffer.WrittenMemory);
             buffer.ResetWrittenCount();

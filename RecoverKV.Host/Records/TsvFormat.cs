@@ -9,23 +9,13 @@ namespace RecoverKV.Host.Records;
 /// </summary>
 internal sealed class TsvFormat : RecordFormat
 {
+    public const string NoTab = "no tab between key and value";
+
     /// <inheritdoc/>
     public override string Name => "tsv";
 
     /// <inheritdoc/>
     public override IReadOnlyList<string> Extensions => [".tsv", ".tab", ".txt"];
-
-    /// <inheritdoc/>
-    public override bool AllowsByteOrderMark => false;
-
-    /// <inheritdoc/>
-    public override string? Parse(ReadOnlySpan<byte> frame, out Record record)
-    {
-        record = default;
-        var content = Content(frame);
-        var tab = content.IndexOf((byte)'\t');
-        return tab < 0 ? "no tab between key and value" : Make(content[..tab], content[(tab + 1)..], out record);
-    }
 
     /// <inheritdoc/>
     public override string? Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> output)
@@ -38,4 +28,10 @@ internal sealed class TsvFormat : RecordFormat
         output.Write("\n"u8);
         return null;
     }
+
+    /// <inheritdoc/>
+    protected override InputRecord Parse(ReadOnlySpan<byte> content) =>
+        content.IndexOf((byte)'\t') is >= 0 and var tab
+            ? InputRecord.Of(content[..tab].ToArray(), content[(tab + 1)..].ToArray())
+            : InputRecord.Bad(NoTab);
 }

@@ -1,32 +1,92 @@
 using System.Buffers;
+using System.IO.Compression;
 using System.Text;
+using RecoverKV.Host;
 using RecoverKV.Host.Records;
+using RecoverKV.Host.Records.Detection;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Fuzz;
 
-/// <summary>What <c>load</c> reads. No input is refused as a whole, all of it is read, and what was read can be
-/// written.
-/// </summary>
+/// <summary>What <c>load</c> reads. An input is either refused with a message or read to its end, and what was read
+/// can be written again.</summary>
 internal static class RecordTarget
 {
     private const int LongestRecord = 64 * 1024;
 
-    public static Target Make(RecordFormat format) => new(
-        $"records ({format.Name})", random => Valid(format, random), bytes => Decode(format, bytes), _ => false)
+    private static readonly byte[][] Words =
+    [
+        .. new[]
+        {
+            "\"", "\"\"", ",", "\t", "\r\n", "\n", "{", "}", "\\u", "\\ud800", "\"key\":", "\"keyBase64\":\"", "[", "]",
+            "\r", ";", "=", "'", "# ", "//", "null", "sep=;\n", "key,value\n", "\"kvs\":[", "\"flags\":0,",
+        }.Select(Encoding.UTF8.GetBytes),
+        [0xEF, 0xBB, 0xBF], [0xFF], [0xFF, 0xFE],
+    ];
+
+    private static readonly string[] SavedFiles =
+    [
+        "Settings\t\r\n\t\r\nKey\tValue\tNote\r\na\t\"x \"\"y\"\"\"\t\r\n",
+        "sep=;\r\nname;value\r\na;1,5\r\n;\r\nb;\"x\ny\"\r\n",
+        "a, 1\rb, \"2\"\r",
+        "# comment\nexport A=\"x\\n\ny\" # z\nB='1'\nC=\n",
+        "{\"Key\":\"a\",\"Value\":{\"b\":[1,null]}}\n\n{\"key\":1,\"value\":true}\n",
+        "// comment\n{\n \"a\": 1,\n \"b\": \"\\u00e9\",\n}\n",
+        "[{\"key\":\"a\",\"value\":[{}]},[\"b\",2]]",
+        "{\"header\":{\"revision\":2},\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\",\"lease\":0}],\"count\":1}",
+        "[{\"key\":\"a\",\"flags\":0,\"value\":\"MQ==\"}]",
+    ];
+
+    /// <summary>The literal reading of each format, and detection.</summary>
+    public static IEnumerable<Target> All => [.. RecordFormat.All.Select(Literal), Detected()];
+
+    private static Target Literal(RecordFormat format) => new(
+        $"records ({format.Name})", random => Valid(format, random), bytes => Decode(format, bytes),
+        e => e is UsageException)
     {
-        Words =
-        [
-            .. new[]
-            {
-                "\"", "\"\"", ",", "\t", "\r\n", "\n", "{", "}", "\\u", "\\ud800", "\"key\":", "\"keyBase64\":\"", "["
-            }.Select(Encoding.UTF8.GetBytes),
-            [0xEF, 0xBB, 0xBF], [0xFF]
-        ],
+        Words = Words,
         // A line of one byte is an error of its own, with its text; the reader's first buffer.
         Fixed = 512 * 1024,
         PerByte = 1024,
     };
+
+    private static Target Detected() => new("records (detected)", Saved, Detect, e => e is UsageException)
+    {
+        Words = Words,
+        // A sample each for the file, for gzip and for the encoding, and what gzip can expand to.
+        Fixed = 8 * 1024 * 1024,
+        PerByte = 4096,
+        Longest = 256 * 1024,
+    };
+
+    private static byte[] Saved(Prng random)
+    {
+        var bytes = random.OneOf(Encoding.UTF8, Encoding.UTF8, Encoding.UTF8, Encoding.Unicode)
+            .GetBytes(random.OneOf("", "\uFEFF") + random.OneOf(SavedFiles));
+        if (random.Below(8) > 0) return bytes;
+        using var compressed = new MemoryStream();
+        using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest)) gzip.Write(bytes);
+        return compressed.ToArray();
+    }
+
+    private static void Detect(byte[] bytes)
+    {
+        foreach (var item in DetectAsync(bytes).ToBlockingEnumerable())
+        {
+            if (item is { Error: null, Record: not { Key.Length: > 0, Value: not null } })
+                throw new InvalidDataException($"Line {item.Line} is neither a record nor an error.");
+        }
+    }
+
+    private static async IAsyncEnumerable<InputRecord> DetectAsync(byte[] bytes)
+    {
+        await using var stream = new Pieces(bytes);
+        var input = await RecordInput.OpenAsync(
+            stream, new InputOptions("-"), LongestRecord, Timeout.InfiniteTimeSpan, CancellationToken.None);
+        if (input.Notes.Any(note => note.Any(char.IsControl)))
+            throw new InvalidDataException("A note has a control character.");
+        await foreach (var item in input.Reader.ReadAsync(CancellationToken.None)) yield return item;
+    }
 
     private static byte[] Valid(RecordFormat format, Prng random)
     {
@@ -51,9 +111,10 @@ internal static class RecordTarget
             output.ResetWrittenCount();
             if (format.Write(item.Record.Key, item.Record.Value, output) is { } error)
                 throw new InvalidDataException(error);
-            if (format.Parse(output.WrittenSpan, out var again) is { } wrong) throw new InvalidDataException(wrong);
-            if (!again.Key.AsSpan().SequenceEqual(item.Record.Key)
-                || !again.Value.AsSpan().SequenceEqual(item.Record.Value))
+            format.Read(output.WrittenSpan, last: true, out var again);
+            if (again.Error is { } wrong) throw new InvalidDataException(wrong);
+            if (!again.Record.Key.AsSpan().SequenceEqual(item.Record.Key)
+                || !again.Record.Value.AsSpan().SequenceEqual(item.Record.Value))
                 throw new InvalidDataException($"The record of line {item.Line} was written as another one.");
         }
 

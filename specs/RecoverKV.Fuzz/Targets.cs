@@ -9,7 +9,6 @@ using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
-using RecoverKV.Host.Records;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Fuzz;
@@ -38,7 +37,7 @@ public static class Targets
             random => new Welcome(random.Below(4), "why", new byte[16], new byte[32]).Encode(),
             Welcome.Decode),
         PeerFrame(),
-        .. RecordFormat.All.Select(RecordTarget.Make),
+        .. RecordTarget.All,
         Settings(),
     ];
 

@@ -46,6 +46,38 @@ public sealed class DumpSpec : IDisposable
         Assert.Contains("--format ndjson", _terminal.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, "a\t1\n", "left out 1 key with a lease or TTL")]
+    [InlineData(true, "a\t1\nlock\t\n", "included 1 key with a lease or TTL")]
+    public async Task Leased_keys_are_left_out_unless_they_are_asked_for(bool include, string output, string note)
+    {
+        Assert.Equal(
+            0, await DumpCommand.RunAsync(_terminal.Terminal, WithLock(), "-", RecordFormat.All[0], include));
+        Assert.Equal(output, _terminal.Output);
+        Assert.StartsWith(note, _terminal.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_dump_says_when_it_must_be_loaded_literally()
+    {
+        Assert.Equal(0, await DumpAsync("-", "tsv", ("a", "1\r")));
+        Assert.Equal("a\t1\r\n", _terminal.Output);
+        Assert.Contains("`load --literal`", _terminal.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_result_can_be_json()
+    {
+        var file = Path.Combine(_folder, "dump");
+        Assert.Equal(
+            0, await DumpCommand.RunAsync(_terminal.Terminal, WithLock(), file, RecordFormat.All[0], json: true));
+        Assert.Equal(
+            """
+            {"dumped":1,"unrepresentable":0,"leased":1,"leasedIncluded":false,"format":"tsv","needsLiteral":false}
+            """,
+            _terminal.Output.Trim());
+    }
+
     [Fact]
     public async Task A_dump_that_fails_leaves_the_file_before_it()
     {
@@ -109,6 +141,12 @@ public sealed class DumpSpec : IDisposable
     {
         foreach (var (key, value) in items) yield return new ScanItem(key, new Version(new Key(value).Bytes, 1));
         await Task.CompletedTask;
+    }
+
+    private static async IAsyncEnumerable<ScanItem> WithLock()
+    {
+        await foreach (var item in Items([("a", "1")])) yield return item;
+        yield return new ScanItem("lock", new Version(default, 2), new KeyNumbers(2, 2, 1, Lease: 7));
     }
 
     private static async IAsyncEnumerable<ScanItem> Broken()

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using CsCheck;
+using RecoverKV.Host;
 using RecoverKV.Host.Records;
 
 namespace RecoverKV.Specs.Host;
@@ -99,9 +100,17 @@ public sealed class RecordFormatSpec
     public void A_line_too_long_to_hold_is_passed_over(string format)
     {
         var good = format switch { "tsv" => "a\t1\n", "csv" => "a,1\n", _ => "{\"key\":\"a\",\"value\":\"1\"}\n" };
-        var input = good + "\"" + new string('x', 500_000) + "\n" + good;
+        var input = good + "\"" + new string('x', 500_000) + "\"\n" + good;
         var read = Read(format, Encoding.UTF8.GetBytes(input), maxRecordBytes: 1000);
         Assert.Equal([(1, true), (2, false), (3, true)], read.Select(r => (r.Line, r.Error is null)));
+    }
+
+    [Fact]
+    public void The_lines_inside_a_quoted_field_that_is_too_long_are_not_read_as_records()
+    {
+        var input = Encoding.UTF8.GetBytes("a,\"" + new string('x', 500_000) + "\nb,2\n\"\n");
+        var error = Assert.Throws<UsageException>(() => Read("csv", input, maxRecordBytes: 1000));
+        Assert.StartsWith("line 1: a quoted field is too long", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

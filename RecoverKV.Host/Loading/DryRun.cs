@@ -1,0 +1,34 @@
+using RecoverKV.Client;
+using RecoverKV.Host.Records;
+
+namespace RecoverKV.Host.Loading;
+
+/// <summary>Takes the place of the cluster in <c>load --dry-run</c>. It shows the first records, and refuses those
+/// that a cluster with the default limits would refuse.</summary>
+/// <param name="show">Prints one line.</param>
+internal sealed class DryRun(Action<string> show)
+{
+    public const int MaxKeyBytes = 1024;
+    public const int MaxValueBytes = 1024 * 1024;
+
+    private const int ShownRecords = 5;
+
+    private long _count;
+
+    /// <exception cref="InvalidRequestException">The record would be refused.</exception>
+    public Task PutAsync(Record record)
+    {
+        Check("key", record.Key.Length, MaxKeyBytes);
+        Check("value", record.Value.Length, MaxValueBytes);
+        if (ReservedKeys.Holds(new Key(record.Key)))
+            throw new InvalidRequestException("the key is reserved for the gRPC endpoint");
+        if (_count++ < ShownRecords) show($"would store {Excerpt.Of(record.Key)} = {Excerpt.Of(record.Value)}");
+        return Task.CompletedTask;
+    }
+
+    private static void Check(string what, int length, int limit)
+    {
+        if (length > limit)
+            throw new InvalidRequestException($"the {what} has {length} bytes; limits.{what} is {limit} by default");
+    }
+}

@@ -1,0 +1,122 @@
+using System.Text.Json;
+using RecoverKV.Host.Records.Parsers;
+
+namespace RecoverKV.Host.Records.Detection;
+
+/// <summary>Tells apart NDJSON, a JSON array or object, and the exports of etcd and Consul.</summary>
+internal static class JsonDetector
+{
+    /// <summary>An object with more properties than this is not taken for a single record.</summary>
+    private const int MaxRecordProperties = 16;
+
+    private static readonly string[] EtcdProperties = ["header", "kvs", "count", "more"];
+
+    private static readonly string[] ConsulProperties =
+        ["key", "flags", "value", "namespace", "partition", "lockindex", "createindex", "modifyindex", "session"];
+
+    /// <summary>Whether the sample starts with an object or an array, and not with a title in brackets.</summary>
+    public static bool StartsLikeJson(Sample sample)
+    {
+        var text = sample.Span.TrimStart(" \t\r\n"u8);
+        if (text.StartsWith("//"u8) || text.StartsWith("/*"u8)) return new JsonOutline(text).Properties.Count > 0;
+        return text is [(byte)'{' or (byte)'[', .. var rest]
+            && rest.TrimStart(" \t\r\n"u8) is var next && (next.IsEmpty || "\"{}[]/"u8.Contains(next[0]));
+    }
+
+    /// <exception cref="UsageException">The input is ambiguous, or the sample is not valid JSON.</exception>
+    public static InputLayout Detect(Sample sample, string? format, Findings findings)
+    {
+        var first = new JsonOutline(sample.Span);
+        var layout = format switch
+        {
+            "ndjson" => Lines(sample),
+            "etcd" => Etcd(sample, first),
+            "consul" => Document("consul", sample, JsonShape.List, JsonDialect.Consul),
+            "json" => Plain(sample, first),
+            _ => Choose(sample, first, findings),
+        };
+
+        // Parsing cannot resume after a syntax error in a document, so it is best found before anything is stored.
+        if (layout.Format != "ndjson") _ = sample.Parse(layout.NewParser()).Count();
+        return layout;
+    }
+
+    private static InputLayout Choose(Sample sample, JsonOutline first, Findings findings)
+    {
+        var origin = IsEtcdEntry(first) ? "etcd" : IsConsulEntry(first) ? "consul" : null;
+        if (IsEtcdResponse(first)) return CheckEtcdValues(Etcd(sample, first));
+        if (IsLines(sample, first))
+        {
+            if (origin is not null)
+                findings.Notes.Add($"values are stored as they are; use --format {origin} to decode them from base64");
+            return Lines(sample);
+        }
+
+        if (origin == "etcd") return CheckEtcdValues(Etcd(sample, first));
+        if (origin == "consul") return CheckConsulValues(Document(origin, sample, JsonShape.List, JsonDialect.Consul));
+        if (!IsMap(first)) return Plain(sample, first);
+        if (first.HasKey && first.HasValue && first.Properties.Count <= MaxRecordProperties)
+        {
+            throw new UsageException(
+                "the JSON object may be one record, as it has \"key\" and \"value\", or hold one record per property; "
+                + "put it in an array for the former, or use --format json for the latter");
+        }
+
+        var nested = first.Properties
+            .FirstOrDefault(property => property.Value is JsonTokenType.StartObject or JsonTokenType.StartArray).Key;
+        return nested is null ? Plain(sample, first) : throw new UsageException(
+            $"the JSON object is nested: \"{Excerpt.Escape(nested, 60)}\" holds an object or an array; use --format "
+            + "json to store such values as JSON text");
+    }
+
+    private static bool IsLines(Sample sample, JsonOutline first)
+    {
+        if (first.Root == JsonTokenType.StartArray) return false;
+        if (first.Root != JsonTokenType.StartObject) return true;
+        // After a broken first line, the following lines decide.
+        if (first.IsMalformed && sample.Parse(new JsonLinesParser(sample.LineEnd)).Take(3).Any(r => r.Error is null))
+            return true;
+        if (first.SpansLines) return false;
+        return first.HasSuccessor || first.HasKey && first.HasValue && sample.LineLength >= 0
+            || (first.HasKey || first.HasValue) && first.Properties.Count <= MaxRecordProperties;
+    }
+
+    private static bool IsMap(JsonOutline first) =>
+        first is { Root: JsonTokenType.StartObject, HasSuccessor: false }
+        && !(first.HasKey && first.HasValue && first.Properties.Count == 2);
+
+    private static bool IsEtcdResponse(JsonOutline first) =>
+        first.Root == JsonTokenType.StartObject && first.Properties.Keys.All(EtcdProperties.Contains)
+        && (first.Has("header", JsonTokenType.StartObject) || first.Has("kvs", JsonTokenType.StartArray));
+
+    private static bool IsEtcdEntry(JsonOutline first) =>
+        first.HasKey && first.Properties.ContainsKey("create_revision") && first.Properties.ContainsKey("mod_revision");
+
+    private static bool IsConsulEntry(JsonOutline first) =>
+        first.HasKey && first.Has("flags", JsonTokenType.Number)
+        && first.Properties.Keys.All(ConsulProperties.Contains);
+
+    /// <summary>etcd omits empty values, so an export without values would overwrite every key with nothing.</summary>
+    private static InputLayout CheckEtcdValues(InputLayout layout)
+    {
+        var records = layout.Records.Parse(layout.NewParser()).Where(r => r.Error is null).ToList();
+        return records.Count < 2 || records.Exists(r => r.Record.Value.Length > 0) ? layout : throw new UsageException(
+            "the etcd export has no values, as with --keys-only; use --format etcd to store empty values");
+    }
+
+    private static InputLayout CheckConsulValues(InputLayout layout) =>
+        layout.Records.Parse(layout.NewParser()).All(r => r.Error is null) ? layout : throw new UsageException(
+            "the input has the properties of a Consul export, but not every entry has a key and a base64 value; use "
+            + "--format consul to decode the values or --format json to store them as they are");
+
+    private static InputLayout Lines(Sample sample) => new("ndjson", sample, () => new JsonLinesParser(sample.LineEnd));
+
+    private static InputLayout Plain(Sample sample, JsonOutline first) =>
+        Document("json", sample, IsMap(first) ? JsonShape.Map : JsonShape.List, JsonDialect.Plain);
+
+    private static InputLayout Etcd(Sample sample, JsonOutline first) => Document(
+        "etcd", sample, IsEtcdResponse(first) ? JsonShape.EtcdResponse : JsonShape.List, JsonDialect.Etcd);
+
+    private static InputLayout Document(string format, Sample sample, JsonShape shape, JsonDialect dialect) =>
+        new(format, sample, () => new JsonDocumentParser(shape, dialect, sample.FirstLine));
+}
