@@ -8,7 +8,7 @@ namespace RecoverKV.MultiNode.Specs;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class ChaosSpec(ITestOutputHelper output)
 {
-    [Fact]
+    [LinuxFact]
     public async Task What_clients_see_through_all_kinds_of_faults_is_linearizable_and_nothing_is_lost()
     {
         using var log = new StringWriter();

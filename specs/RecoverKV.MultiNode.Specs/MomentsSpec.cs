@@ -8,7 +8,7 @@ namespace RecoverKV.MultiNode.Specs;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class MomentsSpec(ITestOutputHelper output)
 {
-    [Fact]
+    [LinuxFact]
     public async Task Nothing_is_lost_nor_left_behind_whenever_a_checkpoint_a_transfer_or_a_backup_is_killed()
     {
         using var log = new StringWriter();

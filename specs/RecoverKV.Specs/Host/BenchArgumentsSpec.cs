@@ -4,7 +4,7 @@ namespace RecoverKV.Specs.Host;
 
 public sealed class BenchArgumentsSpec
 {
-    [Theory]
+    [LinuxTheory]
     [InlineData("bench")]
     [InlineData("bench", "bogus")]
     [InlineData("bench", "simple", "--count", "0")]

@@ -59,7 +59,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         await Fails(3, "not applied: the revision has been compacted.", "compact", "3");
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task Changes_are_printed_or_given_to_a_program()
     {
         await RunAsync("", "put", "k", "one");
@@ -157,7 +157,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         await Fails(3, "not applied: the lease does not exist or has expired.", "put", "k", "v", "--lease", id);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_program_has_a_lock_and_gives_its_code()
     {
         var file = _folder.File("token");
@@ -168,7 +168,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         await Prints("", "scan");
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_program_that_writes_to_nobody_ends_as_in_a_shell()
     {
         var (code, _, _) = await RunAsync("", "lock", "l", "--", "sh", "-c", "kill -PIPE $$; exit 7");

@@ -90,7 +90,7 @@ public sealed class DumpSpec : IDisposable
         Assert.Equal([file], Directory.GetFiles(_folder));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task What_stands_beside_the_file_stays_and_so_does_who_may_read_it()
     {
         if (OperatingSystem.IsWindows()) return;
@@ -108,7 +108,7 @@ public sealed class DumpSpec : IDisposable
     }
 
     /// <summary>Whoever has it open goes on with it, such as a shell whose output it is.</summary>
-    [Fact]
+    [LinuxFact]
     public async Task What_is_named_by_a_descriptor_is_written_where_it_is()
     {
         if (!OperatingSystem.IsLinux()) return;

@@ -17,7 +17,7 @@ public sealed class NodeProcessSpec : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_killed_child_is_started_again_and_leaves_when_its_input_ends()
     {
         using var stop = new CancellationTokenSource();
@@ -36,7 +36,7 @@ public sealed class NodeProcessSpec : IDisposable
         Assert.Equal("left", (await File.ReadAllLinesAsync(LogFile))[^1]);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_child_that_is_given_a_pause_comes_back_after_it_and_the_next_time_at_once()
     {
         using var stop = new CancellationTokenSource();
@@ -51,7 +51,7 @@ public sealed class NodeProcessSpec : IDisposable
         await run.WaitAsync(_patience.Token);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task The_last_error_of_a_child_that_fails_is_shown()
     {
         using var stop = new CancellationTokenSource();
@@ -68,7 +68,7 @@ public sealed class NodeProcessSpec : IDisposable
         await run.WaitAsync(_patience.Token);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_child_whose_log_cannot_be_written_is_started_again_and_the_log_is_told_of_once()
     {
         File.CreateSymbolicLink(LogFile, "/dev/full");
@@ -112,7 +112,7 @@ public sealed class NodeProcessSpec : IDisposable
         Assert.Equal("kept\n", await File.ReadAllTextAsync(Path.Combine(_folder, "later", "node.log")));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_child_that_never_comes_into_service_is_tried_again_and_again_but_not_told_each_time()
     {
         using var stop = new CancellationTokenSource();
@@ -130,7 +130,7 @@ public sealed class NodeProcessSpec : IDisposable
         await run.WaitAsync(_patience.Token);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_child_that_does_not_leave_can_be_killed()
     {
         using var stop = new CancellationTokenSource();

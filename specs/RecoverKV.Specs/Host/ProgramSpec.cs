@@ -17,7 +17,7 @@ public sealed class ProgramSpec : IDisposable
         Directory.Delete(_data, recursive: true);
     }
 
-    [Theory]
+    [LinuxTheory]
     [InlineData(
         "\"$@\" --help > /dev/full", 3, "recoverkv: cannot write to standard output: No space left on device\n")]
     [InlineData("\"$@\" --help >&-", 3, "recoverkv: cannot write to standard output: it is closed\n")]
@@ -30,7 +30,7 @@ public sealed class ProgramSpec : IDisposable
             (code, error), (await CodeAsync(shell), await shell.StandardError.ReadToEndAsync(_patience.Token)));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_pipe_without_a_reader_is_an_error()
     {
         using var shell = Shell("read begin; exec \"$@\" --help");
@@ -42,7 +42,7 @@ public sealed class ProgramSpec : IDisposable
             await shell.StandardError.ReadToEndAsync(_patience.Token));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task An_argument_that_is_no_text_is_refused()
     {
         using var shell = Shell("exec \"$@\" get \"$(printf '\\377')\"");
@@ -50,7 +50,7 @@ public sealed class ProgramSpec : IDisposable
         Assert.Contains("--hex", await shell.StandardError.ReadToEndAsync(_patience.Token), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LinuxTheory]
     [InlineData("get k --timeout 1")]
     [InlineData("up --no-grpc --port 9 --nodes 1")]
     public async Task With_few_files_there_is_one_line(string command)
@@ -62,7 +62,7 @@ public sealed class ProgramSpec : IDisposable
         Assert.Equal(1, error.Count(c => c == '\n'));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_local_cluster_whose_output_cannot_be_written_goes_on_and_a_load_ends_when_it_is_told_to()
     {
         var port = RunningUp.FreePorts().ToString(CultureInfo.InvariantCulture);
@@ -88,7 +88,7 @@ public sealed class ProgramSpec : IDisposable
         Assert.Throws<ArgumentException>(() => Process.GetProcessById(second));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task Code_is_measured_while_it_runs_in_a_benchmark_and_not_in_its_nodes()
     {
         using var bench = Shell("exec \"$@\" bench mixed --duration 100 --data \"$DATA\"");

@@ -87,7 +87,7 @@ public sealed class RescueCommandSpec : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task By_a_link_a_folder_is_the_same()
     {
         var link = _folder.File("link");

@@ -10,7 +10,7 @@ public sealed class UpSpec : IDisposable
 
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
-    [Fact]
+    [LinuxFact]
     public async Task A_local_cluster_serves_commands_survives_kills_and_stops_in_good_order()
     {
         var records = Enumerable.Range(0, 3000).Select(i => $"/usr/f{i} \"odd\", \\x2d é\t{i} a\tb").ToArray();

@@ -91,7 +91,7 @@ public sealed class BackupSpec : IDisposable
         Assert.Equal(nodes, Directory.GetDirectories(Restored).Select(Path.GetFileName).Order());
     }
 
-    [Fact]
+    [LinuxFact]
     public void A_folder_that_is_there_stays_as_it_may_be_a_volume_or_a_link()
     {
         var (volume, link) = (Path.Combine(Restored, "a"), Path.Combine(Restored, "b"));
@@ -110,7 +110,7 @@ public sealed class BackupSpec : IDisposable
         }
     }
 
-    [Fact]
+    [LinuxFact]
     public void A_link_to_nothing_and_a_folder_for_a_backup_are_refused()
     {
         Directory.CreateDirectory(Restored);

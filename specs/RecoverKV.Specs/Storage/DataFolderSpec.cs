@@ -46,7 +46,7 @@ public sealed class DataFolderSpec : IDisposable
     }
 
     /// <summary>A process without a file descriptor left, for example, must not give up its folder for that.</summary>
-    [Fact]
+    [LinuxFact]
     public void R11_a_folder_whose_lock_cannot_be_looked_at_is_taken_for_its_own()
     {
         if (OperatingSystem.IsWindows()) return;
@@ -78,7 +78,7 @@ public sealed class DataFolderSpec : IDisposable
         Assert.Throws<NodeFailedException>(() => DataFolder.Open(path, Node));
     }
 
-    [Theory]
+    [LinuxTheory]
     [InlineData(JournalFile.Name)]
     [InlineData(StoreFile.Name)]
     public void A_file_that_is_a_link_is_refused(string name)
@@ -283,7 +283,7 @@ public sealed class DataFolderSpec : IDisposable
         Untouched(Node, "identity was written by a newer version");
     }
 
-    [Fact]
+    [LinuxFact]
     public void An_identity_that_cannot_be_read_for_now_is_no_damage()
     {
         if (OperatingSystem.IsWindows()) return;
