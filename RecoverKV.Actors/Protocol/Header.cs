@@ -13,9 +13,13 @@ public readonly record struct Header(
     /// <summary>The oldest form that is read. Forms before it had no header.</summary>
     public const int OldestVersion = 2;
 
+    /// <summary>The newest version of release 334899b. A public constant is compiled into its users, so it
+    /// stays.</summary>
+    public const int CurrentVersion = CommandsVersion;
+
     /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
     /// that older builds can read it whenever possible.</summary>
-    public const int CurrentVersion = LeaseClockVersion;
+    internal const int NewestVersion = LeaseClockVersion;
 
     /// <summary>The version that adds commands, counters, and states with key history.</summary>
     internal const int CommandsVersion = 3;
@@ -33,7 +37,7 @@ public readonly record struct Header(
     };
 
     /// <summary>Whether the rest of the message can be read.</summary>
-    public bool IsReadable => Version is >= OldestVersion and <= CurrentVersion;
+    public bool IsReadable => Version is >= OldestVersion and <= NewestVersion;
 }
 
 /// <summary>A setting that must be equal on all nodes, as an operator wrote it.</summary>

@@ -115,7 +115,7 @@ public sealed partial class ReplicaCore
         if (!header.IsReadable)
         {
             return $"{header.From} uses peer protocol version {header.Version}, but this node supports "
-                + $"{Header.OldestVersion} to {Header.CurrentVersion}; upgrade the older node";
+                + $"{Header.OldestVersion} to {Header.NewestVersion}; upgrade the older node";
         }
 
         if (header.To != _self.Node)

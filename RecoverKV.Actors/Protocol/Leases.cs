@@ -48,7 +48,8 @@ public sealed partial class ReplicaCore
         var self = leading.Followers[_self];
         TakeEcho(self.EchoRun, self.EchoClock, _knownCommitted);
         OnHeartbeatAck(_self, new HeartbeatAck(
-            _view.Epoch, leading.Round, _options.Run, _now, AcknowledgedUid, _log.Durable.Highest));
+            _view.Epoch, leading.Round, _options.Run, _now, AcknowledgedUid, _log.Durable.Highest,
+            Version: Header.NewestVersion));
     }
 
     private void OnHeartbeat(Heartbeat message)
@@ -66,7 +67,7 @@ public sealed partial class ReplicaCore
         LearnCommitted(message.Committed);
         Send(_view.Sequencer, new HeartbeatAck(
             message.Epoch, message.Round, _options.Run, _now, AcknowledgedUid, _log.Durable.Highest, IsCutOff,
-            _ownTicks.Percent, Lacks, MarkFor(message.Epoch)));
+            _ownTicks.Percent, Lacks, MarkFor(message.Epoch), Header.NewestVersion));
         Heal();
     }
 

@@ -142,7 +142,7 @@ public sealed class ApplyingSpec
         effects.OfType<Effect.AnswerWatch>().Select(e => e.Answer)
             .Where(a => a.Changes.Count > 0 || a.Status != WatchStatus.Done);
 
-    private static object? ValueOf(Effect[] effects) =>
+    private static RecoverKV.Client.Contracts.Version? ValueOf(Effect[] effects) =>
         Assert.Single(Assert.Single(effects.OfType<Effect.AnswerRead>()).Answer.Versions);
 
     private static bool HasMore(Effect[] effects) => effects.Any(e => e is Effect.ApplyMore);

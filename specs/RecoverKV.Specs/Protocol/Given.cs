@@ -90,7 +90,8 @@ internal static class Given
 
     /// <summary>What a member acknowledges a heartbeat with.</summary>
     public static HeartbeatAck Ack(CoreKit kit, long epoch, long round, long contiguous, long? highest = null) =>
-        new(E(epoch), round, CoreKit.Run, kit.Now, U(contiguous), U(highest ?? contiguous));
+        new(E(epoch), round, CoreKit.Run, kit.Now, U(contiguous), U(highest ?? contiguous),
+            Version: Header.NewestVersion);
 
     public static Promise Promise(long epoch, View view, long contiguous, long committed) =>
         new(E(epoch), view, U(contiguous), U(committed));

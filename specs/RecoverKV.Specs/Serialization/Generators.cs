@@ -22,7 +22,7 @@ internal static class Generators
     public static readonly Gen<MemberId> Member = Gen.Select(ANode, Gen.Guid, (n, g) => new MemberId(n, g));
     public static readonly Gen<Header> Header = Gen.Select(
         Member, ANodeOrNone, Gen.OneOf(Gen.Guid, Gen.Const(Guid.Empty)), Gen.ULong,
-        Gen.Int[Actors.Protocol.Header.OldestVersion, Actors.Protocol.Header.CurrentVersion],
+        Gen.Int[Actors.Protocol.Header.OldestVersion, Actors.Protocol.Header.NewestVersion],
         (from, to, cluster, settings, version) => new Header(from, to, cluster, settings, version));
 
     private static readonly Gen<UidRange> ARange = Gen.Select(AUid, AUid, (a, b) => new UidRange(a, b));

@@ -77,7 +77,7 @@ public class PeerCodecSpec
         Gen.Select(
                 Generators.Header,
                 Gen.OneOf(
-                    Gen.Int[Header.CurrentVersion + 1, int.MaxValue], Gen.Int[int.MinValue, -1],
+                    Gen.Int[Header.NewestVersion + 1, int.MaxValue], Gen.Int[int.MinValue, -1],
                     Gen.Const(Header.OldestVersion - 1)))
             .Sample((header, version) =>
             {
