@@ -15,6 +15,7 @@ internal static class Excerpt
     /// <summary>The start of a text, with control and formatting characters escaped.</summary>
     public static string Escape(string text, int maxLength)
     {
+        if (text.Length <= maxLength && !text.AsSpan().ContainsAnyExceptInRange(' ', '~')) return text;
         var escaped = new StringBuilder();
         foreach (var rune in text.EnumerateRunes())
         {
