@@ -7,8 +7,8 @@ namespace RecoverKV.Actors.Protocol;
 /// </summary>
 internal sealed class RecentWrites
 {
-    /// <summary>Time for a few checkpoints, and half of a client's default deadline.</summary>
-    public static readonly TimeSpan Window = TimeSpan.FromSeconds(5);
+    /// <summary>Time for a few checkpoints, and less than a client's default deadline.</summary>
+    public static readonly TimeSpan Window = TimeSpan.FromSeconds(8);
 
     // Less than this within the window does not fill a journal.
     private const long HeavyBytes = 1024 * 1024;
@@ -23,6 +23,12 @@ internal sealed class RecentWrites
         var isHeavy = appliedBytes - bytes >= HeavyBytes;
         if (isHeavy) _heavyAt = now;
         if (isHeavy || now - at > Window) _mark = (now, appliedBytes);
+    }
+
+    /// <summary>Space is coming back, so more may follow: the window starts again if it is still open.</summary>
+    public void SpaceWasFreed(TimeSpan now)
+    {
+        if (MayFreeSpace(now)) _heavyAt = now;
     }
 
     /// <summary>Whether heavy writing is so recent that a checkpoint may still free its space.</summary>

@@ -23,6 +23,7 @@ public sealed partial class ReplicaCore
 {
     private readonly RecentWrites _recentWrites = new();
     private string? _diskFull;
+    private TimeSpan? _tooTightUntil;
     private long _mostOnDisk = long.MaxValue;
 
     /// <summary>Whether this replica's disk has room for more data.</summary>
@@ -33,12 +34,14 @@ public sealed partial class ReplicaCore
     {
         if (_stopped) return;
         _now = now;
+        if (IsDiskFull && most > _mostOnDisk) _recentWrites.SpaceWasFreed(now);
         (_diskFull, _mostOnDisk) = (full, most);
         Settle();
     }
 
-    /// <summary>Whether the host has said that its disk has no room.</summary>
-    internal bool IsDiskFull => _diskFull is not null;
+    /// <summary>Whether its disk has no room, or too little for a write that was just sent. Checkpoints and
+    /// compaction then free what they can.</summary>
+    internal bool IsDiskFull => _diskFull is not null || _now < _tooTightUntil;
 
     private Lack Lacks =>
         (_state.Bytes >= _options.MemoryQuota ? Lack.Memory : Lack.None)
@@ -53,6 +56,7 @@ public sealed partial class ReplicaCore
         // Writes in flight count as if all were new, so the state never exceeds a quota that all members share.
         if (Shortage(_waiterRoom + room) is null) return null;
         if (Shortage(room) is not var (lack, reason)) return (WriteStatus.Busy, "waiting for writes in flight");
+        if (_state.FileBytes > _mostOnDisk - PageUse.MostTimes * room) _tooTightUntil = _now + TimeSpan.FromSeconds(1);
         return lack == Lack.Disk && _recentWrites.MayFreeSpace(_now)
             ? (WriteStatus.Busy, $"waiting for a checkpoint to free space, because {reason}")
             : (WriteStatus.Full, reason);

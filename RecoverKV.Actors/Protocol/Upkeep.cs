@@ -76,7 +76,7 @@ public sealed partial class ReplicaCore
         }
 
         var history = _state.History;
-        var isFull = _diskFull is not null
+        var isFull = IsDiskFull
             || leading.Followers.Values.Any(f => f.Lacks.HasFlag(Lack.Disk) && _view.IsInSync(f.Member));
         if (isFull) to = _state.Revision;
         else if (history.KeptBytes > _options.HistoryBytes)

@@ -35,7 +35,7 @@ public sealed class TerminalOutputSpec
     [InlineData($"del {Key}", "", $"old {ShownValue}\n")]
     [InlineData("scan", "", $"{ShownKey}\t{ShownValue}\n")]
     [InlineData("scan --keys", "", $"{ShownKey}\n")]
-    [InlineData("dump - --format csv", "", $"{ShownKey},\"{ShownValue}\"\n")]
+    [InlineData("dump - --format csv --include-leased", "", $"{ShownKey},\"{ShownValue}\"\n")]
     [InlineData("watch --revision 2 --limit 1", "", $"2 put {ShownKey} {ShownValue}\n")]
     [InlineData("txn", "\nget k --prefix\n\n\n", $"{ShownKey}\n{ShownValue}\n")]
     [InlineData("lease show 7 --keys", "", $"{ShownKey}\n")]

@@ -122,6 +122,22 @@ public sealed class RoomSpec
     }
 
     [Fact]
+    public void A_disk_that_is_too_tight_for_a_write_is_relieved_like_a_full_one()
+    {
+        var kit = Sequencer(log: 9);
+        kit.Run(120, 9, 2, 3);
+        kit.DiskRoom(null, most: kit.Core.State.FileBytes + KeyBytes);
+        Assert.False(kit.Core.IsDiskFull);
+        kit.Submit(Ann, R(10));
+        Assert.True(kit.Core.IsDiskFull);
+        kit.Run(20, 9, 2, 3);
+        kit.AllAcknowledge(10);
+        Assert.Equal(kit.Core.State.Revision, kit.Core.State.Compacted);
+        kit.Run(1000, 10, 2, 3);
+        Assert.False(kit.Core.IsDiskFull);
+    }
+
+    [Fact]
     public void A_disk_that_is_small_beside_the_memory_is_not_full_for_that()
     {
         var kit = Sequencer(log: 1, options: Quota(1L << 40));
