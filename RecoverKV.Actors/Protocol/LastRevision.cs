@@ -23,7 +23,7 @@ public sealed partial class ReplicaCore
     private void CompactLargeLastRevision(Leading leading)
     {
         var revision = _state.Revision;
-        if (_state.Compacted != revision || _state.History.KeptBytes < LargeRevisionBytes) return;
+        if (IsPaused || _state.Compacted != revision || _state.History.KeptBytes < LargeRevisionBytes) return;
         if (_largeRevision.Revision != revision) _largeRevision = (revision, _now);
         if (_now - _largeRevision.Since < LargeRevisionGrace) return;
         _largeRevision.Since = _now;

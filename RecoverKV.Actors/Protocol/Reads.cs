@@ -87,7 +87,7 @@ public sealed partial class ReplicaCore
             if (blocked.Read is { } read) Answer(blocked.Caller, read, 0);
             else if (blocked.Watch is { } watch)
             {
-                if (IsStillWanted(blocked.Caller, watch)) BeginWatch(blocked.Caller, watch, Uid.Zero);
+                if (IsStillWanted(blocked.Caller, watch)) _watches.Begin(blocked.Caller, watch);
             }
             else AnswerScan(blocked.Caller, blocked.Scan!);
         }

@@ -112,6 +112,8 @@ public sealed partial class ReplicaCore
         if (_stopped) return;
         _now = now;
         var canAnswer = CanAnswer(request);
+        // A keep-alive that has to wait for a large deletion still counts, because the lease's time keeps running.
+        if (!canAnswer && _leading is not null && _state.Applied < _applyTo) TryRenew(request);
         if (canAnswer && !TryRenew(request)) Hold(caller, request);
         else Reply(caller, request, canAnswer);
         Settle();

@@ -24,20 +24,12 @@ public sealed partial class ReplicaCore
         if (_state.Check(request) is { } invalid) RefuseWatch(caller, request, WatchStatus.Invalid, invalid);
         else if (!HasLease(now)) RefuseWatch(caller, request, WatchStatus.NotAlive);
         // What may be committed elsewhere was before it.
-        else if (request.From == 0 && !Mutated(Mutations.WatchWithoutWait))
-            BeginWatch(caller, request, _log.Durable.Contiguous);
-        else BeginWatch(caller, request, Uid.Zero);
-        Settle();
-    }
-
-    // Begins once this uid is applied and no request is partly applied.
-    private void BeginWatch(ICaller caller, WatchRequest request, Uid waitFor)
-    {
-        if (_state.IsPaused) waitFor = Uid.Max(waitFor, _state.Applied.Next);
-        if (waitFor <= _state.Applied) _watches.Begin(caller, request);
-        else if (_blockedReads.TryAdd(caller, request, waitFor) is { } waiting)
+        else if (request.From > 0 || _log.Durable.Contiguous <= _state.Applied || Mutated(Mutations.WatchWithoutWait))
+            _watches.Begin(caller, request);
+        else if (_blockedReads.TryAdd(caller, request, _log.Durable.Contiguous) is { } waiting)
             _waitingWatches[(caller, request.Id)] = waiting;
         else RefuseWatch(caller, request, WatchStatus.Busy);
+        Settle();
     }
 
     /// <summary>R14: ends a watch.</summary>

@@ -97,6 +97,11 @@ internal sealed class CheckpointMaker(
             if (_isWaiting) GoOn(now);
             TellOfJournal();
         }
+        else if (_whenLast is { } then)
+        {
+            _whenLast = null;
+            BeginLast(then);
+        }
         else if (!core.TakesState && !core.IsPaused && now >= _claimedUntil
             && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now) || IsShrinkTime(now))))
         {
@@ -138,7 +143,8 @@ internal sealed class CheckpointMaker(
     {
         var isWorth = _isDamaged || _isAnew || _times.IsWorthBeforeStop(Writes, core.KeyCount);
         if (isWorth && _making is null && !core.TakesState && !core.IsPaused) Begin();
-        if (!isWorth || _making is null)
+        // During a pause, Tick calls this again.
+        if (!isWorth || _making is null && !core.IsPaused)
         {
             then();
             return;
@@ -233,7 +239,9 @@ internal sealed class CheckpointMaker(
         if (_waiting.Count > 0 && _asking.Count > 0) _claimedUntil = now + Claim;
         Answer(_waiting, true, $"{done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes} bytes");
         // It may have been begun long before the end: then there is another one.
-        if (_whenLast is { } then) BeginLast(then);
+        if (_whenLast is not { } then) return;
+        _whenLast = null;
+        BeginLast(then);
     }
 
     /// <summary>It is not; the one before stays.</summary>
@@ -249,6 +257,14 @@ internal sealed class CheckpointMaker(
         {
             if (!JournalFile.IsPassing(cause))
                 log.Warning("The incremental checkpoint failed; writing a full one: {0}", cause.OneLine());
+            if (core.IsPaused)
+            {
+                // Tick begins it when the request that is being applied is complete.
+                _asking.AddRange(_waiting);
+                _waiting.Clear();
+                return;
+            }
+
             Begin();
         }
 
@@ -261,6 +277,7 @@ internal sealed class CheckpointMaker(
         _notBefore = now + Retry;
         Answer(_waiting, false, $"the checkpoint was not written: {why}");
         _whenLast?.Invoke();
+        _whenLast = null;
     }
 
     private void Begin(bool shrinks = false)

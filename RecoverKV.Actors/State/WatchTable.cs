@@ -77,15 +77,16 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     // begins again with who is furthest behind: else those who are ahead would wait for ever for others who begin.
     private long _reader;
 
-    // The last change that PartlyApplied has looked at.
+    // The last change that PartlyApplied has looked at, and the bounds of that revision's keys so far.
     private long _checked;
+    private (Key Lowest, Key Highest)? _checkedKeys;
 
     /// <summary>How many there are.</summary>
     public int Count => _present.Count + _late.Count;
 
     private History History => state.Keys.History;
 
-    /// <summary>Begins a watch, or says why not. The state must not be paused.</summary>
+    /// <summary>Begins a watch, or says why not.</summary>
     public void Begin(ICaller caller, WatchRequest request)
     {
         var from = request.From == 0 ? state.Revision + 1 : request.From;
@@ -108,7 +109,9 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         own.Add(watch.Id, watch);
         caller.Share.Watches++;
         tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], from - 1));
-        if (from > state.Revision) _present.Add(watch);
+        var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
+            && watch.Range.IsAtOrAboveFrom(highest.Bytes.Span) && watch.Range.IsBelowTo(lowest.Bytes.Span);
+        if (from > state.Revision && !hasMissed) _present.Add(watch);
         else BeLate(watch, History.LastOf(state.Mutated(Mutations.WatchBeginsLate) ? from : from - 1) + 1);
     }
 
@@ -172,11 +175,17 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     /// <param name="first">The number of the revision's first change.</param>
     public void PartlyApplied(long first)
     {
-        var from = Math.Max(first, _checked + 1);
-        _checked = History.Last;
-        if (_present.Count == 0) return;
+        if (_checked < first) (_checked, _checkedKeys) = (first - 1, null);
         var keys = new List<Key>();
-        for (var number = from; number <= History.Last; number++) keys.Add(History[number].Key);
+        while (_checked < History.Last)
+        {
+            var key = History[++_checked].Key;
+            var (lowest, highest) = _checkedKeys ?? (key, key);
+            _checkedKeys = (key.CompareTo(lowest) < 0 ? key : lowest, key.CompareTo(highest) > 0 ? key : highest);
+            keys.Add(key);
+        }
+
+        if (_present.Count == 0) return;
         foreach (var watch in _present.Take(keys)) BeLate(watch, first);
     }
 

@@ -108,7 +108,10 @@ public sealed class ApplyingSpec
         KeyRange[] deleted = [KeyRange.Only(Bulk(5)), KeyRange.Prefix("b"), KeyRange.Between(Bulk(19_000), "bulk0")];
         foreach (var (id, range) in others.Concat(deleted).Index()) _kit.Watch(Ann, new WatchRequest(id + 1, range));
 
-        Finish(Commit(Deletion(how)));
+        var paused = Commit(Deletion(how));
+        while (_kit.Core.State.Keys.Keys.Count == Keys + 2) paused = _kit.ApplyMore();
+        _kit.Watch(Ann, new WatchRequest(7, others[0], _kit.Core.State.Revision + 1));
+        Finish(paused);
         Effect[] effects =
         [
             .. Commit(Then(APut("config", "after"))), .. Commit(new Compact(_kit.Core.State.Revision)),
@@ -116,7 +119,7 @@ public sealed class ApplyingSpec
         ];
 
         Assert.Equal(
-            ["1 config", "2 config", "3 config", "4 Compacted", "5 Compacted", "6 Compacted"],
+            ["1 config", "2 config", "3 config", "4 Compacted", "5 Compacted", "6 Compacted", "7 config"],
             Told(effects).Select(a => $"{a.Id} {(a.Changes is [var c] ? c.Item.Key : a.Status)}").Order());
     }
 
