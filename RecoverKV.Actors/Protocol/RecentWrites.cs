@@ -16,13 +16,14 @@ internal sealed class RecentWrites
     private (TimeSpan At, long Bytes)? _mark;
     private TimeSpan? _heavyAt;
 
-    /// <summary>Called often, with the total bytes of all applied requests.</summary>
-    public void Note(TimeSpan now, long appliedBytes)
+    /// <summary>Called often, with the total bytes of all applied requests, less the size of the data. Writes that add
+    /// data do not count, so that data that does not fit is refused at once.</summary>
+    public void Note(TimeSpan now, long replacedBytes)
     {
-        var (at, bytes) = _mark ??= (now, appliedBytes);
-        var isHeavy = appliedBytes - bytes >= HeavyBytes;
+        var (at, bytes) = _mark ??= (now, replacedBytes);
+        var isHeavy = replacedBytes - bytes >= HeavyBytes;
         if (isHeavy) _heavyAt = now;
-        if (isHeavy || now - at > Window) _mark = (now, appliedBytes);
+        if (isHeavy || now - at > Window) _mark = (now, replacedBytes);
     }
 
     /// <summary>Space is coming back, so more may follow: the window starts again if it is still open.</summary>

@@ -262,7 +262,7 @@ public sealed partial class ReplicaCore
         MeasureSlowness();
         // For a host that does not know Effect.ApplyMore.
         ApplyStep();
-        _recentWrites.Note(now, _state.AppliedBytes);
+        _recentWrites.Note(now, _state.AppliedBytes - _state.Bytes);
         if (_leading is not null) LeadingTick(_leading);
         LeaseAgesTick();
         CanvassTick();

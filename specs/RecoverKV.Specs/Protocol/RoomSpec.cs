@@ -103,7 +103,8 @@ public sealed class RoomSpec
     {
         var kit = Sequencer(log: 1);
         kit.Wait(10);
-        kit.Submit(Ann, Write(1, 100, Put("large", new string('v', 1024 * 1024))));
+        var large = new string('v', 600_000);
+        kit.Submit(Ann, Write(1, 100, Put("a", large), Put("a", large), Put("a", large)));
         kit.AllAcknowledge(2);
         Effect[] SubmitWhenFull()
         {
