@@ -1,5 +1,4 @@
 using RecoverKV.Actors.State;
-using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
@@ -15,9 +14,6 @@ public sealed partial class ReplicaCore
     // Time for watchers to receive the revision.
     private static readonly TimeSpan LargeRevisionGrace = TimeSpan.FromSeconds(10);
 
-    // In the range that clients cannot write. Putting and deleting it needs no command that an older node lacks.
-    private static readonly Key CompactionKey = new("\0grpc-compaction");
-
     private (long Revision, TimeSpan Since) _largeRevision;
 
     private void CompactLargeLastRevision(Leading leading)
@@ -27,9 +23,7 @@ public sealed partial class ReplicaCore
         if (_largeRevision.Revision != revision) _largeRevision = (revision, _now);
         if (_now - _largeRevision.Since < LargeRevisionGrace) return;
         _largeRevision.Since = _now;
-        Enqueue(leading, WriteRequestCodec.Create(
-            KeyValueState.OfSequencer, ++_upkeeps, 0,
-            [new(OperationKind.Put, CompactionKey, default), new(OperationKind.Delete, CompactionKey, default)]));
+        Enqueue(leading, EmptyRevision.Request(++_upkeeps));
         Propose(leading, new Compact(revision + 1));
     }
 }

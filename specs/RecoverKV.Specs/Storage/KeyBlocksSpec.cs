@@ -17,7 +17,8 @@ public sealed class KeyBlocksSpec : IDisposable
     public KeyBlocksSpec()
     {
         _connection.Open();
-        JournalFile.Execute(_connection, StoreSchema.Blocks + StoreSchema.Views);
+        JournalFile.Execute(
+            _connection, $"{StoreSchema.Blocks}{StoreSchema.Views} PRAGMA user_version = {StoreFile.Format};");
         _blocks = new KeyBlocks(_connection);
     }
 
