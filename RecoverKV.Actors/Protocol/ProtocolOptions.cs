@@ -124,7 +124,11 @@ public sealed record ProtocolOptions
     public long HistoryBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>R4: about how many keys are deleted in one step; a few milliseconds of work.</summary>
-    internal int DeletesPerStep { get; init; } = 2048;
+    internal int DeletesPerStep { get; init; } = 512;
+
+    /// <summary>R4: whether a tick also takes a step, for a host that ignores <see cref="Effect.ApplyMore"/>. On a busy
+    /// CPU that makes ticks pile up in front of the heartbeats.</summary>
+    internal bool StepsOnTick { get; init; } = true;
 
     /// <summary>The most conditions, or operations, of a transaction.</summary>
     public int MaxTransactionOperations { get; init; } = 128;

@@ -260,8 +260,7 @@ public sealed partial class ReplicaCore
         }
 
         MeasureSlowness();
-        // For a host that does not know Effect.ApplyMore.
-        ApplyStep();
+        if (_options.StepsOnTick) ApplyStep();
         _recentWrites.Note(now, _state.AppliedBytes - _state.Bytes);
         if (_leading is not null) LeadingTick(_leading);
         LeaseAgesTick();

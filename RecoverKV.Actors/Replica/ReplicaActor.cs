@@ -102,6 +102,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             LogBytesKept = Math.Min(options.LogBytesKept, share),
             HistoryBytes = Math.Min(options.HistoryBytes, share),
             LogBytesInMemory = Math.Min(options.LogBytesInMemory, share),
+            StepsOnTick = false,
             Cluster = folder.Cluster,
             NewCluster = Guid.NewGuid(),
             IsSuccessor = folder.IsSuccessor,

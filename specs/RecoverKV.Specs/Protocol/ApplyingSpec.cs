@@ -11,7 +11,7 @@ namespace RecoverKV.Specs.Protocol;
 public sealed class ApplyingSpec
 {
     private const int Keys = 20_000;
-    private const int Step = 2048;
+    private const int Step = 512;
     private const long Lease = 7;
 
     private readonly CoreKit _kit = Alive(2, log: 1, committed: 1);
