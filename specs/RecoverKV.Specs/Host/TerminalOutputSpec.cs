@@ -134,6 +134,7 @@ public sealed class TerminalOutputSpec
         Pid = 4_194_304,
         Mode = NodeMode.Zombie,
         Status = new NodeStatus(0, "", "127.0.0.1", 1, 1, NodeMode.Zombie, 1234, number == 1, null, uid, uid, 0, 0)
-            with { Gap = uid - 1 },
+            with
+        { Gap = uid - 1 },
     };
 }
