@@ -83,7 +83,8 @@ public sealed partial class ReplicaCore
         _clockWriter = new LeaseClockWriter(state.Leases, _leaseTimes);
         state.Leases.Granted = lease =>
         {
-            if (_leading is not null) _leaseTimes.Granted(_now, lease);
+            // After a large deletion, a grant may be applied between two views of the same sequencer.
+            if (LeadsOn) _leaseTimes.Granted(_now, lease);
         };
         _watches = new WatchTable(
             state, (caller, answer) => Effects.Add(new Effect.AnswerWatch(caller, answer)), options.AnswerBytes);

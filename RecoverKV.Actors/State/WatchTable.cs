@@ -186,7 +186,12 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         }
 
         if (_present.Count == 0) return;
-        foreach (var watch in _present.Take(keys)) BeLate(watch, first);
+        foreach (var watch in _present.Take(keys))
+        {
+            // A watch that starts at a later revision does not need this one.
+            if (watch.From > History.RevisionOf(first)) _present.Add(watch);
+            else BeLate(watch, first);
+        }
     }
 
     /// <summary>Tells who is late of the next changes that history has.</summary>
