@@ -9,6 +9,7 @@ public sealed partial class ReplicaCore
     // Every uid up to here is committed and on this disk, and will be applied. Invariant: _state.Applied <= _applyTo.
     private Uid _applyTo;
     private bool _isStepRequested;
+    private long _roomAtFirstStep;
 
     /// <summary>Whether a request is partly applied. No checkpoint can begin meanwhile.</summary>
     internal bool IsPaused => _state.IsPaused;
@@ -63,12 +64,16 @@ public sealed partial class ReplicaCore
         var request = _log[uid].Request;
         var firstChange = _state.LastAppliedChange + 1;
         var forget = Mutated(Mutations.SessionsNotReplicated) && _leading is null;
-        if (_state.ApplyStep(uid, request, forget, RoomForAnswer(request), ref budget) is not { } answer)
+        var room = RoomForAnswer(request);
+        if (!_state.IsPaused) _roomAtFirstStep = room;
+        if (_state.ApplyStep(uid, request, forget, room, ref budget) is not { } answer)
         {
             _watches.PartlyApplied(firstChange);
             return;
         }
 
+        // A client that sent its request again during a pause gets what a retry gets: nothing was read for it so far.
+        if (room > _roomAtFirstStep) answer = _state.Answered(request, room) ?? answer;
         _watches.Applied(firstChange);
         if (RemoveWaiter(request) is { } caller) Effects.Add(new Effect.AnswerWrite(caller, answer));
         _log.Applied(uid);

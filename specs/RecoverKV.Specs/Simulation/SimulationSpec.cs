@@ -30,6 +30,7 @@ public class SimulationSpec
     [InlineData(108)] // R2, R10: nor could an election that needs a transfer end
     [InlineData(38437)] // R10: a state took the place of a log that had come further
     [InlineData(4006)] // R4, R13: a lease that was granted between two views of one sequencer expired at once
+    [InlineData(7209)] // R4, R9: a transaction that was sent again during its pause got an empty response
     [InlineData(3956)] // R4, R14: a watch of a future revision lost an earlier one to a compaction
     public void Seeds_that_found_something_hold(int seed)
     {
