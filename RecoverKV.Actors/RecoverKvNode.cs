@@ -85,8 +85,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
         var folder = await OpenAsync(settings, notice, cancellation).ConfigureAwait(false);
         try
         {
-            var door = new Door(settings) { Resolver = resolver };
-            var system = CreateSystem(settings, folder, door);
+            var context = new ListenerContext(settings) { Resolver = resolver };
+            var system = CreateSystem(settings, folder, context);
             var owner = new Owner();
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),
@@ -94,7 +94,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             var gateway = system.ActorOf(GatewayActor.PropsFor(settings), GatewayActor.Name);
             var supervisor = system.ActorOf(
                 ReplicaActor.PropsFor(settings, folder, owner, gateway), "node");
-            door.Open(gateway);
+            context.Open(gateway);
             // A node that answers nobody must not look like one that runs.
             system.ActorOf(Props.Create(() => new Watch(owner, gateway, supervisor)), "watch");
             _ = system.WhenTerminated.ContinueWith(
@@ -197,15 +197,15 @@ public sealed class RecoverKvNode : IAsyncDisposable
         return end.Failure is { } failure ? throw failure : end.Exit;
     }
 
-    private static ActorSystem CreateSystem(NodeSettings settings, DataFolder folder, Door door)
+    private static ActorSystem CreateSystem(NodeSettings settings, DataFolder folder, ListenerContext context)
     {
         var storage = JournalFile.Setups(
             folder.Journal, settings.Durability,
             newState: () => ReplicaCore.NewState(settings.ProtocolOptions(Guid.Empty, 1, 0)),
-            logRoom: DiskRoom.ShareOf(folder.Path, settings.Quota.Disk));
-        storage.OfType<StoreSnapshotsSetup>().Single().LoadAhead();
+            logRoom: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
+        storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var setup = ActorSystemSetup.Create(
-            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), door, .. storage]);
+            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, .. storage]);
         try
         {
             return ActorSystem.Create(NodeSettings.SystemName, setup);

@@ -33,8 +33,8 @@ internal sealed class ClientCore
         Map = new ClusterMap(send, clock, random);
         Writes = new WritePipeline(Map, send, clock, random, later);
         Reads = new ReadPipeline(Map, send, clock, random, later);
-        Asks = new Asks(send, loop);
-        Leases = new LeaseKeeper(Map, Asks, send, clock);
+        PendingRequests = new PendingRequests(send, loop);
+        Leases = new LeaseKeeper(Map, PendingRequests, send, clock);
         Watches = new WatchKeeper(Map, send, clock, random, loop);
         Map.Changed = Writes.Reroute;
     }
@@ -45,7 +45,7 @@ internal sealed class ClientCore
 
     internal ReadPipeline Reads { get; }
 
-    internal Asks Asks { get; }
+    internal PendingRequests PendingRequests { get; }
 
     internal LeaseKeeper Leases { get; }
 
@@ -70,7 +70,7 @@ internal sealed class ClientCore
                 break;
             case ScanReply reply:
                 Map.Offer(reply.View, from);
-                Asks.Answer(reply.Id, reply);
+                PendingRequests.Answer(reply.Id, reply);
                 break;
             case WatchReplies replies:
                 Map.Offer(replies.View, from);
@@ -78,23 +78,23 @@ internal sealed class ClientCore
                 break;
             case LeaseReply reply:
                 Map.Offer(reply.View, from);
-                if (!Leases.Receive(reply)) Asks.Answer(reply.Id, reply);
+                if (!Leases.Receive(reply)) PendingRequests.Answer(reply.Id, reply);
                 break;
             case ClusterView view:
                 from?.Answered(view.Id, now);
                 Map.Offer(view, from);
                 break;
             case NodeStatus status:
-                Asks.Answer(status.Id, status);
+                PendingRequests.Answer(status.Id, status);
                 break;
             case AdminReply reply:
-                Asks.Answer(reply.Id, reply);
+                PendingRequests.Answer(reply.Id, reply);
                 break;
             case BackupPart part:
-                Asks.Answer(part.Id, part);
+                PendingRequests.Answer(part.Id, part);
                 break;
             case Unsupported unsupported:
-                Asks.Refuse(from, unsupported.Manifest);
+                PendingRequests.Refuse(from, unsupported.Manifest);
                 if (unsupported.Manifest == s_watch) Watches.Refuse(from);
                 break;
             default:
@@ -110,7 +110,7 @@ internal sealed class ClientCore
         Map.WantView();
         Reads.Lost(route);
         Watches.Lost(route);
-        Asks.Lost(route);
+        PendingRequests.Lost(route);
     }
 
     /// <summary>A large message of a node is on its way: it is not silent.</summary>
@@ -134,6 +134,6 @@ internal sealed class ClientCore
         Reads.Close(reason);
         Leases.Close();
         Watches.Close(reason);
-        Asks.Close(reason);
+        PendingRequests.Close(reason);
     }
 }

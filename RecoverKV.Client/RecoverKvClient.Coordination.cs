@@ -31,9 +31,9 @@ public sealed partial class RecoverKvClient
         ClientCall.Run(async () =>
         {
             ArgumentException.ThrowIfNullOrEmpty(name);
-            var place = await Place.TakeAsync(
+            var waiter = await LockWaiter.TakeAsync(
                 this, name, default, options ?? new(), isElection: false, cancellationToken).ConfigureAwait(false);
-            return new HeldLock(place);
+            return new HeldLock(waiter);
         });
 
     /// <summary>
@@ -57,9 +57,10 @@ public sealed partial class RecoverKvClient
         ClientCall.Run(async () =>
         {
             ArgumentException.ThrowIfNullOrEmpty(name);
-            var place = await Place.TakeAsync(this, name, value, options ?? new(), isElection: true, cancellationToken)
+            var waiter = await LockWaiter.TakeAsync(
+                    this, name, value, options ?? new(), isElection: true, cancellationToken)
                 .ConfigureAwait(false);
-            return new Leadership(this, place);
+            return new Leadership(this, waiter);
         });
 
     /// <summary>

@@ -41,7 +41,7 @@ public sealed partial class RecoverKvClient
 
     private long Deadline => _clock() + (long)_options.Deadline.TotalMilliseconds;
 
-    private Administration Admin => new(Map, _core.Asks, _clock, _options.Deadline, _options.ChaosSecret);
+    private Administration Admin => new(Map, _core.PendingRequests, _clock, _options.Deadline, _options.ChaosSecret);
 
     /// <summary>
     /// Closes the client. Each pending call fails with <see cref="NotDoneException"/> or, if it is a write that may

@@ -39,7 +39,7 @@ internal static class Timing
 
     /// <summary>A write that the node has got and did not answer within this is sent again; doubles with each
     /// such timeout.</summary>
-    internal const int WriteRetryMost = 2000;
+    internal const int MaxWriteRetry = 2000;
 
     /// <summary>So many round trips of a question are waited too: an answer takes at least as long.</summary>
     internal const int WriteRetryTrips = 8;
@@ -54,18 +54,18 @@ internal static class Timing
     /// <summary>A node that has not begun a watch within this is left; doubles with each such timeout.</summary>
     internal const int WatchBegin = 2000;
 
-    /// <summary>First pause after a refusal; doubles up to <see cref="BackoffMost"/>.</summary>
+    /// <summary>First pause after a refusal; doubles up to <see cref="MaxBackoff"/>.</summary>
     internal const int Backoff = 5;
 
     /// <summary>The longest pause between two attempts of any call. With one <see cref="Sweep"/> it stays below
     /// 250 ms.</summary>
-    internal const int BackoffMost = 200;
+    internal const int MaxBackoff = 200;
 
     /// <summary>A message without any answer stops holding back others after this.</summary>
-    internal const int FlightMost = 25;
+    internal const int MaxFlight = 25;
 
     /// <summary>Messages of one kind that a node may have without an answer; beyond it calls are gathered.</summary>
-    internal const int Flights = 3;
+    internal const int MaxInFlightBatches = 3;
 
     /// <summary>Most calls in one message.</summary>
     internal const int MessageCalls = 512;
@@ -79,10 +79,10 @@ internal static class Timing
     /// <summary>More of a kind may be under way to a node while less than this is: see
     /// <see cref="Connection.ByteWindow"/>.
     /// </summary>
-    internal const int WindowLeast = 1024 * 1024;
+    internal const int MinWindow = 1024 * 1024;
 
     /// <summary>As far as that goes up where answers come quickly.</summary>
-    internal const int WindowMost = 16 * 1024 * 1024;
+    internal const int MaxWindow = 16 * 1024 * 1024;
 
     /// <summary>An answer within this was quick.</summary>
     internal const int Brisk = 100;
@@ -101,7 +101,7 @@ internal static class Timing
     /// clients do not come back together.</summary>
     internal static int BackoffAfter(int refusals, Random random)
     {
-        var full = Math.Min(BackoffMost, Backoff << Math.Min(refusals - 1, 10));
+        var full = Math.Min(MaxBackoff, Backoff << Math.Min(refusals - 1, 10));
         return full / 2 + random.Next(full / 2 + 1);
     }
 }

@@ -1,6 +1,6 @@
 using RecoverKV.Host;
 
-AppDomain.CurrentDomain.UnhandledException += LastResort.Handle;
+AppDomain.CurrentDomain.UnhandledException += UnhandledExceptionHandler.Handle;
 InlineSockets.Set();
 // .NET aborts when it finds no file for the threads that watch over the pool: it has them before files can be used up.
 ThreadPool.UnsafeQueueUserWorkItem(_ => { }, null);
@@ -13,5 +13,5 @@ try
 }
 catch (Exception failure)
 {
-    return LastResort.End(failure);
+    return UnhandledExceptionHandler.End(failure);
 }

@@ -177,7 +177,7 @@ public static class AkkaConfig
           # Checkpoints: read by Akka's recovery, written beside it.
           snapshot-store.plugin = "{{SnapshotPlugin}}"
           snapshot-store.recoverkv {
-            class = "{{NameOf(typeof(StoreSnapshots))}}"
+            class = "{{NameOf(typeof(CheckpointSnapshotStore))}}"
             plugin-dispatcher = "{{StoreDispatcher}}"
             # A large one takes its time to be read.
             circuit-breaker.call-timeout = 1h

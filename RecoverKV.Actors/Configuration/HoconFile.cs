@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.Configuration;
 /// </summary>
 internal static class HoconFile
 {
-    private const int MostBytes = 256 * 1024;
+    private const int MaxBytes = 256 * 1024;
 
     // The byte order mark of UTF-32 LE begins with that of UTF-16 LE, so it is tested first.
     private static readonly Encoding[] EncodingsWithMark =
@@ -26,12 +26,12 @@ internal static class HoconFile
         try
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            var buffer = new byte[MostBytes + 1];
+            var buffer = new byte[MaxBytes + 1];
             // Not by its length: a pipe and a device have none.
             var read = file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
-            if (read > MostBytes)
+            if (read > MaxBytes)
                 throw new InvalidSettingsException(
-                    $"The configuration file is larger than {SettingsReader.ShowSize(MostBytes)}.");
+                    $"The configuration file is larger than {SettingsReader.ShowSize(MaxBytes)}.");
             return Decode(buffer[..read]);
         }
         catch (InvalidSettingsException e)

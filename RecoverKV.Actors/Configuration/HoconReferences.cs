@@ -6,7 +6,7 @@ namespace RecoverKV.Actors.Configuration;
 /// </summary>
 internal sealed class HoconReferences
 {
-    private const int Most = 100;
+    private const int MaxReferences = 100;
     private readonly List<(string Place, string Target, int Line)> _all = [];
 
     /// <summary>Notes one.</summary>
@@ -17,7 +17,7 @@ internal sealed class HoconReferences
     public bool TryAdd(string place, string target, int line)
     {
         _all.Add((place, target, line));
-        return _all.Count <= Most;
+        return _all.Count <= MaxReferences;
     }
 
     /// <summary>What is wrong with them, and in which line; null: nothing.</summary>
@@ -30,8 +30,8 @@ internal sealed class HoconReferences
             if (Cost(i, costs, []) is not { } cost)
                 return (_all[i].Line, $"the substitution of {_all[i].Target} is circular");
             total += cost;
-            if (total > Most)
-                return (_all[i].Line, $"more than {Most} substitutions, including nested ones");
+            if (total > MaxReferences)
+                return (_all[i].Line, $"more than {MaxReferences} substitutions, including nested ones");
         }
 
         return null;
@@ -44,7 +44,7 @@ internal sealed class HoconReferences
         if (costs[index] is { } known) return known;
         if (!onTheWay.Add(index)) return null;
         var cost = 1;
-        for (var next = 0; next < _all.Count && cost <= Most; next++)
+        for (var next = 0; next < _all.Count && cost <= MaxReferences; next++)
         {
             if (!Holds(_all[index].Target, _all[next].Place) && !Holds(_all[next].Place, _all[index].Target)) continue;
             if (Cost(next, costs, onTheWay) is not { } more) return null;

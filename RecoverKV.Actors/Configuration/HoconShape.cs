@@ -9,8 +9,8 @@ internal sealed class HoconShape
 {
     private const string NeedQuotes = "$`^?!@*&\\";
     private const string NotInNames = NeedQuotes + "{[]:=,#";
-    private const int MostDepth = 32;
-    private const int MostDots = 20;
+    private const int MaxDepth = 32;
+    private const int MaxDots = 20;
     private readonly string _text;
     private readonly Stack<(char Bracket, int Line, string Path)> _open = new();
     private readonly HoconReferences _references = new();
@@ -81,8 +81,8 @@ internal sealed class HoconShape
                 break;
             case '{' or '[':
                 if (!_assigned) EndKey();
-                if (_open.Count == MostDepth)
-                    throw Wrong(_line, $"blocks or lists are nested more than {MostDepth} levels deep");
+                if (_open.Count == MaxDepth)
+                    throw Wrong(_line, $"blocks or lists are nested more than {MaxDepth} levels deep");
                 _open.Push((c, _line, Here));
                 BeginKey();
                 break;
@@ -99,7 +99,7 @@ internal sealed class HoconShape
                 (_assigned, _openAssignment) = (true, _keyStart);
                 break;
             case '.' when !_assigned && !InList:
-                if (++_dots > MostDots) throw Wrong(_line, $"a key has more than {MostDots} parts");
+                if (++_dots > MaxDots) throw Wrong(_line, $"a key has more than {MaxDots} parts");
                 break;
             default:
                 if (char.IsControl(c) && c is not '\t' and not '\r')

@@ -20,10 +20,10 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
 
     /// <summary>Who takes nothing for so long, or does not come to the end of a message, is gone or means no good; in
     /// milliseconds.</summary>
-    internal const long Patience = 30_000;
+    internal const long Timeout = 30_000;
 
     private static long s_last;
-    private readonly ClientDoor _door;
+    private readonly ClientListener _context;
     private readonly FrameLink _link;
     private readonly string _from;
     private IActorRef _gateway = ActorRefs.Nobody;
@@ -41,9 +41,9 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         public static readonly Gone Instance = new();
     }
 
-    internal ClientConnection(IActorRefProvider provider, ClientDoor door, FrameLink link, string from)
+    internal ClientConnection(IActorRefProvider provider, ClientListener context, FrameLink link, string from)
     {
-        (Provider, _door, _link, _from) = (provider, door, link, from);
+        (Provider, _context, _link, _from) = (provider, context, link, from);
         var number = Interlocked.Increment(ref s_last).ToString(CultureInfo.InvariantCulture);
         Path = new RootActorPath(Address.AllSystems) / "clients" / number;
     }
@@ -72,7 +72,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     internal long Pending => _link.Pending;
 
     /// <summary>R14: whether it takes changes now.</summary>
-    internal bool TakesChanges => _link.Pending < EnoughChanges && _door.HasRoom(EnoughChanges);
+    internal bool TakesChanges => _link.Pending < EnoughChanges && _context.HasRoom(EnoughChanges);
 
     /// <summary>Ends it if a message has begun long ago that is not there completely, whether or not more of it comes;
     /// or if it watches and takes nothing.</summary>
@@ -81,36 +81,36 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         var pending = _link.Pending;
         if (pending == 0 || pending < _untaken || _untakenSince == 0) _untakenSince = now;
         _untaken = pending;
-        if (_watches && pending > 0 && now - _untakenSince >= Patience)
+        if (_watches && pending > 0 && now - _untakenSince >= Timeout)
         {
-            _door.Complain($"Closed client {_from}: it is not reading its watch events");
+            _context.Complain($"Closed client {_from}: it is not reading its watch events");
             _link.Close();
             return;
         }
 
-        if (_link.AmidFrameSince is not (> 0 and var since) || now - since < Patience) return;
-        _door.Complain($"Closed client {_from}: it did not finish sending a message in time");
+        if (_link.AmidFrameSince is not (> 0 and var since) || now - since < Timeout) return;
+        _context.Complain($"Closed client {_from}: it did not finish sending a message in time");
         _link.Close();
     }
 
     /// <summary>Ends it at once, for the memory that it holds.</summary>
     internal void GiveUp()
     {
-        _door.Complain(
+        _context.Complain(
             $"Closed client {_from}: the memory for unsent responses is used up, and this client has the largest "
             + $"backlog ({_link.Pending} bytes)");
         _link.Close();
     }
 
     /// <summary>Whether an answer of so many bytes may be added to what waits for it.</summary>
-    internal bool MayAnswer(long bytes) => _link.Pending + bytes <= Enough && _door.HasRoom(bytes);
+    internal bool MayAnswer(long bytes) => _link.Pending + bytes <= Enough && _context.HasRoom(bytes);
 
     /// <inheritdoc/>
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is not IClientMessage answer) return;
         var bytes = ClientCodec.Encode(answer);
-        _door.MakeRoom(bytes.Length);
+        _context.MakeRoom(bytes.Length);
         _link.Write(ClientCodec.Head(answer), bytes.Memory);
     }
 
@@ -124,7 +124,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         }
         catch (FormatException e)
         {
-            _door.Complain(
+            _context.Complain(
                 $"Closed client {_from}: it sent a malformed message. {e.Message}");
             _link.Close();
             return;
@@ -140,7 +140,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
 
     void ILinkListener.Ended()
     {
-        _door.Leave(this);
+        _context.Leave(this);
         if (_watches) _gateway.Tell(Gone.Instance, this);
     }
 
@@ -151,9 +151,9 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         for (var most = _link.Pending; _link.Pending is var pending && pending > Enough / 4;)
         {
             if (pending < most) (most, since) = (pending, Environment.TickCount64);
-            if (Environment.TickCount64 - since > Patience)
+            if (Environment.TickCount64 - since > Timeout)
             {
-                _door.Complain($"Closed client {_from}: it is not reading its responses");
+                _context.Complain($"Closed client {_from}: it is not reading its responses");
                 _link.Close();
                 return;
             }

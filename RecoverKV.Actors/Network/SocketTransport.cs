@@ -16,8 +16,8 @@ namespace RecoverKV.Actors.Network;
 /// takes all of them; the first frame says what one is for, before anything else is read of it. Those of peers, once
 /// they have proven to be nodes, carry what Akka's own TCP transport would, which moves each message through an event
 /// loop's thread on the way in and out and doubles the time of a call. Those of clients are the
-/// <see cref="ClientDoor"/>'s; Akka does not see them. Of that transport's settings it knows those of addresses, sizes,
-/// backlog and connection timeout.
+/// <see cref="ClientListener"/>'s; Akka does not see them. Of that transport's settings it knows those of addresses,
+/// sizes, backlog and connection timeout.
 /// </summary>
 internal sealed class SocketTransport : Transport
 {
@@ -35,13 +35,13 @@ internal sealed class SocketTransport : Transport
     private readonly ILoggingAdapter _log;
     private readonly Strand _strand;
     private readonly int _longest;
-    private readonly Descriptors _descriptors = Descriptors.OfThisProcess();
-    private readonly Strangers _strangers;
-    private readonly Reception _reception;
-    private readonly Door _door;
-    private readonly ClientDoor _clients;
-    private readonly Complaints _complaints;
-    private readonly Complaints _ofPeers;
+    private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfThisProcess();
+    private readonly PendingHandshakes _handshakes;
+    private readonly ConnectionAcceptor _reception;
+    private readonly ListenerContext _context;
+    private readonly ClientListener _clients;
+    private readonly RateLimitedLog _warnings;
+    private readonly RateLimitedLog _ofPeers;
     private Action _stopListening = static () => { };
     private volatile bool _ends;
     private Address? _local;
@@ -58,17 +58,17 @@ internal sealed class SocketTransport : Transport
         (System, Config) = (system, config);
         SchemeIdentifier = "tcp";
         _log = Logging.GetLogger(system, this);
-        _complaints = new Complaints(line => _log.Warning("{0}", line));
-        _ofPeers = new Complaints(line => _log.Warning("{0}", line));
+        _warnings = new RateLimitedLog(line => _log.Warning("{0}", line));
+        _ofPeers = new RateLimitedLog(line => _log.Warning("{0}", line));
         _strand = Strands.Of(system);
-        _door = Door.Of(system)
+        _context = ListenerContext.Of(system)
             ?? throw new ConfigurationException(
                 "SocketTransport can be used only in the actor system of a RecoverKV node");
         _longest = (int)SizeOf("maximum-frame-size");
         MaximumPayloadBytes = _longest;
-        _strangers = new Strangers(_descriptors.Silent, Silence);
-        _clients = new ClientDoor((ExtendedActorSystem)system, _door, _strand, _complaints.Add);
-        _reception = new Reception(_door, _descriptors, _clients, _complaints, _ofPeers);
+        _handshakes = new PendingHandshakes(_descriptors.Silent, Silence);
+        _clients = new ClientListener((ExtendedActorSystem)system, _context, _strand, _warnings.Add);
+        _reception = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
     }
 
     /// <inheritdoc/>
@@ -86,7 +86,7 @@ internal sealed class SocketTransport : Transport
             SchemeIdentifier, System.Name, Hosts.Normalize(known, bare: true) ?? known,
             Config.GetInt("public-port") is > 0 and var port ? port : bound);
         foreach (var server in servers) _ = AcceptAsync(server);
-        if (_door.Tls is { } credentials)
+        if (_context.Tls is { } credentials)
             _ = credentials.WatchAsync(notice => _log.Warning("{0}", notice), () => _ends);
         return (_local, _listener);
     }
@@ -95,14 +95,14 @@ internal sealed class SocketTransport : Transport
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
         // Whatever a message says of where to answer: nodes are connected to, and nobody else.
-        if (_door.Find(remoteAddress.Host ?? "", remoteAddress.Port ?? 0) is not { } member)
+        if (_context.Find(remoteAddress.Host ?? "", remoteAddress.Port ?? 0) is not { } member)
             throw new InvalidAssociationException($"{remoteAddress} is not in recoverkv.members");
         try
         {
             var (socket, stream, incoming) = await ConnectAsync(member).ConfigureAwait(false);
-            Log(_door.Unreachable.Reached(member));
+            Log(_context.Unreachable.Reached(member));
             var main = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!);
-            var lane = new SideLane(
+            var lane = new PriorityConnection(
                 async () => (await ConnectAsync(member, main).ConfigureAwait(false)).Stream, _strand);
             return Link(socket, stream, incoming, remoteAddress, member.Node.Name, lane);
         }
@@ -112,13 +112,13 @@ internal sealed class SocketTransport : Transport
             // The peer responded, but one side rejected the other.
             if (e is IOException { InnerException: null } and not TooFewDescriptorsException)
             {
-                _door.Refused(e.Message);
+                _context.Refused(e.Message);
                 _ofPeers.Add(e.Message);
-                Log(_door.Unreachable.Reached(member));
+                Log(_context.Unreachable.Reached(member));
             }
             else
             {
-                Log(_door.Unreachable.Failed(member, e));
+                Log(_context.Unreachable.Failed(member, e));
             }
 
             var why = e is OperationCanceledException ? "timed out" : e.Message;
@@ -131,7 +131,7 @@ internal sealed class SocketTransport : Transport
     {
         _ends = true;
         _stopListening();
-        _strangers.Close();
+        _handshakes.Close();
         foreach (var link in _links.Keys) link.Disassociate(Ending, _log);
         _clients.Close();
         return Task.FromResult(true);
@@ -144,7 +144,7 @@ internal sealed class SocketTransport : Transport
 
     private async Task<IPAddress[]> AddressesAsync(string host)
     {
-        var addresses = await ListenAddresses.OfAsync(host, _door.Resolver).ConfigureAwait(false);
+        var addresses = await ListenAddresses.OfAsync(host, _context.Resolver).ConfigureAwait(false);
         if (!host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase)) return addresses;
         // .NET resolves the machine's own name to the addresses of all interfaces, which may include public ones.
         var family = Config.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
@@ -191,7 +191,7 @@ internal sealed class SocketTransport : Transport
         var (role, port) = (main is null ? Role.Node : Role.Lane, main?.Local.Port ?? 0);
         var addresses = main is var (_, remote)
             ? [remote.Address]
-            : await _door.Resolver.ResolveAsync(to.Host, limit.Token).ConfigureAwait(false);
+            : await _context.Resolver.ResolveAsync(to.Host, limit.Token).ConfigureAwait(false);
         var socket = await TcpConnector.ConnectAsync(addresses, to.Port, Reserve, limit.Token).ConfigureAwait(false);
         Stream? stream = null;
         try
@@ -199,7 +199,7 @@ internal sealed class SocketTransport : Transport
             Prepare(socket);
             stream = new NetworkStream(socket, ownsSocket: true);
             string? objection = null;
-            if (_door.Tls is { } tls)
+            if (_context.Tls is { } tls)
             {
                 var secured = await SecureAsync(tls.Current.ConnectAsync(stream, Hosts.Bare(to.Host), limit.Token), to)
                     .ConfigureAwait(false);
@@ -207,9 +207,9 @@ internal sealed class SocketTransport : Transport
                 (stream, objection) = (secured.Stream, NodeCredentials.Objection(secured, to.Node.Name));
             }
 
-            var incoming = new FrameReader(Knock.Longest);
-            await NodeGreeting.ConnectAsync(
-                stream, incoming, _door, to, role, port, objection, limit.Token).ConfigureAwait(false);
+            var incoming = new FrameReader(HandshakeRequest.MaxLength);
+            await NodeHandshake.ConnectAsync(
+                stream, incoming, _context, to, role, port, objection, limit.Token).ConfigureAwait(false);
             return (socket, stream, incoming);
         }
         catch
@@ -240,10 +240,10 @@ internal sealed class SocketTransport : Transport
 
     private AkkaLink Link(
         Socket socket, Stream stream, FrameReader incoming, Address remote, string node,
-        SideLane? lane = null, EndPoint? from = null)
+        PriorityConnection? lane = null, EndPoint? from = null)
     {
         incoming.Trust(_longest);
-        var filter = new PeerFilter(node, _door.Find(node), _ofPeers.Add);
+        var filter = new PeerFilter(node, _context.Find(node), _ofPeers.Add);
         var link = new AkkaLink(
             new FrameLink(socket, stream, _strand, incoming, lane: lane), filter, _local!, remote, Forget);
         _links.TryAdd(link, from);
@@ -287,7 +287,7 @@ internal sealed class SocketTransport : Transport
             catch (SocketException e)
             {
                 // Such as no file descriptors left: those who wait are accepted later.
-                _complaints.Add($"Cannot accept connections: {e.Message}");
+                _warnings.Add($"Cannot accept connections: {e.Message}");
                 await Task.Delay(AcceptAgain).ConfigureAwait(false);
             }
         }
@@ -304,27 +304,28 @@ internal sealed class SocketTransport : Transport
         }
 
         var incoming = _clients.NewReader();
-        var guest = await _strangers
+        var accepted = await _handshakes
             .ListenAsync(socket, limit => _reception.GreetAsync(socket, incoming, limit), _reception.ComplainOfCrowd)
             .ConfigureAwait(false);
-        if (guest is null) return;
+        if (accepted is null) return;
         try
         {
-            var (knock, stream) = guest;
+            var (request, stream) = accepted;
             Prepare(socket);
             var from = (IPEndPoint)socket.RemoteEndPoint!;
-            if (knock.Role == Role.Client)
+            if (request.Role == Role.Client)
             {
                 _clients.Enter(socket, stream, incoming);
             }
-            else if (knock.Role == Role.Node)
+            else if (request.Role == Role.Node)
             {
                 var remote = new Address(
                     SchemeIdentifier, System.Name, Hosts.Normalize($"{from.Address}", bare: true), from.Port);
-                listener.Notify(new InboundAssociation(Link(socket, stream, incoming, remote, knock.From, from: from)));
+                listener.Notify(
+                    new InboundAssociation(Link(socket, stream, incoming, remote, request.From, from: from)));
             }
-            else if (_fromPeers.TryGetValue(new IPEndPoint(from.Address, knock.Port), out var link)
-                && link.Peer == knock.From)
+            else if (_fromPeers.TryGetValue(new IPEndPoint(from.Address, request.Port), out var link)
+                && link.Peer == request.From)
             {
                 incoming.Trust(_longest);
                 link.Link.Take(stream, incoming);
@@ -337,7 +338,7 @@ internal sealed class SocketTransport : Transport
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             // It has gone already.
-            await guest.Stream.DisposeAsync().ConfigureAwait(false);
+            await accepted.Stream.DisposeAsync().ConfigureAwait(false);
         }
     }
 

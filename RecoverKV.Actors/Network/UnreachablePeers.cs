@@ -28,7 +28,7 @@ internal sealed class UnreachablePeers(Func<long> clock)
     {
         var cause = failure is OperationCanceledException
             ? "the connection attempt timed out"
-            : ForeignText.Clean(failure.Message.TrimEnd('.'), MaxCauseLength);
+            : LogSanitizer.Clean(failure.Message.TrimEnd('.'), MaxCauseLength);
         lock (_gate)
         {
             var now = clock();

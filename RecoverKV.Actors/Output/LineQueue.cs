@@ -44,9 +44,9 @@ internal sealed class LineQueue(Action<string> write, int most = 1000)
     }
 
     /// <summary>Waits until all lines are written; false if that takes too long.</summary>
-    public bool Flush(TimeSpan patience)
+    public bool Flush(TimeSpan timeout)
     {
-        var end = Environment.TickCount64 + (long)patience.TotalMilliseconds;
+        var end = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
         lock (_gate)
         {
             while (_busy || _lines.Count > 0)

@@ -56,13 +56,13 @@ public sealed partial class ReplicaCore
         // Writes in flight count as if all were new, so the state never exceeds a quota that all members share.
         if (Shortage(_waiterRoom + room) is null) return null;
         if (Shortage(room) is not var (lack, reason)) return (WriteStatus.Busy, "waiting for writes in flight");
-        if (_state.FileBytes > _mostOnDisk - PageUse.MostTimes * room) _tooTightUntil = _now + TimeSpan.FromSeconds(1);
+        if (_state.FileBytes > _mostOnDisk - PageUse.MaxTimes * room) _tooTightUntil = _now + TimeSpan.FromSeconds(1);
         return lack == Lack.Disk && _recentWrites.MayFreeSpace(_now)
             ? (WriteStatus.Busy, $"waiting for a checkpoint to free space, because {reason}")
             : (WriteStatus.Full, reason);
     }
 
-    private (Lack Lack, string Reason)? Shortage(long room) => Shortage(room, PageUse.MostTimes * room);
+    private (Lack Lack, string Reason)? Shortage(long room) => Shortage(room, PageUse.MaxTimes * room);
 
     // What an in-sync member lacks for so many more bytes in memory, and in its checkpoint.
     private (Lack Lack, string Reason)? Shortage(long room, long inFile)
@@ -88,7 +88,7 @@ public sealed partial class ReplicaCore
     // R13: the last revision is not given up before there is another one. Where it changed much, as one does that
     // deletes many keys, the next write gives more room than it takes; and nobody else would.
     private bool GivesRoom(long room) =>
-        _state.Compacted == _state.Revision && _state.History.KeptBytes > PageUse.MostTimes * room;
+        _state.Compacted == _state.Revision && _state.History.KeptBytes > PageUse.MaxTimes * room;
 
     private static string NoMemory(NodeId node) => $"the memory quota of {node} is used up (recoverkv.quota.memory)";
 

@@ -17,7 +17,7 @@ internal sealed class Callers(int maxMessageBytes)
     /// <summary>The most bytes of answers to reads of one client in one step.</summary>
     internal const long StepBytes = 8L * 1024 * 1024;
 
-    private const int MostCallers = 10_000;
+    private const int MaxCallers = 10_000;
     private static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(30);
     private readonly Dictionary<IActorRef, Caller> _callers = [];
     private readonly List<Caller> _waiting = [];
@@ -40,7 +40,7 @@ internal sealed class Callers(int maxMessageBytes)
         if (!_callers.TryGetValue(client, out var caller))
         {
             // Who is forgotten is simply made anew; who waits for an answer is known to those who will give it.
-            if (_callers.Count >= MostCallers) Forget(_ => true);
+            if (_callers.Count >= MaxCallers) Forget(_ => true);
             _callers.Add(client, caller = new Caller(client));
         }
 

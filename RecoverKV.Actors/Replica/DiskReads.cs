@@ -23,10 +23,10 @@ internal sealed class DiskReads(
     ILoggingAdapter log)
 {
     // Gaps of peers that are read from the journal at once; as many as eight peers ask for by default.
-    private const int MostForPeers = 32;
+    private const int MaxForPeers = 32;
 
     // Of clients that make backups.
-    private const int MostForBackups = 4;
+    private const int MaxForBackups = 4;
 
     // A thousand small records: while a part is encoded, this node does nothing else, and writes wait for it.
     private int PartBytes => Math.Min(core.Options.FetchBytes, 128 * 1024);
@@ -52,7 +52,7 @@ internal sealed class DiskReads(
     /// while.</summary>
     public void Serve(Effect.ServeFromJournal serve)
     {
-        if (_forPeers >= MostForPeers) return;
+        if (_forPeers >= MaxForPeers) return;
         _forPeers++;
         _journal.ReadAsync(serve.FirstFact, serve.LastFact, CancellationToken.None).PipeTo(
             self, success: facts => new JournalRead(serve, facts), failure: e => new Failed(e, false));
@@ -61,10 +61,10 @@ internal sealed class DiskReads(
     /// <summary>R10: reads a part of the state for a peer, likewise.</summary>
     public void Serve(Effect.ServeState serve)
     {
-        if (_forPeers >= MostForPeers) return;
+        if (_forPeers >= MaxForPeers) return;
         _forPeers++;
         var (store, request, bytes) = (folder.Store, serve.Request, PartBytes);
-        OwnThread.Run(() => StoreReader.Part(store, request.At, request.After, bytes)).PipeTo(
+        OwnThread.Run(() => CheckpointReader.Part(store, request.At, request.After, bytes)).PipeTo(
             self, success: part => new StateRead(serve, new StatePage(request.Epoch, request.Id, part?.Chunk)),
             failure: e => new Failed(e, true));
     }
@@ -73,7 +73,7 @@ internal sealed class DiskReads(
     /// asks again.</summary>
     public void Serve(TimeSpan now, BackupRequest request, IActorRef client)
     {
-        if (_forBackups >= MostForBackups || core.TakesState) return;
+        if (_forBackups >= MaxForBackups || core.TakesState) return;
         var (id, store, nothing) = (request.Id, folder.Store, new BackupPart(request.Id, -1, default));
         Uid? at = request.At < 0 ? null : new Uid(request.At);
         if (at is null || at == core.CheckpointUid)
@@ -90,7 +90,7 @@ internal sealed class DiskReads(
             // What a client sends says nothing of the disk.
             var after = request.After.IsEmpty
                 ? null : OtherFormException.UnlessKnown(() => StateCodec.DecodeCursor(request.After));
-            return File.Exists(store) && StoreReader.Part(store, at, after, bytes) is { } part
+            return File.Exists(store) && CheckpointReader.Part(store, at, after, bytes) is { } part
                 ? new BackupRead(
                     client, new BackupPart(id, part.At.Value, StateCodec.Encode(part.Chunk), cluster, frame),
                     part.Chunk.Next is null, null)

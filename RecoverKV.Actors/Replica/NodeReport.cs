@@ -10,8 +10,8 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="core">The replica.</param>
 /// <param name="folder">Its folder.</param>
 /// <param name="settings">The node's.</param>
-/// <param name="door">Who lets others in.</param>
-internal sealed class NodeReport(ReplicaCore core, DataFolder folder, NodeSettings settings, Door? door)
+/// <param name="context">Who lets others in.</param>
+internal sealed class NodeReport(ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context)
 {
     /// <summary>The accepted view, and what clients must keep to.</summary>
     public ClusterView View(TimeSpan now, long id)
@@ -38,8 +38,8 @@ internal sealed class NodeReport(ReplicaCore core, DataFolder folder, NodeSettin
     private string? Reason(TimeSpan now, string? trouble)
     {
         // The protocol sees a refused or unreachable peer only as silence, so the transport supplies the cause.
-        var own = core.Reason(now) ?? (core.Mode(now) == NodeMode.Alive ? null : door?.Refusal) ?? trouble;
-        var peers = door?.Unreachable.Describe();
+        var own = core.Reason(now) ?? (core.Mode(now) == NodeMode.Alive ? null : context?.Refusal) ?? trouble;
+        var peers = context?.Unreachable.Describe();
         return own is null || peers is null ? own ?? peers : $"{own}; {peers}";
     }
 }

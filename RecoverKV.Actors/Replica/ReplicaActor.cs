@@ -39,8 +39,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     // Another one, before the first fact, if there is a checkpoint.
     private ReplicaCore _core;
     private readonly CheckpointSettings _checkpoint;
-    private CheckpointMaker? _checkpoints;
-    private RoomWatch? _room;
+    private Checkpointer? _checkpoints;
+    private DiskSpaceMonitor? _room;
     private DiskReads? _reads;
     private NodeReport _report = null!;
     private RestoredReplica? _restored;
@@ -95,7 +95,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         PersistenceId = DataFolder.PersistenceIdOf(_self);
         var run = Random.Shared.NextInt64(1, long.MaxValue);
         var options = settings.ProtocolOptions(_self.Incarnation, run, (ulong)Random.Shared.NextInt64());
-        var share = DiskRoom.ShareOf(folder.Path, settings.Quota.Disk);
+        var share = DiskQuota.ShareOf(folder.Path, settings.Quota.Disk);
         _checkpoint = settings.Checkpoint with { Bytes = Math.Min(settings.Checkpoint.Bytes, share) };
         _options = options with
         {
@@ -109,7 +109,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         };
         _core = new ReplicaCore(_options);
         _storeWriter = Context.ActorOf(
-            Props.Create(() => new StoreWriter(folder.Store, PersistenceId))
+            Props.Create(() => new CheckpointWriter(folder.Store, PersistenceId))
                 .WithDispatcher(AkkaConfig.StoreDispatcher),
             "store");
         _callers = new Callers(_core.Options.AnswerBytes);
@@ -152,7 +152,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _core.Replay(fact);
                 break;
             case RecoveryCompleted:
-                _report = new NodeReport(_core, _folder, _settings, Door.Of(Context.System));
+                _report = new NodeReport(_core, _folder, _settings, ListenerContext.Of(Context.System));
                 if (_restored is null) _journalEnd = LastSequenceNr;
                 // What the checkpoint stands for need not be there.
                 var end = Math.Max(_journalEnd, (_restored?.Base.ReplayFrom ?? 0) - 1);
@@ -163,14 +163,14 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     return;
                 }
 
-                _checkpoints = new CheckpointMaker(
+                _checkpoints = new Checkpointer(
                     _core, _folder, _checkpoint, _storeWriter, _gateway, _log, _restored?.Base.Applied ?? Uid.Zero,
                     _restored?.Keys ?? 0);
                 var quota = _settings.Quota;
-                _room = new RoomWatch(
-                    _core, _checkpoints, _folder, new DiskRoom(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
+                _room = new DiskSpaceMonitor(
+                    _core, _checkpoints, _folder, new DiskQuota(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
                 _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _log);
-                _storeWriter.Tell(StoreWriter.MoveLog.Instance);
+                _storeWriter.Tell(CheckpointWriter.MoveLog.Instance);
                 ResumeTransfer();
                 _core.Start(Now, LostTail(), _folder.SilentSince);
                 if (_folder.HealFrom is { } peers)
@@ -184,7 +184,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 CarryOut();
                 Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
                 Timers.StartPeriodicTimer(
-                    RoomWatch.Look.Instance, RoomWatch.Look.Instance, TimeSpan.Zero, RoomWatch.Interval);
+                    DiskSpaceMonitor.Look.Instance, DiskSpaceMonitor.Look.Instance, TimeSpan.Zero,
+                    DiskSpaceMonitor.Interval);
                 Timers.StartPeriodicTimer(Housekeeping.Instance, Housekeeping.Instance, TimeSpan.FromSeconds(10));
                 _gateway.Tell(new Ready(Self));
                 break;
@@ -203,7 +204,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         if (_restored?.Incoming is { } taken && taken.At > _core.Applied)
             _core.ResumeTransfer(taken);
-        else _storeWriter.Tell(StoreWriter.Drop.Instance);
+        else _storeWriter.Tell(CheckpointWriter.Drop.Instance);
     }
 
     // R11: what the journal has had is known from beside it.
@@ -221,7 +222,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             + "it. If they cannot, restore the lost files, or create a new cluster from the remaining data (`recoverkv "
             + "rescue`)"
             + (isWhole
-                ? $", or accept the loss by deleting {JournalCount.Name} and {StoreFile.Name} on each node"
+                ? $", or accept the loss by deleting {JournalCount.Name} and {CheckpointFile.Name} on each node"
                 : "");
     }
 
@@ -255,7 +256,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 if (_links.LetsIn(envelope.Header.From.Node)) _core.Receive(Now, envelope.Header, envelope.Message);
                 break;
             case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest
-                when OtherStore.Refusal(message, _folder.Cluster, () => ViewFor(0)) is { } refusal:
+                when ClusterIdMismatch.Refusal(message, _folder.Cluster, () => ViewFor(0)) is { } refusal:
                 Sender.Tell(refusal, _gateway);
                 break;
             case WriteBatch writes:
@@ -292,10 +293,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _core.ApplyMore(Now);
                 _checkpoints?.Tick(Now);
                 break;
-            case RoomWatch.Look:
+            case DiskSpaceMonitor.Look:
                 _room?.Begin();
                 break;
-            case RoomWatch.Seen seen:
+            case DiskSpaceMonitor.Seen seen:
                 _room?.End(Now, seen);
                 break;
             case DiskReads.Result result:
@@ -304,24 +305,24 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case BackupRequest backup:
                 _reads?.Serve(Now, backup, Sender);
                 break;
-            case StoreWriter.Taken taken:
+            case CheckpointWriter.Taken taken:
                 if (taken.Failure is { } lost)
                     _log.Warning("The state transfer from a peer failed (will retry): {0}", lost.OneLine());
                 _core.StateTaken(Now, taken.Failure is null);
                 break;
-            case StoreWriter.Installed installed:
+            case CheckpointWriter.Installed installed:
                 if (installed.Failure is { } why)
                     _log.Warning("Cannot install the state received from a peer (will retry): {0}", why.OneLine());
                 // Its supervisor starts it anew, from the checkpoint that there is now.
                 Context.Stop(Self);
                 return;
-            case StoreWriter.More:
+            case CheckpointWriter.More:
                 _checkpoints?.Next(Now);
                 break;
-            case StoreWriter.Done done:
+            case CheckpointWriter.Done done:
                 _checkpoints?.Done(Now, done);
                 break;
-            case StoreWriter.Failed failed:
+            case CheckpointWriter.Failed failed:
                 _checkpoints?.Failed(Now, failed.Cause);
                 break;
             case Housekeeping:
@@ -398,14 +399,14 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     _reads?.Serve(serve);
                     break;
                 case Effect.TakeState take:
-                    _storeWriter.Tell(new StoreWriter.Take(take.At, take.IsFirst, take.Chunk));
+                    _storeWriter.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk));
                     break;
                 case Effect.DropState:
-                    _storeWriter.Tell(StoreWriter.Drop.Instance);
+                    _storeWriter.Tell(CheckpointWriter.Drop.Instance);
                     break;
                 case Effect.InstallState install:
-                    _storeWriter.Tell(new StoreWriter.Install(
-                        new StoreHead(PersistenceId, _core.Cluster, install.Totals, install.Base)));
+                    _storeWriter.Tell(new CheckpointWriter.Install(
+                        new CheckpointHead(PersistenceId, _core.Cluster, install.Totals, install.Base)));
                     break;
                 case Effect.Forget forget:
                     Persistence.Instance.Apply(Context.System).JournalFor(JournalPluginId)

@@ -8,7 +8,7 @@ namespace RecoverKV.Actors.Serialization;
 internal static class StateCodec
 {
     // What a part may have: its bytes bound it anyway.
-    private const int MostRecords = 1 << 20;
+    private const int MaxRecords = 1 << 20;
 
     public static void Write(WireWriter writer, int field, StateCursor cursor)
     {
@@ -131,12 +131,12 @@ internal static class StateCodec
         {
             switch (field)
             {
-                case 1: ClientLimits.Add(part.Keys, ReadRecord(reader.Bytes()), MostRecords); break;
-                case 2: ClientLimits.Add(part.Sessions, ReadSession(reader.Bytes()), MostRecords); break;
+                case 1: ClientLimits.Add(part.Keys, ReadRecord(reader.Bytes()), MaxRecords); break;
+                case 2: ClientLimits.Add(part.Sessions, ReadSession(reader.Bytes()), MaxRecords); break;
                 case 3: next = ReadCursor(reader.Bytes()); break;
                 case 4: totals = ReadTotals(reader.Bytes()); break;
-                case 5: ClientLimits.Add(part.Leases, ReadLease(reader.Bytes()), MostRecords); break;
-                case 6: ClientLimits.Add(part.History, ReadHistory(reader.Bytes()), MostRecords); break;
+                case 5: ClientLimits.Add(part.Leases, ReadLease(reader.Bytes()), MaxRecords); break;
+                case 6: ClientLimits.Add(part.History, ReadHistory(reader.Bytes()), MaxRecords); break;
                 default: reader.Skip(); break;
             }
         }

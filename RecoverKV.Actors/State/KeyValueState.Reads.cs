@@ -15,13 +15,13 @@ public sealed partial class KeyValueState
 
     // Some tenth of a millisecond. What is longer than that are single values.
     private const int SliceKeys = 1024;
-    private const int MostSliceKeys = 4 * SliceKeys;
+    private const int MaxSliceKeys = 4 * SliceKeys;
     private const long SliceBytes = 256 * 1024;
-    private const long MostSliceBytes = 4 * SliceBytes;
+    private const long MaxSliceBytes = 4 * SliceBytes;
     private const int SliceBound = 256;
 
     // Of a lease, for its state: some ten milliseconds.
-    private const int MostSortedKeys = 32 * 1024;
+    private const int MaxSortedKeys = 32 * 1024;
 
     /// <summary>How many requests are prepared at once: what they need is still in the processor's cache when it is
     /// their turn.</summary>
@@ -126,7 +126,7 @@ public sealed partial class KeyValueState
         if (maxBytes > 0 && lease.Slots is { } slots)
         {
             var all = slots.Select(s => new Key(_keys.Keys.Key(s)));
-            foreach (var key in slots.Count <= MostSortedKeys ? all.Order() : all)
+            foreach (var key in slots.Count <= MaxSortedKeys ? all.Order() : all)
             {
                 maxBytes -= key.Length + 8;
                 more = maxBytes < 0;
@@ -151,7 +151,7 @@ public sealed partial class KeyValueState
                 // It travels with every heartbeat: of a long key the begin must do, if that is a step ahead.
                 var to = key[..Math.Min(key.Length, SliceBound)];
                 if (to.Span.SequenceCompareTo(from.Span) > 0) return new StateSlice(from, to.ToArray());
-                if (count == MostSliceKeys) break;
+                if (count == MaxSliceKeys) break;
             }
 
             bytes += key.Length + keys.Value(slot).Length;
@@ -170,7 +170,7 @@ public sealed partial class KeyValueState
         {
             var record = keys.Record(slot);
             if (!slice.To.IsEmpty && record.Key.Span.SequenceCompareTo(slice.To.Span) >= 0) break;
-            if (count++ == MostSliceKeys || bytes >= MostSliceBytes) break;
+            if (count++ == MaxSliceKeys || bytes >= MaxSliceBytes) break;
             bytes += record.Key.Length + record.Value.Length;
             digest += KeySpace.DigestOf(record);
         }

@@ -22,7 +22,7 @@ public sealed partial class KeyValueState
 
     private readonly LeaseTable _leases;
     private readonly KeySpace _keys;
-    private readonly ExpectedWrites _expected;
+    private readonly DirtyKeys _expected;
     private readonly RequestLimits _limits;
 
     /// <summary>An empty state.</summary>
@@ -40,7 +40,7 @@ public sealed partial class KeyValueState
         _limits = requests ?? RequestLimits.None;
         _leases = new LeaseTable(mostGone);
         _keys = new KeySpace(_leases, mostGone);
-        _expected = new ExpectedWrites(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
+        _expected = new DirtyKeys(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
     }
 
     /// <summary>The uid of the last applied request.</summary>
@@ -94,9 +94,9 @@ public sealed partial class KeyValueState
         foreach (var operation in request.Operations)
         {
             if (operation.Kind == OperationKind.Put)
-                room += KeyTable.MostBytes(operation.Key, operation.Value.Length);
+                room += KeyTable.MaxBytes(operation.Key, operation.Value.Length);
             else if (operation.Kind == OperationKind.Increment)
-                room += KeyTable.MostBytes(operation.Key, Counter.MostBytes);
+                room += KeyTable.MaxBytes(operation.Key, Counter.MaxBytes);
         }
 
         return room + request.Command switch
@@ -114,7 +114,7 @@ public sealed partial class KeyValueState
     {
         // A value that is kept comes to stand in history, too, and costs who asks nothing.
         TransactionOperation.Put put =>
-            KeyTable.MostBytes(put.Key, put.KeepValue ? Find(put.Key)?.Value.Length ?? 0 : put.Value.Length)
+            KeyTable.MaxBytes(put.Key, put.KeepValue ? Find(put.Key)?.Value.Length ?? 0 : put.Value.Length)
             + (put.TimeToLive > 0 ? LeaseTable.BytesOfLease : 0),
         TransactionOperation.Nested nested => RoomFor(nested.Transaction),
         _ => 0,

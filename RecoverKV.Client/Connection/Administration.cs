@@ -5,19 +5,19 @@ namespace RecoverKV.Client.Connection;
 
 /// <summary>Questions and orders to single nodes.</summary>
 internal sealed class Administration(
-    ClusterMap map, Asks asks, Func<long> clock, TimeSpan deadline, string? secret)
+    ClusterMap map, PendingRequests requests, Func<long> clock, TimeSpan deadline, string? secret)
 {
     /// <summary>How long a node may take to say how it is.</summary>
-    private static readonly TimeSpan StatusPatience = TimeSpan.FromMilliseconds(1500);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(1500);
 
     /// <summary>How often an order that was not answered is given again.</summary>
-    private static readonly TimeSpan OrderPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan OrderTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A node that was told to end at once has ended if it does not answer within this.</summary>
-    private static readonly TimeSpan DeathPatience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan DeathTimeout = TimeSpan.FromMilliseconds(300);
 
     /// <summary>A checkpoint of a large store takes its time: so many times as much as other calls may take.</summary>
-    private const int CheckpointPatience = 30;
+    private const int CheckpointTimeout = 30;
 
     /// <summary>Meanwhile the node is asked this often how it is: well within <see cref="Timing.ConnectionSilence"/>.
     /// </summary>
@@ -38,13 +38,14 @@ internal sealed class Administration(
         {
             return new ClusterStatus(await Task.WhenAll(table.Nodes.Select(async node =>
                 await AskStatusAsync(node, cancellation).ConfigureAwait(false)
-                ?? StatusOfSilent(node, await asks.Loop.ResumeAfterAsync(atContacts).ConfigureAwait(false))))
+                ?? StatusOfSilent(node, await requests.Loop.ResumeAfterAsync(atContacts).ConfigureAwait(false))))
                 .ConfigureAwait(false));
         }
         finally
         {
             needed.Cancel();
-            await ((Task)asks.Loop.ResumeAfterAsync(atContacts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)requests.Loop.ResumeAfterAsync(atContacts))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -67,7 +68,7 @@ internal sealed class Administration(
     /// <summary>The same, once a node leads; or as it is at the deadline.</summary>
     internal async Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation)
     {
-        for (var end = End(); ; await asks.Loop.DelayAsync(Timing.Poll, cancellation).ConfigureAwait(false))
+        for (var end = End(); ; await requests.Loop.DelayAsync(Timing.Poll, cancellation).ConfigureAwait(false))
         {
             var status = await StatusAsync(cancellation).ConfigureAwait(false);
             if (status.Nodes.Any(n => n.IsSequencer) || clock() >= end) return status;
@@ -83,18 +84,18 @@ internal sealed class Administration(
             return;
         }
 
-        var before = await AskStatusAsync(route, StatusPatience, cancellation).ConfigureAwait(false)
+        var before = await AskStatusAsync(route, StatusTimeout, cancellation).ConfigureAwait(false)
             ?? throw NoResponse(route);
         // Sent once: a second copy would end the process that comes after this one.
-        var refusal = await asks.AskAsync<AdminReply>(
-            route, id => new StopNode(id, false, secret), DeathPatience, cancellation).ConfigureAwait(false);
+        var refusal = await requests.AskAsync<AdminReply>(
+            route, id => new StopNode(id, false, secret), DeathTimeout, cancellation).ConfigureAwait(false);
         if (refusal is { Done: false }) throw Refused(node, refusal);
         var end = End();
-        while (await AskStatusAsync(route, DeathPatience, cancellation).ConfigureAwait(false) is { } after
+        while (await AskStatusAsync(route, DeathTimeout, cancellation).ConfigureAwait(false) is { } after
             && after.ProcessId == before.ProcessId)
         {
             if (clock() >= end) throw new NotDoneException($"Node {node} is still running.");
-            await asks.Loop.DelayAsync(Timing.Poll, cancellation).ConfigureAwait(false);
+            await requests.Loop.DelayAsync(Timing.Poll, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -102,7 +103,7 @@ internal sealed class Administration(
     internal async Task<string> CheckpointAsync(string node, CancellationToken cancellation)
     {
         var route = map.Named(node);
-        var (end, heardBy) = (clock() + (long)(CheckpointPatience * deadline).TotalMilliseconds, End());
+        var (end, heardBy) = (clock() + (long)(CheckpointTimeout * deadline).TotalMilliseconds, End());
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task<AdminReply?>? answer = null;
         try
@@ -115,9 +116,9 @@ internal sealed class Administration(
                     // Without an epoch its replica is out of service, and may not have seen the question.
                     if (answer is null or { IsCompletedSuccessfully: true, Result: null }
                         || !answer.IsCompleted && status.Epoch == 0)
-                        answer = asks.AskAsync<AdminReply>(
+                        answer = requests.AskAsync<AdminReply>(
                             route, id => new CheckpointNode(id), Timeout.InfiniteTimeSpan, waiting.Token);
-                    await asks.Loop.WaitAsync(answer, CheckpointPoll, waiting.Token).ConfigureAwait(false);
+                    await requests.Loop.WaitAsync(answer, CheckpointPoll, waiting.Token).ConfigureAwait(false);
                     heardBy = End();
                 }
 
@@ -141,7 +142,7 @@ internal sealed class Administration(
         var end = End();
         while (clock() < end)
         {
-            if (await asks.AskAsync<BackupPart>(
+            if (await requests.AskAsync<BackupPart>(
                 map.Named(node), id => new BackupRequest(id, at, after),
                 deadline / BackupTries, cancellation).ConfigureAwait(false) is { } part)
                 return part;
@@ -165,7 +166,8 @@ internal sealed class Administration(
         var end = End();
         while (clock() < end)
         {
-            var reply = await asks.AskAsync<AdminReply>(node, order, OrderPatience, cancellation).ConfigureAwait(false);
+            var reply = await requests.AskAsync<AdminReply>(node, order, OrderTimeout, cancellation)
+                .ConfigureAwait(false);
             if (reply is { Done: true }) return;
             if (reply is not null) throw Refused(node.Node, reply);
         }
@@ -174,15 +176,15 @@ internal sealed class Administration(
     }
 
     private Task<NodeStatus?> AskStatusAsync(NodeRoute node, CancellationToken cancellation) =>
-        AskStatusAsync(node, deadline < StatusPatience ? deadline : StatusPatience, cancellation);
+        AskStatusAsync(node, deadline < StatusTimeout ? deadline : StatusTimeout, cancellation);
 
     // A broken connection does not mean that the node is DEAD, so the request is repeated on the next one.
-    private async Task<NodeStatus?> AskStatusAsync(NodeRoute node, TimeSpan patience, CancellationToken cancellation)
+    private async Task<NodeStatus?> AskStatusAsync(NodeRoute node, TimeSpan timeout, CancellationToken cancellation)
     {
         NodeStatus? status = null;
-        for (var end = clock() + (long)patience.TotalMilliseconds; status is null && end - clock() is > 0 and var left;)
+        for (var end = clock() + (long)timeout.TotalMilliseconds; status is null && end - clock() is > 0 and var left;)
         {
-            status = await asks.AskAsync<NodeStatus>(
+            status = await requests.AskAsync<NodeStatus>(
                 node, id => new NodeStatusRequest(id), TimeSpan.FromMilliseconds(left), cancellation)
                 .ConfigureAwait(false);
         }

@@ -9,11 +9,11 @@ namespace RecoverKV.Client.Connection;
 /// ends as soon as the connection breaks or the view changes. Not thread-safe.
 /// </summary>
 /// <param name="map">The client's view of the cluster.</param>
-/// <param name="asks">Sends the requests.</param>
+/// <param name="requests">Sends the requests.</param>
 /// <param name="clock">Monotonic milliseconds.</param>
 /// <param name="timeout">The milliseconds allowed for the first response. They double, up to three times, after each
 /// attempt that timed out although the node was sending.</param>
-internal sealed class Attempts(ClusterMap map, Asks asks, Func<long> clock, int timeout)
+internal sealed class Attempts(ClusterMap map, PendingRequests requests, Func<long> clock, int timeout)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(Timing.Poll);
 
@@ -27,8 +27,8 @@ internal sealed class Attempts(ClusterMap map, Asks asks, Func<long> clock, int 
     {
         var askedAt = clock();
         var (sentAt, end) = (askedAt, Math.Min(deadline, askedAt + (timeout << Math.Min(_timeouts, 3))));
-        using var question = asks.Ask(node, request);
-        while (!await asks.Loop.WaitAsync(question.Response, Poll, cancellation).ConfigureAwait(false))
+        using var question = requests.Ask(node, request);
+        while (!await requests.Loop.WaitAsync(question.Response, Poll, cancellation).ConfigureAwait(false))
         {
             var now = clock();
             if (node.ViewChangedAfter(askedAt)) return null;
@@ -56,6 +56,6 @@ internal sealed class Attempts(ClusterMap map, Asks asks, Func<long> clock, int 
     internal Task PauseAsync(CancellationToken cancellation)
     {
         map.WantView();
-        return asks.Loop.DelayAsync(Timing.BackoffAfter(++_failures, Random.Shared), cancellation);
+        return requests.Loop.DelayAsync(Timing.BackoffAfter(++_failures, Random.Shared), cancellation);
     }
 }

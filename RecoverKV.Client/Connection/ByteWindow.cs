@@ -8,7 +8,7 @@ namespace RecoverKV.Client.Connection;
 /// </summary>
 internal sealed class ByteWindow
 {
-    private long _most = Timing.WindowLeast;
+    private long _most = Timing.MinWindow;
     private long _narrowedAt = long.MinValue;
 
     /// <summary>Bytes that were sent, or asked for, and not answered.</summary>
@@ -29,11 +29,11 @@ internal sealed class ByteWindow
         if (took <= Timing.Brisk)
         {
             // What did not need the room says nothing of a wider one.
-            if (2 * Out >= _most) _most = Math.Min(Timing.WindowMost, _most + bytes);
+            if (2 * Out >= _most) _most = Math.Min(Timing.MaxWindow, _most + bytes);
         }
         else if (took > Timing.Sluggish && sentAt > _narrowedAt)
         {
-            _most = Math.Max(Timing.WindowLeast, _most / 2);
+            _most = Math.Max(Timing.MinWindow, _most / 2);
             _narrowedAt = now;
         }
     }

@@ -116,11 +116,11 @@ internal sealed class ClusterMap
             if (!node.AnswersReads(now)) continue;
             var lane = node.Lane(consistency);
             if (!lane.Window.HasRoom) continue;
-            var flights = lane.Flights;
-            var calls = flights.Calls;
+            var inFlight = lane.InFlightBatches;
+            var calls = inFlight.Calls;
             if (calls < fewest) (best, fewest) = (node, calls);
             if (calls > most && calls < Timing.MessageFew
-                && (waiting < Timing.MessageFew || flights.MayDepart(waiting)))
+                && (waiting < Timing.MessageFew || inFlight.MayDepart(waiting)))
                 (begun, most) = (node, calls);
         }
 

@@ -23,10 +23,10 @@ internal static class Dialer
         try
         {
             var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);
-            var incoming = new FrameReader(Knock.Longest);
+            var incoming = new FrameReader(HandshakeRequest.MaxLength);
             await HandshakeAsync(stream, incoming, limit.Token).ConfigureAwait(false);
             // The largest that any node may have: answers go up to the node's own frame.
-            incoming.Longest = ClientLimits.FrameBytesMost;
+            incoming.MaxLength = ClientLimits.FrameBytesMost;
             var strand = new Strand(work => loop.Post(work.Execute));
             return new FrameLink(tcp.Socket, stream, strand, incoming) { RunFlush = flush => Flush(flush, loop) };
         }
@@ -46,11 +46,11 @@ internal static class Dialer
 
     private static async Task HandshakeAsync(Stream stream, FrameReader incoming, CancellationToken limit)
     {
-        await Greeting.SendAsync(stream, new Knock(Role.Client).Encode(), limit).ConfigureAwait(false);
+        await Handshake.SendAsync(stream, new HandshakeRequest(Role.Client).Encode(), limit).ConfigureAwait(false);
         byte[] response;
         try
         {
-            response = await Greeting.ReceiveAsync(stream, incoming, limit).ConfigureAwait(false)
+            response = await Handshake.ReceiveAsync(stream, incoming, limit).ConfigureAwait(false)
                 ?? throw new IOException("the server closed the connection during the handshake");
         }
         catch (InvalidDataException e)
@@ -58,10 +58,10 @@ internal static class Dialer
             throw new IOException(NotANode, e);
         }
 
-        var failure = Welcome.Decode(response) switch
+        var failure = HandshakeResponse.Decode(response) switch
         {
-            { Version: Knock.Version } => null,
-            { Refusal: Welcome.OlderRelease } => Welcome.OlderRelease,
+            { Version: HandshakeRequest.Version } => null,
+            { Refusal: HandshakeResponse.OlderRelease } => HandshakeResponse.OlderRelease,
             // Other protocols' bytes can decode as a refusal by accident, but a node always gives a reason in words.
             { Refusal: var reason } when reason.Any(char.IsAsciiLetter) => $"the node refused the connection: {reason}",
             _ => NotANode,

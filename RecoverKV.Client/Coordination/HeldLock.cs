@@ -16,29 +16,29 @@ namespace RecoverKV.Client.Coordination;
 /// </remarks>
 public sealed class HeldLock : IAsyncDisposable
 {
-    private readonly Place _place;
+    private readonly LockWaiter _waiter;
 
-    internal HeldLock(Place place) => _place = place;
+    internal HeldLock(LockWaiter waiter) => _waiter = waiter;
 
     /// <summary>The fencing token. Every later holder of the lock has a higher one.</summary>
-    public long Token => _place.Token;
+    public long Token => _waiter.Token;
 
     /// <summary>
     /// A token that is cancelled when another client may soon acquire the lock, and when this object is disposed.
     /// </summary>
-    public CancellationToken Lost => _place.Lease.Lost;
+    public CancellationToken Lost => _waiter.Lease.Lost;
 
     /// <summary>The key that represents this holder. It exists for as long as this client holds the lock.</summary>
-    public string Key => _place.Key;
+    public string Key => _waiter.Key;
 
     /// <summary>
     /// A condition that is true while this client holds the lock. Add it to a transaction that must not run otherwise.
     /// </summary>
-    public Condition IsOwner => _place.IsOwner;
+    public Condition IsOwner => _waiter.IsOwner;
 
     /// <summary>
     /// Releases the lock to the next waiter. A failure is not reported; the lock is then released when its lease
     /// expires.
     /// </summary>
-    public ValueTask DisposeAsync() => _place.LeaveAsync();
+    public ValueTask DisposeAsync() => _waiter.LeaveAsync();
 }

@@ -9,13 +9,13 @@ internal static class Leaders
     internal static async IAsyncEnumerable<KeyValue[]> OfAsync(
         RecoverKvClient client, string name, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var range = KeyRange.Prefix(Place.Prefix(name));
+        var range = KeyRange.Prefix(LockWaiter.Prefix(name));
         KeyValue? told = null;
         while (true)
         {
             var queue = await client.RangeAsync(new RangeQuery { Range = range }, cancellationToken: cancellation)
                 .ConfigureAwait(false);
-            var places = Place.Of(name, queue.Items).ToDictionary(i => i.Key);
+            var places = LockWaiter.Of(name, queue.Items).ToDictionary(i => i.Key);
             var changes = client.WatchAsync(
                 range, new WatchOptions { FromRevision = queue.Revision + 1 }, cancellation)
                 .GetAsyncEnumerator(cancellation);
@@ -50,7 +50,7 @@ internal static class Leaders
                 if (!await changes.MoveNextAsync().ConfigureAwait(false)) return false;
                 var change = changes.Current;
                 if (change.Kind == WatchEventKind.Delete) places.Remove(change.Item.Key);
-                else if (Place.Of(name, [change.Item]).Any()) places[change.Item.Key] = change.Item;
+                else if (LockWaiter.Of(name, [change.Item]).Any()) places[change.Item.Key] = change.Item;
             }
             while (!changes.Current.IsLast);
 

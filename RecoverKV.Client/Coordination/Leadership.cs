@@ -16,32 +16,32 @@ namespace RecoverKV.Client.Coordination;
 public sealed class Leadership : IAsyncDisposable
 {
     private readonly RecoverKvClient _client;
-    private readonly Place _place;
+    private readonly LockWaiter _waiter;
 
-    internal Leadership(RecoverKvClient client, Place place) => (_client, _place) = (client, place);
+    internal Leadership(RecoverKvClient client, LockWaiter waiter) => (_client, _waiter) = (client, waiter);
 
     /// <summary>The fencing token. Every later leader has a higher one.</summary>
-    public long Token => _place.Token;
+    public long Token => _waiter.Token;
 
     /// <summary>
     /// A token that is cancelled when another client may soon become the leader, and when this object is disposed.
     /// </summary>
-    public CancellationToken Lost => _place.Lease.Lost;
+    public CancellationToken Lost => _waiter.Lease.Lost;
 
     /// <summary>The key that represents this leader. It exists for as long as this client is the leader.</summary>
-    public string Key => _place.Key;
+    public string Key => _waiter.Key;
 
     /// <summary>
     /// A condition that is true while this client is the leader. Add it to a transaction that must not run otherwise.
     /// </summary>
-    public Condition IsOwner => _place.IsOwner;
+    public Condition IsOwner => _waiter.IsOwner;
 
     /// <summary>Announces a new value to all observers of the election.</summary>
     /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>
     public Task ProclaimAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         ClientCall.Run(async () =>
         {
-            var result = await _client.Transaction().If(IsOwner).Then(Operation.Put(Key, value, _place.Lease.Id))
+            var result = await _client.Transaction().If(IsOwner).Then(Operation.Put(Key, value, _waiter.Lease.Id))
                 .CommitAsync(cancellationToken).ConfigureAwait(false);
             if (!result.Succeeded)
                 throw new LeaseUnknownException("The value was not proclaimed: this client is no longer the leader.");
@@ -56,5 +56,5 @@ public sealed class Leadership : IAsyncDisposable
     /// Resigns, so that the next candidate becomes the leader. A failure is not reported; the next candidate then takes
     /// over when the lease expires.
     /// </summary>
-    public ValueTask DisposeAsync() => _place.LeaveAsync();
+    public ValueTask DisposeAsync() => _waiter.LeaveAsync();
 }

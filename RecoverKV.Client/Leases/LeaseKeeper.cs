@@ -8,7 +8,7 @@ namespace RecoverKV.Client.Leases;
 /// lost when the sequencer does not know it, or when it may have ended without this client having heard. Thread-safe.
 /// </summary>
 internal sealed class LeaseKeeper(
-    ClusterMap map, Asks asks, Action<NodeRoute, IClientMessage> send, Func<long> clock)
+    ClusterMap map, PendingRequests asks, Action<NodeRoute, IClientMessage> send, Func<long> clock)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<long, KeptLease> _kept = [];

@@ -4,17 +4,17 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Client.Leases;
 
 /// <summary>Single questions about leases, to whoever leads.</summary>
-internal sealed class LeaseQuestions(ClusterMap map, Asks asks, Func<long> clock, TimeSpan deadline)
+internal sealed class LeaseQuestions(ClusterMap map, PendingRequests requests, Func<long> clock, TimeSpan deadline)
 {
     /// <returns>The answer, and when it was asked for.</returns>
     internal async Task<(IReadOnlyList<LeaseState> Leases, long AskedAt)> AskAsync(
         LeaseQuestion question, long lease, CancellationToken cancellation)
     {
         var end = clock() + (long)deadline.TotalMilliseconds;
-        var attempts = new Attempts(map, asks, clock, Timing.WriteRetry);
+        var attempts = new Attempts(map, requests, clock, Timing.WriteRetry);
         while (true)
         {
-            asks.ThrowIfClosed();
+            requests.ThrowIfClosed();
             if (map.Replaced is { } why) throw new NotDoneException($"The request failed: {why}");
             var asked = clock();
             if (asked >= end)

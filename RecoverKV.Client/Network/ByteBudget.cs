@@ -7,7 +7,7 @@ internal sealed class ByteBudget(long most)
     private long _taken;
 
     /// <summary>How many bytes there are.</summary>
-    internal long Most => most;
+    internal long MaxBytes => most;
 
     /// <summary>How many bytes are taken.</summary>
     internal long Taken => Interlocked.Read(ref _taken);

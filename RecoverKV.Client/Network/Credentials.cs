@@ -40,7 +40,7 @@ internal sealed class Credentials
     /// <summary>The versions of TLS that are spoken.</summary>
     internal const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
-    private const int MostBytes = 1024 * 1024;
+    private const int MaxBytes = 1024 * 1024;
     private readonly TrustAnchors _authorities;
     private readonly SslStreamCertificateContext? _own;
 
@@ -192,7 +192,7 @@ internal sealed class Credentials
             var cause = e;
             while (cause.InnerException is { } inner) cause = inner;
             throw new IOException(
-                $"the TLS handshake failed: {ForeignText.Clean(cause.Message.TrimEnd('.'), 200)}");
+                $"the TLS handshake failed: {LogSanitizer.Clean(cause.Message.TrimEnd('.'), 200)}");
         }
 
         bool Check(object _, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
@@ -217,7 +217,7 @@ internal sealed class Credentials
     internal static string Name(X509Certificate2 certificate)
     {
         const int most = 64;
-        return ForeignText.Clean(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), most);
+        return LogSanitizer.Clean(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), most);
     }
 
     /// <summary>Returns why a certificate is outside its validity period, or null if it is within it.</summary>
@@ -293,7 +293,7 @@ internal sealed class Credentials
             {
                 using var file = new FileStream(
                     path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-                if (file.Length > MostBytes) throw new IOException("the file is too large");
+                if (file.Length > MaxBytes) throw new IOException("the file is too large");
                 using var reader = new StreamReader(file);
                 return new TextFile(path, reader.ReadToEnd());
             }

@@ -22,8 +22,8 @@ internal interface ILinkListener
 
 /// <summary>
 /// One connection. Incoming frames are delivered on the <see cref="Strand"/>; outgoing ones are sent there, together
-/// those that were written in one turn. Between nodes small frames go by a <see cref="SideLane"/> while others wait.
-/// Writing and closing are thread-safe and never block.
+/// those that were written in one turn. Between nodes small frames go by a <see cref="PriorityConnection"/> while
+/// others wait. Writing and closing are thread-safe and never block.
 /// </summary>
 internal sealed class FrameLink
 {
@@ -40,7 +40,7 @@ internal sealed class FrameLink
     private readonly FrameReader _incoming;
     private readonly FrameWriter _outgoing;
     private readonly Flush _flush;
-    private readonly SideLane? _lane;
+    private readonly PriorityConnection? _lane;
     private readonly ByteBudget? _budget;
     private long _taken;
     private ILinkListener? _listener;
@@ -67,12 +67,12 @@ internal sealed class FrameLink
     /// <param name="lane">Where small frames may go while others wait.</param>
     /// <param name="budget">What waits to be sent takes of it; without any left the connection is given up.</param>
     internal FrameLink(
-        Socket socket, Stream stream, Strand strand, FrameReader incoming, SideLane? lane = null,
+        Socket socket, Stream stream, Strand strand, FrameReader incoming, PriorityConnection? lane = null,
         ByteBudget? budget = null)
     {
         (_socket, _stream, _strand, _incoming, _lane, _budget) = (socket, stream, strand, incoming, lane, budget);
         _outgoing = new FrameWriter(
-            (int)Math.Min(Array.MaxLength, Math.Max(Waiting, 2L * (incoming.Longest + Frame.Header))));
+            (int)Math.Min(Array.MaxLength, Math.Max(Waiting, 2L * (incoming.MaxLength + Frame.Header))));
         _flush = new Flush(this);
     }
 
@@ -96,7 +96,7 @@ internal sealed class FrameLink
         lock (_gate)
         {
             if (_closing) return false;
-            if (_sending == Sending.Stuck && head.Length + body.Length <= SideLane.Small
+            if (_sending == Sending.Stuck && head.Length + body.Length <= PriorityConnection.Small
                 && _lane?.TryWrite(head, body) is true)
                 return true;
             added = MayAdd(head.Length + body.Length) && _outgoing.TryAdd(head, body);

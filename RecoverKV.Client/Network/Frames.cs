@@ -19,7 +19,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     private ByteBudget? _budget = budget;
 
     /// <summary>How many bytes a frame may have; may be changed between two frames.</summary>
-    internal int Longest { get; set; } = longest;
+    internal int MaxLength { get; set; } = longest;
 
     /// <summary>Whether a frame has begun to come and is not there completely.</summary>
     internal bool IsAmidFrame => AmidFrameSince > 0;
@@ -53,7 +53,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         var size = old.Length;
         // What has filled the room is probably not all that waits; but no frame needs more than the longest.
         if (length == size || _end == size && size < Kept)
-            size = (int)Math.Max(size + 1, Math.Min(2L * size, Longest + Kept));
+            size = (int)Math.Max(size + 1, Math.Min(2L * size, MaxLength + Kept));
         else if (length == 0 && size > Kept) size = Smallest;
         if (size != old.Length)
         {
@@ -70,7 +70,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal void Trust(int frame)
     {
         Settle(0);
-        (_budget, Longest) = (null, frame);
+        (_budget, MaxLength) = (null, frame);
     }
 
     private void Settle(int bytes)
@@ -97,7 +97,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         var came = _buffer.AsSpan(_start, _end - _start);
         if (came.Length < Frame.Header) return false;
         var length = BinaryPrimitives.ReadInt32LittleEndian(came);
-        if (length < 0 || length > Longest) throw new InvalidDataException($"Invalid frame length: {length} bytes.");
+        if (length < 0 || length > MaxLength) throw new InvalidDataException($"Invalid frame length: {length} bytes.");
         if (came.Length - Frame.Header < length) return false;
         frame = came.Slice(Frame.Header, length).ToArray();
         _start += Frame.Header + length;

@@ -5,7 +5,7 @@ namespace RecoverKV.Client.Reads;
 
 /// <summary>Asks for the pages of one range: a node, and another one if that cannot go on, unless only one is to be
 /// asked. One page at a time.</summary>
-internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpan deadline, string? only)
+internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long> clock, TimeSpan deadline, string? only)
 {
     /// <summary>The most items to ask for at once.</summary>
     internal const int Items = 4096;
@@ -23,7 +23,7 @@ internal sealed class Pages(ClusterMap map, Asks asks, Func<long> clock, TimeSpa
     {
         var end = clock() + (long)deadline.TotalMilliseconds;
         var unknown = 0;
-        var attempts = new Attempts(map, asks, clock, FirstTimeout);
+        var attempts = new Attempts(map, requests, clock, FirstTimeout);
         while (true)
         {
             if (map.Replaced is { } why) throw new NotDoneException($"The scan failed: {why}");

@@ -25,7 +25,7 @@ internal abstract class PendingRead(Key[] keys, ReadConsistency consistency, lon
     /// <summary>The bytes that its answer was taken to have when it was sent.</summary>
     internal int Expected { get; set; }
 
-    internal Flight? Flight { get; set; }
+    internal InFlightBatch? InFlightBatch { get; set; }
 
     /// <summary>How often a node failed to answer it.</summary>
     internal int Failures { get; set; }

@@ -14,7 +14,7 @@ internal sealed class ReadLane(NodeRoute route, ReadConsistency consistency)
     /// <summary>Reads that another node did not answer; those that meanwhile went elsewhere are passed over.</summary>
     internal Queue<PendingRead> Again { get; } = new();
 
-    internal Flights Flights { get; } = new();
+    internal InFlightBatches InFlightBatches { get; } = new();
 
     /// <summary>The bytes of the answers that are expected.</summary>
     internal ByteWindow Window { get; } = new();

@@ -49,7 +49,7 @@ internal sealed class ReadPipeline
             read.Id = ++_lastId;
             _open.Add(read.Id, read);
             queue.New.Enqueue(read);
-            if (queue.Rush.Holds) return true;
+            if (queue.BatchCoalescer.Holds) return true;
         }
 
         Send(queue);
@@ -70,7 +70,7 @@ internal sealed class ReadPipeline
             foreach (var answer in replies.Answers.Items())
             {
                 if (!_open.TryGetValue(answer.Id, out var read)) continue;
-                read.Lane?.Flights.Land(read.Flight);
+                read.Lane?.InFlightBatches.Land(read.InFlightBatch);
                 if (answer.Status is ReadStatus.Done or ReadStatus.Invalid)
                 {
                     _open.Remove(answer.Id);
@@ -87,13 +87,13 @@ internal sealed class ReadPipeline
                 }
             }
 
-            for (var i = 0; i < _queues.Length; i++) rushes[i] = _queues[i].Rush.Expect(counts[i]);
+            for (var i = 0; i < _queues.Length; i++) rushes[i] = _queues[i].BatchCoalescer.Expect(counts[i]);
         }
 
         foreach (var (read, answer) in ended) End(read, answer);
         for (var i = 0; i < _queues.Length; i++)
         {
-            if (rushes[i]) _queues[i].Rush.Begin();
+            if (rushes[i]) _queues[i].BatchCoalescer.Begin();
         }
 
         Send();
@@ -137,7 +137,7 @@ internal sealed class ReadPipeline
 
             foreach (var node in _map.Table?.Nodes ?? [])
             {
-                foreach (var lane in node.Lanes) lane.Flights.Sweep(now);
+                foreach (var lane in node.Lanes) lane.InFlightBatches.Sweep(now);
             }
         }
 
@@ -192,10 +192,10 @@ internal sealed class ReadPipeline
         // time on a thin link, where asking for them once more would only make it longer.
         var heard = lane.Route.LastHeard > read.SentAt;
         var mayBeHeld = heard && !lane.Route.ViewChangedAfter(read.SentAt);
-        var patience = Timing.Crossing(lane.Window.Out)
+        var timeout = Timing.Crossing(lane.Window.Out)
             + (mayBeHeld ? Timing.ReadRetry << Math.Min(read.Timeouts, 3) : Timing.ReadRetry);
         if (now - read.SentAt >= Timing.ReadRetry) _map.WantView();
-        if (now - read.SentAt < patience) return;
+        if (now - read.SentAt < timeout) return;
         if (heard) read.Timeouts++;
         else lane.Route.Suspect();
         Retry(read, now, pause: false);
@@ -216,9 +216,9 @@ internal sealed class ReadPipeline
         }
 
         var lane = _map.PickReader(read.Consistency, last).Lane(read.Consistency);
-        if (read.Lane == lane && read.Flight is null) return;
+        if (read.Lane == lane && read.InFlightBatch is null) return;
         read.Lane = lane;
-        read.Flight = null;
+        read.InFlightBatch = null;
         lane.Again.Enqueue(read);
     }
 
@@ -252,7 +252,7 @@ internal sealed class ReadPipeline
     {
         lock (_gate)
         {
-            if (queue.Sending || queue.Rush.Holds) return;
+            if (queue.Sending || queue.BatchCoalescer.Holds) return;
             queue.Sending = true;
         }
 
@@ -298,13 +298,13 @@ internal sealed class ReadPipeline
     {
         var calls = queue.New.Count;
         var nodes = table.Readers(queue.Consistency);
-        foreach (var node in nodes) calls += node.Lane(queue.Consistency).Flights.Calls;
+        foreach (var node in nodes) calls += node.Lane(queue.Consistency).InFlightBatches.Calls;
         return Math.Clamp((calls + nodes.Length - 1) / nodes.Length, Timing.MessageFew, Timing.MessageCalls);
     }
 
     private List<Read>? Collect(ReadLane lane, Queue<PendingRead> from, int most)
     {
-        if (from.Count == 0 || !lane.Window.HasRoom || !lane.Flights.MayDepart(from.Count)) return null;
+        if (from.Count == 0 || !lane.Window.HasRoom || !lane.InFlightBatches.MayDepart(from.Count)) return null;
         var now = _clock();
         var departing = new List<PendingRead>(Math.Min(from.Count, most));
         var room = _map.Table!.MessageBytes;
@@ -325,13 +325,13 @@ internal sealed class ReadPipeline
         }
 
         if (departing.Count == 0) return null;
-        var flight = lane.Flights.Depart(now, departing.Count);
+        var flight = lane.InFlightBatches.Depart(now, departing.Count);
         var reads = new List<Read>(departing.Count);
         foreach (var read in departing)
         {
             read.Lane = lane;
             read.SentAt = now;
-            read.Flight = flight;
+            read.InFlightBatch = flight;
             reads.Add(new Read(read.Id, read.Keys));
         }
 

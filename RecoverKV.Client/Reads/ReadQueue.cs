@@ -11,7 +11,7 @@ internal sealed class ReadQueue
         ReadConsistency consistency, Lock gate, Action<ReadQueue> send, Action<IThreadPoolWorkItem> later)
     {
         Consistency = consistency;
-        Rush = new Rush(gate, () => New.Count, () => send(this), later);
+        BatchCoalescer = new BatchCoalescer(gate, () => New.Count, () => send(this), later);
     }
 
     internal ReadConsistency Consistency { get; }
@@ -19,7 +19,7 @@ internal sealed class ReadQueue
     /// <summary>Reads that were sent to no node yet.</summary>
     internal Queue<PendingRead> New { get; } = new();
 
-    internal Rush Rush { get; }
+    internal BatchCoalescer BatchCoalescer { get; }
 
     /// <summary>Whether some thread is sending from it.</summary>
     internal bool Sending { get; set; }

@@ -3,10 +3,10 @@ using System.Collections.Concurrent;
 namespace RecoverKV.Client.Threading;
 
 /// <summary>
-/// Runs work behind the continuations that wait for the thread pool, which lets a <see cref="Connection.Rush"/> collect
-/// the next calls of those callers. This only improves batching, so nothing depends on the pool: work that the pool has
-/// not started after one full sweep interval runs on the loop, and so does all further work until the pool catches up.
-/// Thread-safe.
+/// Runs work behind the continuations that wait for the thread pool, which lets a
+/// <see cref="Connection.BatchCoalescer"/> collect the next calls of those callers. This only improves batching, so
+/// nothing depends on the pool: work that the pool has not started after one full sweep interval runs on the loop, and
+/// so does all further work until the pool catches up. Thread-safe.
 /// </summary>
 internal sealed class PoolQueue(EventLoop loop)
 {

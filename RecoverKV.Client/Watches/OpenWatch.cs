@@ -14,10 +14,10 @@ internal sealed record WatchBatch(WatchEvent[] Events, long Bytes);
 internal sealed class OpenWatch(KeyRange range, WatchOptions options)
 {
     /// <summary>With more events than that waiting, nothing more is asked for.</summary>
-    internal const int MostEvents = 16 * 1024;
+    internal const int MaxEvents = 16 * 1024;
 
     /// <summary>So with more bytes.</summary>
-    internal const int MostBytes = 4 * 1024 * 1024;
+    internal const int MaxBytes = 4 * 1024 * 1024;
 
     private static readonly KeyValue s_noKey = new(default, default, 0, 0, 0, 0, 0);
 
@@ -68,7 +68,7 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
     /// same.</summary>
     internal bool IsFull =>
         _waitingEvents > 0
-        && (_waitingEvents + _incomplete.Count > MostEvents || _waitingBytes + _incompleteBytes > MostBytes);
+        && (_waitingEvents + _incomplete.Count > MaxEvents || _waitingBytes + _incompleteBytes > MaxBytes);
 
     /// <summary>Whether the application has taken all.</summary>
     internal bool IsEmpty => _waitingEvents == 0;

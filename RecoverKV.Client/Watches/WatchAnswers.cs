@@ -38,16 +38,16 @@ internal sealed partial class WatchKeeper
     {
         lock (_gate)
         {
-            if (from is null || !_tellers.TryGetValue(from, out var teller)) return;
-            foreach (var watch in teller.Watches.ToList())
+            if (from is null || !_streams.TryGetValue(from, out var stream)) return;
+            foreach (var watch in stream.Watches.ToList())
                 End(watch, new NotDoneException($"Node {from.Node} does not support watches and must be upgraded."));
         }
     }
 
     private void Progress(long revision, NodeRoute? from)
     {
-        if (from is null || !_tellers.TryGetValue(from, out var teller)) return;
-        foreach (var watch in teller.Watches.Where(w => w.IsUpToDate).ToList())
+        if (from is null || !_streams.TryGetValue(from, out var stream)) return;
+        foreach (var watch in stream.Watches.Where(w => w.IsUpToDate).ToList())
         {
             watch.Complete(revision);
             HoldIfFull(watch);

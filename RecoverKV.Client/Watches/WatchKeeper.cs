@@ -24,7 +24,7 @@ internal sealed partial class WatchKeeper
     /// <summary>Those that a node tells, by their ids there.</summary>
     private readonly Dictionary<long, OpenWatch> _told = [];
 
-    private readonly Dictionary<NodeRoute, Teller> _tellers = [];
+    private readonly Dictionary<NodeRoute, WatchStream> _streams = [];
 
     /// <summary>Those that a node still has to begin, or has to be found for. Only these are looked after one by
     /// one.</summary>
@@ -121,8 +121,8 @@ internal sealed partial class WatchKeeper
 
     private void LeaveAll(NodeRoute route)
     {
-        if (!_tellers.TryGetValue(route, out var teller)) return;
-        foreach (var watch in teller.Watches.ToList()) GoOn(watch);
+        if (!_streams.TryGetValue(route, out var stream)) return;
+        foreach (var watch in stream.Watches.ToList()) GoOn(watch);
     }
 
     /// <summary>Leaves nodes that are silent, and asks for what pauses.</summary>
@@ -131,8 +131,8 @@ internal sealed partial class WatchKeeper
         lock (_gate)
         {
             if (_map.Replaced is { } why) EndAll(why);
-            foreach (var teller in _tellers.Values.Where(t => t.HasFailed(now)).ToList())
-                foreach (var watch in teller.Watches.ToList()) GoElsewhere(watch);
+            foreach (var stream in _streams.Values.Where(t => t.HasFailed(now)).ToList())
+                foreach (var watch in stream.Watches.ToList()) GoElsewhere(watch);
             foreach (var watch in _beginning.ToList())
             {
                 if (watch.Node is { } node) LeaveIfOverdue(watch, node, now);
@@ -203,8 +203,8 @@ internal sealed partial class WatchKeeper
 
         (watch.Node, watch.Id, watch.AskedAt) = (node, ++_lastId, now);
         _told.Add(watch.Id, watch);
-        if (!_tellers.TryGetValue(node, out var teller)) _tellers.Add(node, teller = new Teller(node, now));
-        teller.Watches.Add(watch);
+        if (!_streams.TryGetValue(node, out var stream)) _streams.Add(node, stream = new WatchStream(node, now));
+        stream.Watches.Add(watch);
         _outgoing.Enqueue((node, watch.Request(table.View.Cluster)));
     }
 
@@ -235,8 +235,8 @@ internal sealed partial class WatchKeeper
         _told.Remove(watch.Id);
         if (watch.Node is { } node)
         {
-            _tellers[node].Watches.Remove(watch);
-            if (_tellers[node].Watches.Count == 0) _tellers.Remove(node);
+            _streams[node].Watches.Remove(watch);
+            if (_streams[node].Watches.Count == 0) _streams.Remove(node);
             watch.Left = node;
         }
 

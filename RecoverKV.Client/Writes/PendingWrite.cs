@@ -57,7 +57,7 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     /// <summary>Whether its bytes count as under way.</summary>
     internal bool UnderWay { get; set; }
 
-    internal Flight? Flight { get; private set; }
+    internal InFlightBatch? InFlightBatch { get; private set; }
 
     /// <summary>Whether some copy may have reached the log, or may still reach it.</summary>
     internal bool MaybeTaken => _copyOut || _unsure;
@@ -66,7 +66,7 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     /// copy was executed.</summary>
     internal bool IsSureOfCopies => !_unsure;
 
-    internal void Sent(NodeRoute to, Flight flight, long now)
+    internal void Sent(NodeRoute to, InFlightBatch flight, long now)
     {
         // A second copy while the first is out: from now on no single refusal can tell that neither was taken.
         if (_copyOut) _unsure = true;
@@ -74,7 +74,7 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
         SentTo = to;
         SentAt = now;
         Losses = to.Losses;
-        Flight = flight;
+        InFlightBatch = flight;
     }
 
     /// <summary>The node says that it did not take the copy (Busy, OtherStore).</summary>

@@ -13,7 +13,7 @@ internal sealed partial class WritePipeline
     internal void Receive(WriteReplies replies, NodeRoute? from)
     {
         var ended = new List<(PendingWrite Write, WriteAnswer Answer)>(replies.Answers.Count);
-        bool rush;
+        bool coalescer;
         lock (_gate)
         {
             var now = _clock();
@@ -21,7 +21,7 @@ internal sealed partial class WritePipeline
             foreach (var answer in replies.Answers.Items())
             {
                 if (Find(answer) is not { } write) continue;
-                _flights.Land(write.Flight);
+                _inFlight.Land(write.InFlightBatch);
                 // A node's word about an older copy does not tell where the newer one is.
                 var older = from is not null && from != write.SentTo;
                 switch (answer.Status)
@@ -69,11 +69,11 @@ internal sealed partial class WritePipeline
             if (ended.Count > 0) (_refusals, _whyRefused) = (0, null);
             if (busy || silent || redirected) Refused(atOnce: !busy && !silent);
             if (silent) _map.WantView();
-            rush = _rush.Expect(ended.Count);
+            coalescer = _coalescer.Expect(ended.Count);
         }
 
         foreach (var (write, answer) in ended) End(write, answer);
-        if (rush) _rush.Begin();
+        if (coalescer) _coalescer.Begin();
         Send();
     }
 

@@ -28,9 +28,9 @@ internal sealed partial class WritePipeline
     /// <summary>Sessions with open writes, and the current one, by id.</summary>
     private readonly Dictionary<long, SessionWindow> _sessions = [];
 
-    private readonly Flights _flights = new();
+    private readonly InFlightBatches _inFlight = new();
     private readonly ByteWindow _window = new();
-    private readonly Rush _rush;
+    private readonly BatchCoalescer _coalescer;
 
     /// <summary>New writes get numbers of this one; null until it is open.</summary>
     private SessionWindow? _session;
@@ -48,7 +48,7 @@ internal sealed partial class WritePipeline
         ClusterMap map, Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random,
         Action<IThreadPoolWorkItem> later)
     {
-        _rush = new Rush(_gate, () => _waiting.Count, Send, later);
+        _coalescer = new BatchCoalescer(_gate, () => _waiting.Count, Send, later);
         _map = map;
         _send = send;
         _clock = clock;
@@ -106,7 +106,7 @@ internal sealed partial class WritePipeline
     {
         lock (_gate)
         {
-            _flights.Sweep(now);
+            _inFlight.Sweep(now);
             if (_map.Replaced is { } replaced) EndAll(replaced);
             while (_waiting.First is { } write && (write.Deadline <= now || write.Task.IsCompleted))
             {
@@ -191,14 +191,14 @@ internal sealed partial class WritePipeline
 
     private void SendAgainIfOverdue(PendingWrite write, NodeRoute node, long waited)
     {
-        var hasTimedOut = waited >= Patience(write, node);
+        var hasTimedOut = waited >= Timeout(write, node);
         if (hasTimedOut) write.Timeouts++;
         if (hasTimedOut || node.ViewChangedAfter(write.SentAt)) SendAgain(write);
     }
 
     /// <summary>How long a node may keep a write that it has got, before it is taken for lost there.</summary>
-    private static long Patience(PendingWrite write, NodeRoute node) =>
-        Math.Max(Timing.WriteRetryMost, Timing.WriteRetryTrips * node.RoundTrip) << Math.Min(write.Timeouts, 3);
+    private static long Timeout(PendingWrite write, NodeRoute node) =>
+        Math.Max(Timing.MaxWriteRetry, Timing.WriteRetryTrips * node.RoundTrip) << Math.Min(write.Timeouts, 3);
 
     private void SendAgain(PendingWrite write)
     {
@@ -225,7 +225,7 @@ internal sealed partial class WritePipeline
             return;
         }
 
-        _flights.Land(write.Flight);
+        _inFlight.Land(write.InFlightBatch);
         var session = write.Session!;
         session.Remove(write);
         if (session.IsEmpty && session != _session) _sessions.Remove(session.Id);
@@ -235,7 +235,7 @@ internal sealed partial class WritePipeline
     {
         lock (_gate)
         {
-            if (_sending || _rush.Holds) return;
+            if (_sending || _coalescer.Holds) return;
             _sending = true;
         }
 
@@ -284,7 +284,7 @@ internal sealed partial class WritePipeline
     private Message? Collect(long now)
     {
         var ready = _again.Count + _waiting.Count;
-        if (now < _pauseUntil || ready == 0 || !_flights.MayDepart(ready)) return null;
+        if (now < _pauseUntil || ready == 0 || !_inFlight.MayDepart(ready)) return null;
         if (_map.Table is not { Sequencer: { IsThere: true } sequencer } table)
         {
             _map.WantView();
@@ -312,7 +312,7 @@ internal sealed partial class WritePipeline
 
         CollectWaiting(writes, room);
         if (writes.Count == 0) return null;
-        var flight = _flights.Depart(now, writes.Count);
+        var flight = _inFlight.Depart(now, writes.Count);
         foreach (var write in writes) write.Sent(sequencer, flight, now);
         return new Message(sequencer, writes, _session?.LowWater ?? 0, table.View.Cluster);
     }

@@ -7,7 +7,7 @@ namespace RecoverKV.Host.Checks;
 
 /// <summary>What the users of the original test, in their order. Its pauses of 5 s are upper bounds here: the servers
 /// are asked whether they are ALIVE.</summary>
-internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, CancellationToken interrupt)
+internal sealed class CheckRun(ICheckedStore store, TimeSpan timeout, CancellationToken interrupt)
 {
     private const int Count = 1000;
     private const int Callers = 16;
@@ -218,8 +218,8 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
 
     private async Task AliveAsync()
     {
-        if (!await AliveAsync(patience))
-            throw new CheckFailedException($"not all servers are ALIVE after {Text(patience)}");
+        if (!await AliveAsync(timeout))
+            throw new CheckFailedException($"not all servers are ALIVE after {Text(timeout)}");
     }
 
     /// <summary>Does something to the servers, which is to be undone at the end unless it was not allowed.</summary>
@@ -254,7 +254,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
                 await store.PartitionAsync(server, [.. store.Servers.Where(s => s != server)], cancellation);
                 return true;
             }
-            catch (NotAllowedException) when (_disturbed && clock.Elapsed < patience)
+            catch (NotAllowedException) when (_disturbed && clock.Elapsed < timeout)
             {
                 return false;
             }
@@ -265,7 +265,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan patience, Cancellat
     private async Task RestoreAsync()
     {
         if (!_disturbed) return;
-        using var end = new CancellationTokenSource(patience);
+        using var end = new CancellationTokenSource(timeout);
         try
         {
             await LiftAsync(end.Token);

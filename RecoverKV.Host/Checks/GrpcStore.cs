@@ -12,7 +12,7 @@ namespace RecoverKV.Host.Checks;
 /// <summary>The store as a client of the original has it.</summary>
 internal sealed class GrpcStore : ICheckedStore
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly GrpcChannel _channel;
     private readonly Grpc.Wire.RecoverKV.RecoverKVClient _calls;
@@ -41,13 +41,13 @@ internal sealed class GrpcStore : ICheckedStore
     /// <summary>Opens a client that names these servers, once they are ALIVE.</summary>
     /// <exception cref="CommandFailedException">They are not, or nobody listens there.</exception>
     public static async Task<GrpcStore> OpenAsync(
-        string address, TlsOptions? tls, IReadOnlyList<string> servers, TimeSpan patience,
+        string address, TlsOptions? tls, IReadOnlyList<string> servers, TimeSpan timeout,
         CancellationToken cancellation)
     {
         var store = new GrpcStore(address, tls, servers);
         try
         {
-            var end = DateTime.UtcNow + patience;
+            var end = DateTime.UtcNow + timeout;
             while (!await store.InitAsync(store._id, servers, cancellation))
             {
                 if (DateTime.UtcNow >= end)
@@ -185,7 +185,7 @@ internal sealed class GrpcStore : ICheckedStore
         try
         {
             return await call(
-                request, new CallOptions(deadline: DateTime.UtcNow + Patience, cancellationToken: cancellation));
+                request, new CallOptions(deadline: DateTime.UtcNow + Timeout, cancellationToken: cancellation));
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
         {

@@ -13,7 +13,7 @@ namespace RecoverKV.Host.Grpc;
 /// comes, and looks at it later.</summary>
 internal sealed class BoundedListeners(SilentConnections silent) : IConnectionListenerFactory
 {
-    private static readonly Descriptors Files = Descriptors.OfThisProcess();
+    private static readonly FileDescriptorBudget Files = FileDescriptorBudget.OfThisProcess();
     private readonly SocketTransportFactory _inner = new(
         Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
 

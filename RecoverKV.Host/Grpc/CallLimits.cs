@@ -15,10 +15,10 @@ namespace RecoverKV.Host.Grpc;
 internal sealed class CallLimits(long bytes = CallLimits.DefaultBytes)
 {
     /// <summary>How many calls at once.</summary>
-    internal const int MostCalls = 4096;
+    internal const int MaxCalls = 4096;
 
     /// <summary>How many calls that last as long as their client likes: of health and of reflection.</summary>
-    internal const int MostStreams = 100;
+    internal const int MaxStreams = 100;
 
     /// <summary>How many bytes are small.</summary>
     internal const int Small = 16 * 1024;
@@ -39,7 +39,7 @@ internal sealed class CallLimits(long bytes = CallLimits.DefaultBytes)
         try
         {
             var running = isStream ? Interlocked.Increment(ref _streams) : Interlocked.Increment(ref _calls);
-            if (running > (isStream ? MostStreams : MostCalls))
+            if (running > (isStream ? MaxStreams : MaxCalls))
             {
                 Refuse(context.Response);
                 return;

@@ -13,7 +13,7 @@ namespace RecoverKV.Host.Grpc;
 /// </summary>
 internal sealed class ClientRecords(ReadConsistency consistency)
 {
-    private const int MostKept = 10_000;
+    private const int MaxKept = 10_000;
     private const long KeptMilliseconds = 5_000;
 
     private readonly ConcurrentDictionary<string, (string[] Nodes, long Until)> _kept = new();
@@ -59,7 +59,7 @@ internal sealed class ClientRecords(ReadConsistency consistency)
 
     private void Keep(string id, string[] nodes)
     {
-        if (_kept.Count >= MostKept) _kept.Clear();
+        if (_kept.Count >= MaxKept) _kept.Clear();
         _kept[id] = (nodes, Environment.TickCount64 + KeptMilliseconds);
     }
 }

@@ -6,14 +6,14 @@ namespace RecoverKV.Host.Grpc;
 /// <summary>The endpoint is healthy while reads are answered.</summary>
 internal sealed class EndpointHealth(GrpcOptions options, NodeClient nodes) : IHealthCheck
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        end.CancelAfter(Patience);
+        end.CancelAfter(Timeout);
         try
         {
             var store = await nodes.GetAsync(end.Token);

@@ -26,7 +26,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     /// is read.</summary>
     private const int Beside = 4 * 1024;
 
-    private const int MostConnections = 1000, MostCallsOfOne = 100, Window = 128 * 1024;
+    private const int MaxConnections = 1000, MaxCallsOfOne = 100, Window = 128 * 1024;
 
     // Who sends slower than any line holds memory for so long and no longer (SilentConnections.cs: a connection).
     private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(5);
@@ -74,14 +74,14 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
-        using (var patience = new CancellationTokenSource(LastCalls)) await _server.StopAsync(patience.Token);
+        using (var timeout = new CancellationTokenSource(LastCalls)) await _server.StopAsync(timeout.Token);
         await _server.DisposeAsync();
         await _nodes.DisposeAsync();
     }
 
     private static WebApplication Build(GrpcOptions options, NodeClient nodes, IReadOnlyList<IPAddress> addresses)
     {
-        var tls = options.Credentials is { } credentials ? Tls(credentials, new Complaints(options.Notice)) : null;
+        var tls = options.Credentials is { } credentials ? Tls(credentials, new RateLimitedLog(options.Notice)) : null;
         var silent = new SilentConnections();
         // Empty: neither files nor variables of ASP.NET have a say, and nothing logs.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -90,11 +90,11 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
             kestrel.AddServerHeader = false;
             var limits = kestrel.Limits;
             limits.MaxRequestBodySize = options.LongestWrite + Beside;
-            limits.MaxConcurrentConnections = MostConnections;
+            limits.MaxConcurrentConnections = MaxConnections;
             limits.RequestHeadersTimeout = HeadersLimit;
             limits.MinRequestBodyDataRate = SlowestUpload;
             limits.MaxRequestHeadersTotalSize = 16 * 1024;
-            limits.Http2.MaxStreamsPerConnection = MostCallsOfOne;
+            limits.Http2.MaxStreamsPerConnection = MaxCallsOfOne;
             // What comes before a call has begun to read it.
             limits.Http2.InitialConnectionWindowSize = 2 * Window;
             limits.Http2.InitialStreamWindowSize = Window;
@@ -139,7 +139,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     /// <summary>As at the node's own port, but who is not taken sees a handshake that fails: gRPC has no words before
     /// it.
     /// </summary>
-    private static TlsHandshakeCallbackOptions Tls(NodeCredentials credentials, Complaints complaints)
+    private static TlsHandshakeCallbackOptions Tls(NodeCredentials credentials, RateLimitedLog warnings)
     {
         return new TlsHandshakeCallbackOptions
         {
@@ -154,7 +154,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
                             ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
                         : null;
                     var from = connection.Connection.RemoteEndPoint;
-                    if (objection is not null) complaints.Add($"rejected a gRPC client at {from}: {objection}");
+                    if (objection is not null) warnings.Add($"rejected a gRPC client at {from}: {objection}");
                     return objection is null;
                 });
                 options.ApplicationProtocols = [SslApplicationProtocol.Http2];

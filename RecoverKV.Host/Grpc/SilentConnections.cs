@@ -8,7 +8,7 @@ namespace RecoverKV.Host.Grpc;
 /// many: whoever has something to say connects anew. Thread-safe.</summary>
 internal sealed class SilentConnections
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
     private static readonly object Key = new();
     private readonly Lock _gate = new();
     private readonly LinkedList<ConnectionContext> _waiting = new();
@@ -18,7 +18,7 @@ internal sealed class SilentConnections
     {
         LinkedListNode<ConnectionContext> place;
         lock (_gate) place = _waiting.AddLast(connection);
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(IdleTimeout);
         await using var late = limit.Token.Register(static c => ((ConnectionContext)c!).Abort(), connection);
         connection.Items[Key] = new Action(() =>
         {

@@ -57,7 +57,7 @@ internal sealed record LocalClusterOptions
 
     /// <summary>How long to wait for a port that is in use: the nodes of an `up` that was killed just now leave by
     /// themselves, in a moment.</summary>
-    public TimeSpan PortPatience { get; init; } = TimeSpan.FromSeconds(4);
+    public TimeSpan PortTimeout { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <summary>The same with TLS, by certificates in the data folder: those that are there are taken.</summary>
     /// <exception cref="CommandFailedException">They cannot be made.</exception>

@@ -36,7 +36,7 @@ internal sealed class LocalNodes
         {
             while (!IsFree(node.Port))
             {
-                if (clock.Elapsed >= _options.PortPatience)
+                if (clock.Elapsed >= _options.PortTimeout)
                     throw new CommandFailedException(
                         $"{node.Address} is in use: stop the process that listens on it, or choose other ports with "
                         + "--port");

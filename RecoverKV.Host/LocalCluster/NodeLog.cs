@@ -12,7 +12,7 @@ namespace RecoverKV.Host.LocalCluster;
 /// <param name="notice">Told when it cannot be written, and when it can again.</param>
 internal sealed class NodeLog(string file, string name, Action<string> notice)
 {
-    private const long Longest = 16 * 1024 * 1024;
+    private const long MaxBytes = 16 * 1024 * 1024;
     private const long RetryMilliseconds = 1000;
 
     private readonly Lock _lock = new();
@@ -79,7 +79,7 @@ internal sealed class NodeLog(string file, string name, Action<string> notice)
 
     private FileStream OpenFile()
     {
-        if (new FileInfo(file) is { Exists: true, Length: > Longest }) File.Move(file, file + ".1", overwrite: true);
+        if (new FileInfo(file) is { Exists: true, Length: > MaxBytes }) File.Move(file, file + ".1", overwrite: true);
         return new FileStream(file, FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
     }
 

@@ -221,7 +221,7 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
             var ends = string.Create(CultureInfo.InvariantCulture,
                 $"{name} failed {_policy.Failures} times in a row during startup; the last time it {end}");
             notice(string.Create(CultureInfo.InvariantCulture,
-                $"{ends}; retrying at intervals of up to {RestartPolicy.Longest.TotalSeconds:0} s"));
+                $"{ends}; retrying at intervals of up to {RestartPolicy.MaxDelay.TotalSeconds:0} s"));
             _told = (exitCode, error);
         }
     }

@@ -12,7 +12,7 @@ internal sealed class RestartPolicy
     private static readonly TimeSpan First = TimeSpan.FromSeconds(0.5);
 
     /// <summary>No delay is longer.</summary>
-    public static TimeSpan Longest { get; } = TimeSpan.FromSeconds(10);
+    public static TimeSpan MaxDelay { get; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How many runs in a row were of no use.</summary>
     public int Failures { get; private set; }
@@ -33,7 +33,7 @@ internal sealed class RestartPolicy
         var free = outside ? 3 : 1;
         if (Failures <= free) return least;
         var delay = First * Math.Pow(2, Math.Min(Failures - free - 1, 10));
-        return delay < Longest ? delay : Longest;
+        return delay < MaxDelay ? delay : MaxDelay;
     }
 
     /// <summary>Left in good order, or ended by SIGHUP, SIGINT, SIGKILL or SIGTERM.</summary>

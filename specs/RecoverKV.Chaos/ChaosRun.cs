@@ -50,7 +50,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         await output.WriteLineAsync(
             $"{options.Nodes} nodes, {options.Clients} client processes, {kinds.Count} kinds of faults; "
             + $"{network.Description}");
-        if (await cluster.WaitAsync(cluster.IsWell, Nemesis.Patience, cancellation) is null)
+        if (await cluster.WaitAsync(cluster.IsWell, Nemesis.Timeout, cancellation) is null)
             throw new ChaosException($"the cluster did not start; see the logs in {_folder}");
         await using var companions = new Companions(cluster, options.Contenders, new Random(options.Seed));
         companions.Start();

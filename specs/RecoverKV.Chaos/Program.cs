@@ -5,7 +5,7 @@ using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.Figures;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
-using RecoverKV.Chaos.Moments;
+using RecoverKV.Chaos.CrashPoints;
 using RecoverKV.Chaos.Size;
 using RecoverKV.Simulation;
 using RecoverKV.Simulation.Linearizability;
@@ -58,12 +58,12 @@ internal static partial class Program
             root.Add(companion);
         }
 
-        var strangers = new Command("strangers", "Many connections of strangers at every port of a local cluster.")
+        var flood = new Command("connection-flood", "Many connections of strangers at every port of a local cluster.")
         {
             Idle, Noisy, Files, Tls, Results
         };
-        strangers.SetAction(StrangersAsync);
-        root.Add(strangers);
+        flood.SetAction(ConnectionFloodAsync);
+        root.Add(flood);
         var locks = new Command("locks", "Processes contend for one lock; they and nodes are killed at random.")
         {
             Minutes, Contenders, Seed, Network, Folder, Results,
@@ -76,13 +76,13 @@ internal static partial class Program
         };
         watchers.SetAction(WatchersAsync);
         root.Add(watchers);
-        var moments = new Command(
-            "moments", "kill -9 and full disks at every moment of checkpoints, transfers, backups and restores.")
+        var crashPoints = new Command(
+            "crash-points", "kill -9 and full disks at every moment of checkpoints, transfers, backups and restores.")
         {
-            Minutes, Seed, Keys, Port, MomentsOf, Results,
+            Minutes, Seed, Keys, Port, CrashPointsOf, Results,
         };
-        moments.SetAction(MomentsAsync);
-        root.Add(moments);
+        crashPoints.SetAction(CrashPointsAsync);
+        root.Add(crashPoints);
         var figures = new Command("figures", "Measures the headline figures; see specs/compare-with-etcd.sh.")
         {
             Runs, MeasuredProgram, EtcdBench, Results,
@@ -101,9 +101,9 @@ internal static partial class Program
         };
         overwrites.SetAction((o, end) => SizeAsync(o, run => run.OverwritesAsync(o.GetValue(Count)), end));
         root.Add(overwrites);
-        var trickle = new Command("trickle", "The same by four callers, for a time.") { Keys, Minutes, Results };
-        trickle.SetAction((o, end) => SizeAsync(o, run => run.TrickleAsync(o.GetValue(Minutes)), end));
-        root.Add(trickle);
+        var soak = new Command("soak", "The same by four callers, for a time.") { Keys, Minutes, Results };
+        soak.SetAction((o, end) => SizeAsync(o, run => run.SoakAsync(o.GetValue(Minutes)), end));
+        root.Add(soak);
         root.Add(check);
         root.Add(client);
         var parsed = root.Parse(arguments);
@@ -152,10 +152,10 @@ internal static partial class Program
         }
     }
 
-    private static async Task<int> MomentsAsync(ParseResult parsed, CancellationToken cancellation)
+    private static async Task<int> CrashPointsAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        if (!TryKinds<MomentKind>(parsed, MomentsOf, out var kinds)) return 2;
-        var options = new MomentsOptions
+        if (!TryKinds<CrashPointKind>(parsed, CrashPointsOf, out var kinds)) return 2;
+        var options = new CrashPointsOptions
         {
             Time = TimeSpan.FromMinutes(parsed.GetValue(Minutes)),
             Seed = parsed.GetValue(Seed),
@@ -165,9 +165,9 @@ internal static partial class Program
         };
         try
         {
-            var result = await new MomentsRun(options, Console.Out).RunAsync(cancellation);
+            var result = await new CrashPointsRun(options, Console.Out).RunAsync(cancellation);
             return Report(
-                MomentsReport.Text(options, result), parsed.GetValue(Results), MomentsReport.Section,
+                CrashPointsReport.Text(options, result), parsed.GetValue(Results), CrashPointsReport.Section,
                 result.Violation is { } violation ? [violation] : []);
         }
         catch (ChaosException e)
@@ -253,16 +253,16 @@ internal static partial class Program
         }
     }
 
-    private static async Task<int> StrangersAsync(ParseResult parsed, CancellationToken cancellation)
+    private static async Task<int> ConnectionFloodAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var tls = parsed.GetValue(Tls);
         try
         {
-            var (text, holds) = await new StrangersRun(
+            var (text, holds) = await new ConnectionFloodRun(
                 parsed.GetValue(Idle), parsed.GetValue(Noisy), parsed.GetValue(Files), tls, Console.Out).RunAsync();
             Console.WriteLine(text);
             if (parsed.GetValue(Results) is { } page)
-                ResultsPage.Write(page, tls ? "strangers with TLS" : "strangers", text);
+                ResultsPage.Write(page, tls ? "connection-flood with TLS" : "connection-flood", text);
             return holds ? 0 : 1;
         }
         catch (ChaosException e)

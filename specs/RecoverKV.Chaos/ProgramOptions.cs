@@ -1,6 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Chaos.Faults;
-using RecoverKV.Chaos.Moments;
+using RecoverKV.Chaos.CrashPoints;
 
 namespace RecoverKV.Chaos;
 
@@ -102,7 +102,7 @@ internal static partial class Program
     private static readonly Option<int> Keys = new("--keys")
     {
         Description = "Keys of the store.",
-        DefaultValueFactory = _ => new MomentsOptions().Keys
+        DefaultValueFactory = _ => new CrashPointsOptions().Keys
     };
 
     private static readonly Option<int> Count = new("--count")
@@ -133,9 +133,9 @@ internal static partial class Program
         DefaultValueFactory = _ => 5
     };
 
-    private static readonly Option<string?> MomentsOf = new("--kinds")
+    private static readonly Option<string?> CrashPointsOf = new("--kinds")
     {
-        Description = "Only these: " + string.Join(", ", Enum.GetNames<MomentKind>())
+        Description = "Only these: " + string.Join(", ", Enum.GetNames<CrashPointKind>())
     };
 
     private static readonly Option<string> Contact = new("--contact") { Required = true };

@@ -25,11 +25,11 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
 
     /// <summary>So much more memory may a node have while a watcher stands still, in MiB: the load writes more in half
     /// a minute.</summary>
-    private const long MostGrowth = 64;
+    private const long MaxGrowth = 64;
 
     /// <summary>So long a watch may be silent after the death of the sequencer, in seconds; and so much longer than no
     /// write is acknowledged, if that takes longer on a busy machine.</summary>
-    private const double LongestSilence = 2, LongestDelay = 0.5;
+    private const double LongestSilence = 2, MaxDelay = 0.5;
 
     /// <summary>After so many revisions all is full that has a bound, and memory grows no more by itself.</summary>
     private const long WarmUp = 50_000;
@@ -42,7 +42,7 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
     /// <summary>It takes the load longer than this to fill the nodes' history.</summary>
     private static readonly TimeSpan HistoryTime = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60), WarmUpPatience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60), WarmUpTimeout = TimeSpan.FromMinutes(5);
 
     private static readonly ChaosOptions s_load = new()
     {
@@ -64,7 +64,7 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
         await using (var cluster = await ChaosCluster.StartAsync(
             Nodes, _folder, network, new Preloads(null, null), tls: false, Settings))
         {
-            if (await cluster.WaitAsync(cluster.IsWell, Patience, cancellation) is null)
+            if (await cluster.WaitAsync(cluster.IsWell, Timeout, cancellation) is null)
                 throw new ChaosException($"the cluster did not start; see the logs in {_folder}");
             text = await WatchAsync(cluster);
         }
@@ -79,12 +79,12 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
         await using var companions = new Companions(cluster, contenders: 0, new Random());
         companions.Start();
         var clients = await LoadClients.StartAsync(cluster, s_load, _folder, output);
-        await companions.ToldAsync(WarmUp, WarmUpPatience);
+        await companions.ToldAsync(WarmUp, WarmUpTimeout);
         await output.WriteLineAsync($"all watch for {stop.TotalSeconds:F0} s");
-        var before = await MostMemoryAsync(cluster);
+        var before = await MaxMemoryAsync(cluster);
         await output.WriteLineAsync($"one stands still for {stop.TotalSeconds:F0} s");
         var (from, during) = (MonotonicClock.Now, 0L);
-        var caughtUp = await companions.StopWatcherAsync(async () => during = await MostMemoryAsync(cluster));
+        var caughtUp = await companions.StopWatcherAsync(async () => during = await MaxMemoryAsync(cluster));
         var faults = new List<FaultRecord>();
         while (faults.Count < Kills) faults.Add(await KillSequencerAsync(cluster));
         await companions.EndHoldersAsync();
@@ -93,13 +93,13 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
         var result = companions.Check(history, await Dump.TakeAsync(cluster), [], HistoryTime);
         _violations.AddRange(result.Violations);
         _violations.AddRange(cluster.Differences.Take(10));
-        if (during - before > MostGrowth)
+        if (during - before > MaxGrowth)
             _violations.Add($"a node had {during} MiB while a watcher stood still, and {before} MiB before");
         var silences = faults.Select(companions.LongestSilence).ToList();
         var stops = ServiceStops.Of(faults, history).Select(s => s.Writes).ToList();
         foreach (var (silence, stopped) in silences.Zip(stops))
         {
-            if (silence > Math.Max(LongestSilence, stopped + LongestDelay))
+            if (silence > Math.Max(LongestSilence, stopped + MaxDelay))
                 _violations.Add(string.Create(CultureInfo.InvariantCulture,
                     $"a watch was silent for {silence:F1} s after a kill, and no write was done for {stopped:F1} s"));
         }
@@ -112,7 +112,7 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
     }
 
     /// <summary>The most memory that a node has within the time that a watcher stands still, in MiB.</summary>
-    private async Task<long> MostMemoryAsync(ChaosCluster cluster)
+    private async Task<long> MaxMemoryAsync(ChaosCluster cluster)
     {
         var most = 0L;
         for (var end = MonotonicClock.Now + stop.TotalNanoseconds; MonotonicClock.Now < end; await Task.Delay(200))
@@ -125,11 +125,11 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
         var killed = cluster.Sequencer ?? throw new ChaosException("nobody leads");
         var injected = MonotonicClock.Now;
         await killed.KillAsync();
-        await cluster.WaitAsync(s => s.Nodes.Any(n => n.IsSequencer && n.Node != killed.Name), Patience);
+        await cluster.WaitAsync(s => s.Nodes.Any(n => n.IsSequencer && n.Node != killed.Name), Timeout);
         killed.Start();
         var healed = MonotonicClock.Now;
-        if (await cluster.WaitAsync(cluster.IsWell, Patience) is null)
-            _violations.Add($"not all nodes were ALIVE {Patience.TotalSeconds:F0} s after the kill of {killed.Name}");
+        if (await cluster.WaitAsync(cluster.IsWell, Timeout) is null)
+            _violations.Add($"not all nodes were ALIVE {Timeout.TotalSeconds:F0} s after the kill of {killed.Name}");
         await output.WriteLineAsync($"{killed.Name} was killed as sequencer, and is back");
         return new FaultRecord([FaultKind.KillOne], killed.Name, injected, healed, MonotonicClock.Now);
     }

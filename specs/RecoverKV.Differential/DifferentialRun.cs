@@ -14,7 +14,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
     /// <summary>What the tally calls them all.</summary>
     public const string AllRequests = "requests";
 
-    private const int MostWatches = 4;
+    private const int MaxWatches = 4;
     private const int Remembered = 10;
 
     private readonly Prng _random = new(seed);
@@ -37,7 +37,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
             while (Asked < requests)
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (_random.Chance(0.01) && _watches.Count < MostWatches) await BeginAsync(_requests.Watch(Asked + 1));
+                if (_random.Chance(0.01) && _watches.Count < MaxWatches) await BeginAsync(_requests.Watch(Asked + 1));
                 if (_random.Chance(0.01) && _watches.Count > 0) await EndAsync(_random.Pick(_watches));
                 await DoAsync(_requests.Next());
             }

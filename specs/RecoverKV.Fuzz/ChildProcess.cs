@@ -7,7 +7,7 @@ namespace RecoverKV.Fuzz;
 internal sealed class ChildProcess(string[] arguments, TextWriter output)
 {
     // A thousand times what the longest input may take: a machine that does something else is no hang.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     public int Run()
     {
@@ -31,10 +31,10 @@ internal sealed class ChildProcess(string[] arguments, TextWriter output)
         while (!child.WaitForExit(TimeSpan.FromSeconds(1)))
         {
             if (window.Count != count) (count, since) = (window.Count, Stopwatch.GetTimestamp());
-            if (Stopwatch.GetElapsedTime(since) < Patience) continue;
+            if (Stopwatch.GetElapsedTime(since) < Timeout) continue;
             child.Kill();
             child.WaitForExit();
-            return $"takes more than {Patience.TotalSeconds} s";
+            return $"takes more than {Timeout.TotalSeconds} s";
         }
 
         return child.ExitCode is 0 or 1 or 2 ? null : $"ends the process with {child.ExitCode}";

@@ -7,7 +7,7 @@ namespace RecoverKV.Fuzz;
 /// <summary>The frames of a connection, in pieces of any size.</summary>
 internal static class FrameTarget
 {
-    private const int LongestFrame = 64 * 1024;
+    private const int MaxFrameLength = 64 * 1024;
 
     public static Target Make() => new("frames", Valid, Decode, e => e is InvalidDataException) { Fixed = 512 * 1024 };
 
@@ -27,7 +27,7 @@ internal static class FrameTarget
     private static void Decode(byte[] stream)
     {
         var pieces = new Prng((ulong)stream.Length);
-        var reader = new FrameReader(LongestFrame);
+        var reader = new FrameReader(MaxFrameLength);
         int given = 0, taken = 0;
         while (given < stream.Length)
         {
@@ -47,7 +47,7 @@ internal static class FrameTarget
             }
         }
 
-        if (stream.Length - taken > Frame.Header + LongestFrame)
+        if (stream.Length - taken > Frame.Header + MaxFrameLength)
             throw new InvalidOperationException("More waits than a frame can have.");
     }
 }

@@ -14,7 +14,7 @@ public sealed record Tally(Target Target)
     public long Taken { get; internal set; }
 
     /// <summary>The most bytes that it allocated for a byte of an input of at least 4 KiB.</summary>
-    public double MostPerByte { get; internal set; }
+    public double MaxPerByte { get; internal set; }
 
     /// <summary>The longest time that an input took, pauses of the machine included.</summary>
     public TimeSpan Longest { get; internal set; }
@@ -82,7 +82,7 @@ public sealed class Fuzzer
         var took = Stopwatch.GetElapsedTime(start);
         tally.Inputs++;
         if (took > tally.Longest) tally.Longest = took;
-        if (input.Length >= 4096) tally.MostPerByte = Math.Max(tally.MostPerByte, (double)allocated / input.Length);
+        if (input.Length >= 4096) tally.MaxPerByte = Math.Max(tally.MaxPerByte, (double)allocated / input.Length);
         var most = target.Fixed + (long)target.PerByte * input.Length;
         return allocated <= most ? null : $"{allocated} bytes were allocated for {input.Length}; {most} are allowed";
     }

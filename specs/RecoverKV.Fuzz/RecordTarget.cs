@@ -12,7 +12,7 @@ namespace RecoverKV.Fuzz;
 /// can be written again.</summary>
 internal static class RecordTarget
 {
-    private const int LongestRecord = 64 * 1024;
+    private const int MaxRecordLength = 64 * 1024;
 
     private static readonly byte[][] Words =
     [
@@ -56,7 +56,7 @@ internal static class RecordTarget
         // A sample each for the file, for gzip and for the encoding, and what gzip can expand to.
         Fixed = 8 * 1024 * 1024,
         PerByte = 4096,
-        Longest = 256 * 1024,
+        MaxLength = 256 * 1024,
     };
 
     private static byte[] Saved(Prng random)
@@ -82,7 +82,7 @@ internal static class RecordTarget
     {
         await using var stream = new Pieces(bytes);
         var input = await RecordInput.OpenAsync(
-            stream, new InputOptions("-"), LongestRecord, Timeout.InfiniteTimeSpan, CancellationToken.None);
+            stream, new InputOptions("-"), MaxRecordLength, Timeout.InfiniteTimeSpan, CancellationToken.None);
         if (input.Notes.Any(note => note.Any(char.IsControl)))
             throw new InvalidDataException("A note has a control character.");
         await foreach (var item in input.Reader.ReadAsync(CancellationToken.None)) yield return item;
@@ -103,7 +103,7 @@ internal static class RecordTarget
     private static void Decode(RecordFormat format, byte[] bytes)
     {
         using var input = new Pieces(bytes);
-        var reader = new RecordReader(input, format, LongestRecord);
+        var reader = new RecordReader(input, format, MaxRecordLength);
         var output = new ArrayBufferWriter<byte>(1024);
         foreach (var item in reader.ReadAsync(CancellationToken.None).ToBlockingEnumerable())
         {

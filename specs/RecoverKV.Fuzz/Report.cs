@@ -9,7 +9,7 @@ internal static class Report
     public static string Line(Tally tally) => string.Create(CultureInfo.InvariantCulture,
         $"{(tally.Found is null ? "ok   " : "FOUND")} {tally.Target.Name}: {tally.Inputs:N0} inputs, "
         + $"{tally.Taken:N0} accepted, "
-        + $"at most {tally.MostPerByte:N1} bytes allocated per input byte (limit {tally.Target.PerByte:N0}), "
+        + $"at most {tally.MaxPerByte:N1} bytes allocated per input byte (limit {tally.Target.PerByte:N0}), "
         + $"slowest {tally.Longest.TotalMilliseconds:N0} ms");
 
     public static string Found(Tally tally)

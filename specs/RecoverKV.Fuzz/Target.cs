@@ -14,7 +14,7 @@ public sealed record Target(
     public IReadOnlyList<byte[]> Words { get; init; } = [];
 
     /// <summary>No input is longer. What takes more than linear time does so for inputs of 1 MiB.</summary>
-    public int Longest { get; init; } = 1024 * 1024;
+    public int MaxLength { get; init; } = 1024 * 1024;
 
     /// <summary>How many bytes it may allocate for any input: an exception with its stack, tables of enums.</summary>
     public long Fixed { get; init; } = 64 * 1024;

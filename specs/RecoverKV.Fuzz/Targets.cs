@@ -28,14 +28,15 @@ public static class Targets
         HistoryOfState(),
         FrameTarget.Make(),
         ClientFrame(),
-        Greeting(
+        Handshake(
             "knock",
-            random => new Knock((Role)(1 + random.Below(3)), From: "n1", To: "n2", Nonce: new byte[16]).Encode(),
-            Knock.Decode),
-        Greeting(
+            random => new HandshakeRequest(
+                (Role)(1 + random.Below(3)), From: "n1", To: "n2", Nonce: new byte[16]).Encode(),
+            HandshakeRequest.Decode),
+        Handshake(
             "welcome",
-            random => new Welcome(random.Below(4), "why", new byte[16], new byte[32]).Encode(),
-            Welcome.Decode),
+            random => new HandshakeResponse(random.Below(4), "why", new byte[16], new byte[32]).Encode(),
+            HandshakeResponse.Decode),
         PeerFrame(),
         .. RecordTarget.All,
         Settings(),
@@ -69,7 +70,7 @@ public static class Targets
         e => e is FormatException);
 
     /// <summary>What is said first over a connection: nothing is thrown, whatever it is.</summary>
-    private static Target Greeting(string name, Func<Prng, byte[]> valid, Func<byte[], object?> decode) =>
+    private static Target Handshake(string name, Func<Prng, byte[]> valid, Func<byte[], object?> decode) =>
         new(name, valid, bytes => decode(bytes), _ => false);
 
     /// <summary>A frame of Akka's from a peer, which is looked through before Akka gets it: nothing is
@@ -221,6 +222,6 @@ public static class Targets
         // The parser is Akka's: every key is looked up in every file of defaults, and all of that is made anew.
         Fixed = 16 * 1024 * 1024,
         PerByte = 4096,
-        Longest = 16 * 1024,
+        MaxLength = 16 * 1024,
     };
 }

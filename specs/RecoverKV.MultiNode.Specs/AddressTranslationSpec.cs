@@ -41,12 +41,12 @@ public sealed class AddressTranslationSpec
             }
 
             var options =
-                new RecoverKvClientOptions { Deadline = TestCluster.Patience, ConnectTimeout = TestCluster.Patience };
+                new RecoverKvClientOptions { Deadline = TestCluster.Timeout, ConnectTimeout = TestCluster.Timeout };
             await using var client = await RecoverKvClient.ConnectAsync(
                 [string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{nodes[0].Seen}")], options);
             for (var i = 0; i < 100; i++) await client.PutAsync($"key{i}", $"{i}");
             for (var i = 0; i < 100; i++) Assert.Equal($"{i}", (await client.GetAsync($"key{i}")).Text);
-            for (var patience = new Deadline(); ; Assert.False(patience.IsOver, "not all nodes are ALIVE"))
+            for (var timeout = new Deadline(); ; Assert.False(timeout.IsOver, "not all nodes are ALIVE"))
                 if ((await client.GetStatusAsync()).Nodes.All(n => n.Mode == NodeMode.Alive)) break;
         }
         finally

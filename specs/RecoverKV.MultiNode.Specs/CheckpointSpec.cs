@@ -71,7 +71,7 @@ public sealed class CheckpointSpec
         await client.BackupPartAsync(node.Name, -1, new byte[] { 99 }, CancellationToken.None);
         Assert.Null((await cluster.Client.StatusAsync(node))!.Reason);
         using (var connection = new SqliteConnection(
-            $"Data Source={Path.Combine(node.Data, StoreFile.Name)};Pooling=False"))
+            $"Data Source={Path.Combine(node.Data, CheckpointFile.Name)};Pooling=False"))
         {
             connection.Open();
             JournalFile.Execute(connection, "UPDATE blocks SET records = substr(records, 2) WHERE start = x''");
@@ -79,8 +79,8 @@ public sealed class CheckpointSpec
 
         Task<BackupPart?> ReadAsync() => client.BackupPartAsync(node.Name, -1, default, CancellationToken.None);
         Assert.Equal(-1, (await ReadAsync())!.At);
-        var patience = new Deadline();
-        while (await ReadAsync() is not { At: > 0 }) Assert.False(patience.IsOver, "it is not made anew");
+        var timeout = new Deadline();
+        while (await ReadAsync() is not { At: > 0 }) Assert.False(timeout.IsOver, "it is not made anew");
     }
 
     [Fact]
@@ -99,12 +99,12 @@ public sealed class CheckpointSpec
 
         await cluster.WaitUntilAsync(
             "no checkpoint has the history before",
-            _ => cluster.Nodes.All(n => ChangesIn(Path.Combine(n.Data, StoreFile.Name)) < Many));
+            _ => cluster.Nodes.All(n => ChangesIn(Path.Combine(n.Data, CheckpointFile.Name)) < Many));
     }
 
     private static long ChangesIn(string store)
     {
-        var totals = StoreReader.Part(store, null, null, 1)!.Value.Chunk.Totals;
+        var totals = CheckpointReader.Part(store, null, null, 1)!.Value.Chunk.Totals;
         return totals.LastChange - totals.FirstChange + 1;
     }
 
@@ -138,7 +138,7 @@ public sealed class CheckpointSpec
         var node = cluster.Nodes[0];
         await CheckpointAsync(cluster, node);
         await node.CrashAsync();
-        var store = Path.Combine(node.Data, StoreFile.Name);
+        var store = Path.Combine(node.Data, CheckpointFile.Name);
         using (var file = File.OpenWrite(store))
         {
             file.Position = 8192;
@@ -147,7 +147,7 @@ public sealed class CheckpointSpec
 
         await cluster.StartAsync(node);
         await cluster.AssertAllEqualAsync();
-        Assert.True(File.Exists(store + StoreSnapshots.Damaged));
+        Assert.True(File.Exists(store + CheckpointSnapshotStore.Damaged));
         await CheckpointAsync(cluster, node);
         await node.CrashAsync();
         await cluster.StartAsync(node);
@@ -160,7 +160,7 @@ public sealed class CheckpointSpec
         await using var cluster = await StartAsync();
         using var copies = new TemporaryFolder();
         var node = cluster.Nodes[0];
-        var store = Path.Combine(node.Data, StoreFile.Name);
+        var store = Path.Combine(node.Data, CheckpointFile.Name);
         foreach (var other in await CheckpointsOfOthersAsync(cluster, copies))
         {
             await node.CrashAsync();
@@ -172,7 +172,7 @@ public sealed class CheckpointSpec
                 + "the whole journal",
                 Assert.Single(MemoryLogger.Lines(node.Log), l => l.Contains(whose)), StringComparison.Ordinal);
             await cluster.AssertAllEqualAsync();
-            Assert.Equal(whose, StoreReader.Head(store + StoreSnapshots.Damaged)!.Replica);
+            Assert.Equal(whose, CheckpointReader.Head(store + CheckpointSnapshotStore.Damaged)!.Replica);
             Assert.Empty(Directory.GetDirectories(node.Data));
         }
     }
@@ -183,7 +183,7 @@ public sealed class CheckpointSpec
         await using var cluster = await TestCluster.StartAsync(3, TransferSpec.Forgetful);
         using var copies = new TemporaryFolder();
         var node = cluster.Nodes[0];
-        var store = Path.Combine(node.Data, StoreFile.Name);
+        var store = Path.Combine(node.Data, CheckpointFile.Name);
         var others = await CheckpointsOfOthersAsync(cluster, copies);
         await CheckpointAsync(cluster, node);
         await node.ForgetsAsync();
@@ -194,13 +194,13 @@ public sealed class CheckpointSpec
             var whose = PutInPlace(other, store);
             await node.StartAsync();
             var failure = await Assert.ThrowsAnyAsync<NodeFailedException>(
-                () => node.Run!.Completion.WaitAsync(TestCluster.Patience));
+                () => node.Run!.Completion.WaitAsync(TestCluster.Timeout));
             await node.CrashAsync();
             Assert.Equal(
-                $"{store} is the checkpoint of {whose}, not of {StoreReader.Head(own)!.Replica}, whose journal begins "
-                + $"at event N. Restore this node's own checkpoint. {JournalFile.HowToStartOver(store)}",
+                $"{store} is the checkpoint of {whose}, not of {CheckpointReader.Head(own)!.Replica}, whose journal "
+                + $"begins at event N. Restore this node's own checkpoint. {JournalFile.HowToStartOver(store)}",
                 Regex.Replace(failure.Message, @"event \d+", "event N"));
-            Assert.Equal(whose, StoreReader.Head(store)!.Replica);
+            Assert.Equal(whose, CheckpointReader.Head(store)!.Replica);
             Assert.Empty(Directory.GetDirectories(node.Data));
         }
 
@@ -224,8 +224,8 @@ public sealed class CheckpointSpec
     // By SQLite, as the node may run.
     private static string Copy(TestNode node, string to)
     {
-        using var from = StoreReader.OpenForReading(Path.Combine(node.Data, StoreFile.Name));
-        using var copy = StoreReader.Connect(to, SqliteOpenMode.ReadWriteCreate);
+        using var from = CheckpointReader.OpenForReading(Path.Combine(node.Data, CheckpointFile.Name));
+        using var copy = CheckpointReader.Connect(to, SqliteOpenMode.ReadWriteCreate);
         from.BackupDatabase(copy);
         return to;
     }
@@ -235,7 +235,7 @@ public sealed class CheckpointSpec
     {
         JournalFile.Delete(store);
         File.Copy(checkpoint, store);
-        return StoreReader.Head(checkpoint)!.Replica;
+        return CheckpointReader.Head(checkpoint)!.Replica;
     }
 
     [Fact]
@@ -248,14 +248,14 @@ public sealed class CheckpointSpec
         var node = cluster.Nodes.First(n => n != sequencer);
         await CheckpointAsync(cluster, node);
         await node.CrashAsync();
-        var head = StoreReader.Load(Path.Combine(node.Data, StoreFile.Name), new KeyValueState())!;
+        var head = CheckpointReader.Load(Path.Combine(node.Data, CheckpointFile.Name), new KeyValueState())!;
         Journals.Cut(Path.Combine(node.Data, JournalFile.Name), from: head.Base.Fact);
         // Nothing but the checkpoint tells of it.
         File.Delete(Path.Combine(node.Data, JournalCount.Name));
 
         await cluster.StartAsync(node);
-        Assert.Equal(NodeExit.Restart, await node.Run!.Completion.WaitAsync(TestCluster.Patience));
-        Assert.Single(Directory.GetFiles(Path.Combine(node.Data, "retired-1"), StoreFile.Name));
+        Assert.Equal(NodeExit.Restart, await node.Run!.Completion.WaitAsync(TestCluster.Timeout));
+        Assert.Single(Directory.GetFiles(Path.Combine(node.Data, "retired-1"), CheckpointFile.Name));
         await node.CrashAsync();
         await cluster.StartAsync(node);
         await cluster.AssertAllEqualAsync();

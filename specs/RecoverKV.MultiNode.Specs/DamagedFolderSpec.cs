@@ -65,7 +65,7 @@ public sealed class DamagedFolderSpec
         await node.CrashAsync();
         Journals.Blank(Path.Combine(node.Data, JournalFile.Name), upTo: 5);
         await node.StartAsync();
-        Assert.Equal(NodeExit.Restart, await node.Run!.Completion.WaitAsync(TestCluster.Patience));
+        Assert.Equal(NodeExit.Restart, await node.Run!.Completion.WaitAsync(TestCluster.Timeout));
         await node.CrashAsync();
         await cluster.StartAsync(node);
         await AssertIsBackAsync(cluster, node);
@@ -80,11 +80,11 @@ public sealed class DamagedFolderSpec
         await using var _ = cluster;
         await TransferSpec.ForgetAsync(cluster, node);
         await node.CrashAsync();
-        var store = Path.Combine(node.Data, StoreFile.Name);
+        var store = Path.Combine(node.Data, CheckpointFile.Name);
         if (damaged) Noise(store, 8192, 512);
         else File.Delete(store);
         await node.StartAsync();
-        Assert.Equal(NodeExit.Restart, await node.Run!.Completion.WaitAsync(TestCluster.Patience));
+        Assert.Equal(NodeExit.Restart, await node.Run!.Completion.WaitAsync(TestCluster.Timeout));
         await node.CrashAsync();
         await cluster.StartAsync(node);
         await AssertIsBackAsync(cluster, node);
@@ -123,7 +123,7 @@ public sealed class DamagedFolderSpec
         Journals.Rename(Path.Combine(node.Data, JournalFile.Name), number: 3, manifest: "Z");
         await node.StartAsync();
         var failure = await Assert.ThrowsAnyAsync<NodeFailedException>(
-            () => node.Run!.Completion.WaitAsync(TestCluster.Patience));
+            () => node.Run!.Completion.WaitAsync(TestCluster.Timeout));
         Assert.Contains("unknown kind 'Z'", failure.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetDirectories(node.Data, "damaged-*"));
     }

@@ -28,7 +28,7 @@ public sealed class FullStoreSpec : IDisposable
         (int Code, string Output, string Error) put, status;
         do
         {
-            up.Patience.ThrowIfCancellationRequested();
+            up.Timeout.ThrowIfCancellationRequested();
             full = await FillAsync(client, keys, value);
             put = await up.RunAsync(["put", "more", new string('v', 200_000)]);
             status = await up.RunAsync(["status"]);

@@ -20,7 +20,7 @@ public sealed class GatewaySpec : IAsyncLifetime
     [Fact]
     public async Task An_unknown_message_is_answered_and_the_gateway_goes_on()
     {
-        var answer = await _cluster.Client.AskAsync<Unsupported>(Node, "ZZ", [1, 2, 3], TestCluster.Patience);
+        var answer = await _cluster.Client.AskAsync<Unsupported>(Node, "ZZ", [1, 2, 3], TestCluster.Timeout);
         Assert.Equal("ZZ", answer?.Manifest);
         Assert.NotNull(await _cluster.Client.StatusAsync(Node));
     }
@@ -44,7 +44,7 @@ public sealed class GatewaySpec : IAsyncLifetime
     public async Task What_messages_pass_through_shares_the_strand_of_the_connections(string path)
     {
         var system = _cluster.Nodes[0].System;
-        var actor = (ActorRefWithCell)await system.ActorSelection(path).ResolveOne(TestCluster.Patience);
+        var actor = (ActorRefWithCell)await system.ActorSelection(path).ResolveOne(TestCluster.Timeout);
         var dispatcher = ((ActorCell)actor.Underlying).Dispatcher.Id;
         Assert.Equal("akka.actor.recoverkv-strand", dispatcher);
         Assert.Equal(dispatcher, system.Settings.Config.GetString("akka.remote.use-dispatcher"));

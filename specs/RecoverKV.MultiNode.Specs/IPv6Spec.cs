@@ -34,7 +34,7 @@ public sealed class IPv6Spec
             }
 
             var options =
-                new RecoverKvClientOptions { Deadline = TestCluster.Patience, ConnectTimeout = TestCluster.Patience };
+                new RecoverKvClientOptions { Deadline = TestCluster.Timeout, ConnectTimeout = TestCluster.Timeout };
             foreach (var contact in new[] { "[::1]", "[0::1]" })
             {
                 await using var client = await RecoverKvClient.ConnectAsync(

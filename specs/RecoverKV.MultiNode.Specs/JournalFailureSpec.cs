@@ -90,7 +90,7 @@ public sealed class JournalFailureSpec
                     && reason.Contains("another program has locked", StringComparison.Ordinal)));
             var refused = await cluster.Client.WriteAsync(
                 sequencer, session.Next(new WriteOperation(OperationKind.Put, "refused", new byte[1])),
-                TestCluster.Patience);
+                TestCluster.Timeout);
             Assert.Equal(WriteStatus.Busy, refused?.Answer.Status);
             Assert.Contains(
                 $"the disk of the sequencer, {sequencer.Name}, is not accepting writes",

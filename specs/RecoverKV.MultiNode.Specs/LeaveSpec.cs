@@ -53,7 +53,7 @@ public sealed class LeaveSpec
         await leaving.LeaveAsync();
 
         // What is left for the next start would not be worth one.
-        var head = StoreReader.Load(Path.Combine(leaving.Data, StoreFile.Name), new KeyValueState())!;
+        var head = CheckpointReader.Load(Path.Combine(leaving.Data, CheckpointFile.Name), new KeyValueState())!;
         Assert.InRange(head.Base.Applied.Value, Writes - Few, long.MaxValue);
         await cluster.StartAsync(leaving);
         await cluster.AssertAllEqualAsync();

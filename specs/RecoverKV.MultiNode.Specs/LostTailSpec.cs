@@ -29,7 +29,7 @@ public sealed class LostTailSpec
                 && missing.Contains("n2 is not responding", StringComparison.Ordinal));
 
         await cluster.StartAsync(other);
-        Assert.Equal(NodeExit.Restart, await lost.Run!.Completion.WaitAsync(TestCluster.Patience));
+        Assert.Equal(NodeExit.Restart, await lost.Run!.Completion.WaitAsync(TestCluster.Timeout));
         await lost.CrashAsync();
         await cluster.StartAsync(lost);
         await cluster.AssertAllEqualAsync();

@@ -50,8 +50,8 @@ public sealed class OldFolderSpec
         await cluster.StartAsync(cluster.Nodes[0]);
         await cluster.WaitUntilHealedAsync();
         Dictionary<Key, Client.Contracts.Version>? found = null;
-        for (var patience = new Deadline(); found is null; found = await cluster.DumpAsync(cluster.Nodes[0]))
-            Assert.False(patience.IsOver, "no scan is answered");
+        for (var timeout = new Deadline(); found is null; found = await cluster.DumpAsync(cluster.Nodes[0]))
+            Assert.False(timeout.IsOver, "no scan is answered");
         Assert.Equal(
             expected,
             found.Select(k => Line(k.Key.ToString(), k.Value.Uid, Encoding.UTF8.GetString(k.Value.Value.Span)))

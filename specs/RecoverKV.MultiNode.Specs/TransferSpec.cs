@@ -63,7 +63,7 @@ public sealed class TransferSpec
         await cluster.AssertAllEqualAsync();
         // Far less than all uids came from logs.
         Assert.InRange(await wiped.FetchedUidsAsync(), 0, 1999);
-        Assert.False(File.Exists(Path.Combine(wiped.Data, StoreFile.Name + StoreFile.Incoming)));
+        Assert.False(File.Exists(Path.Combine(wiped.Data, CheckpointFile.Name + CheckpointFile.Incoming)));
 
         // From then on it counts like any other, and gives the state itself.
         var next = cluster.Nodes.First(n => n != wiped);
@@ -107,7 +107,7 @@ public sealed class TransferSpec
         Directory.Delete(wiped.Data, recursive: true);
         var givers = cluster.Nodes.Where(n => n != wiped).ToArray();
         await ForgetAsync(cluster, givers);
-        var incoming = Path.Combine(wiped.Data, StoreFile.Name + StoreFile.Incoming);
+        var incoming = Path.Combine(wiped.Data, CheckpointFile.Name + CheckpointFile.Incoming);
         for (var round = 0; round < 4; round++)
         {
             await cluster.StartAsync(wiped);

@@ -55,7 +55,7 @@ public sealed class WipedFolderSpec
         {
             foreach (var node in new[] { sequencer, wiped })
             {
-                var answer = await cluster.Client.WriteAsync(node, request, TestCluster.Patience);
+                var answer = await cluster.Client.WriteAsync(node, request, TestCluster.Timeout);
                 Assert.Equal(WriteStatus.NotSequencer, answer?.Answer.Status);
                 var read = await cluster.Client.ReadAsync(node, ReadConsistency.Linearizable, "before 0");
                 Assert.Equal(ReadStatus.NotAlive, read?.Status);
@@ -88,7 +88,7 @@ public sealed class WipedFolderSpec
         }
 
         await cluster.StartAsync(emptied);
-        Assert.Equal(NodeExit.Restart, await emptied.Run!.Completion.WaitAsync(TestCluster.Patience));
+        Assert.Equal(NodeExit.Restart, await emptied.Run!.Completion.WaitAsync(TestCluster.Timeout));
         await emptied.CrashAsync();
         await cluster.StartAsync(emptied);
         Assert.NotEqual(identity, Identity(emptied));

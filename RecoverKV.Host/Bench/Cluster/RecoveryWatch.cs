@@ -10,7 +10,7 @@ namespace RecoverKV.Host.Bench.Cluster;
 internal sealed class RecoveryWatch
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     private readonly RecoverKvClient _client;
     private readonly OwnCluster _cluster;
@@ -34,7 +34,7 @@ internal sealed class RecoveryWatch
         var questions = new List<Task>();
         while (!AllAlive())
         {
-            if (Nanoseconds.Now - begun > Nanoseconds.FromSeconds(Patience.TotalSeconds))
+            if (Nanoseconds.Now - begun > Nanoseconds.FromSeconds(Timeout.TotalSeconds))
                 throw new CommandFailedException(
                     $"the nodes did not recover: {_cluster.LastError ?? "no node reported an error"}");
             NoteListeners();

@@ -56,10 +56,10 @@ internal sealed record Figures
     }
 
     /// <summary>A histogram from 1 ns to an hour, with three significant digits.</summary>
-    public static LongHistogram NewHistogram() => new(1, LongestLatency, 3);
+    public static LongHistogram NewHistogram() => new(1, MaxLatency, 3);
 
     /// <summary>The longest latency that is told from longer ones.</summary>
-    public const long LongestLatency = 3600 * Nanoseconds.PerSecond;
+    public const long MaxLatency = 3600 * Nanoseconds.PerSecond;
 
     /// <summary>The content of a histogram as <see cref="Latencies"/>.</summary>
     public static long[] LatenciesOf(HistogramBase histogram)

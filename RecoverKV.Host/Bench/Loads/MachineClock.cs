@@ -9,7 +9,7 @@ internal sealed class MachineClock : IBenchClock, IDisposable
     // Waking more often would take time from the store that is measured; waking less often would make starts late,
     // which counts as latency.
     private const long ShortestSleep = 100_000;
-    private const long LongestSleep = 500_000;
+    private const long MaxSleep = 500_000;
 
     private readonly PriorityQueue<Alarm, long> _alarms = new();
     private readonly List<Alarm> _due = [];
@@ -69,7 +69,7 @@ internal sealed class MachineClock : IBenchClock, IDisposable
             }
 
             foreach (var alarm in _due) alarm.Ring();
-            if (_due.Count == 0) Sleep(Math.Clamp(next, ShortestSleep, LongestSleep));
+            if (_due.Count == 0) Sleep(Math.Clamp(next, ShortestSleep, MaxSleep));
             _due.Clear();
         }
     }

@@ -30,7 +30,7 @@ internal sealed class Recorder
         lock (stripe)
         {
             var part = stripe.Parts[kind];
-            part.Histogram.RecordValue(Math.Clamp(ended - intended, 1, Figures.LongestLatency));
+            part.Histogram.RecordValue(Math.Clamp(ended - intended, 1, Figures.MaxLatency));
             part.Ended(ended);
             var interval = (int)Math.Max(0, (ended - _start) / Figures.Interval);
             while (part.Series.Count <= interval) part.Series.Add(0);

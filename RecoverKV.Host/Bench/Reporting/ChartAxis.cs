@@ -48,11 +48,11 @@ internal abstract record ChartAxis
     }
 
     /// <summary>Powers of ten: whole decades around these values.</summary>
-    public sealed record Logarithmic(double Least, double Most) : ChartAxis
+    public sealed record Logarithmic(double Min, double Max) : ChartAxis
     {
-        private int Low => (int)Math.Floor(Math.Log10(Least));
+        private int Low => (int)Math.Floor(Math.Log10(Min));
 
-        private int High => Math.Max((int)Math.Ceiling(Math.Log10(Most)), Low + 1);
+        private int High => Math.Max((int)Math.Ceiling(Math.Log10(Max)), Low + 1);
 
         /// <inheritdoc/>
         public override double Place(double value) => Math.Clamp((Math.Log10(value) - Low) / (High - Low), 0, 1);
@@ -63,9 +63,9 @@ internal abstract record ChartAxis
     }
 
     /// <summary>Percentiles, each nine as wide as the one before: a value is 1 / (1 - share).</summary>
-    public sealed record Percentile(double Most) : ChartAxis
+    public sealed record Percentile(double Max) : ChartAxis
     {
-        private double Decades => Math.Max(Math.Log10(Most), 1);
+        private double Decades => Math.Max(Math.Log10(Max), 1);
 
         /// <inheritdoc/>
         public override double Place(double value) => Math.Clamp(Math.Log10(value) / Decades, 0, 1);

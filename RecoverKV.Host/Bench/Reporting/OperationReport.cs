@@ -18,7 +18,7 @@ internal sealed record ThroughputReport(double IntervalSeconds, IReadOnlyList<do
 /// <summary>One kind of operation.</summary>
 internal sealed record OperationReport
 {
-    private const int MostPoints = 240;
+    private const int MaxPoints = 240;
 
     /// <summary>The percentiles of the distribution.</summary>
     private static readonly double[] Percentiles =
@@ -94,7 +94,7 @@ internal sealed record OperationReport
     {
         const int shortest = 10;
         var length = figures.Series.Length;
-        var width = Math.Max(shortest, (length + MostPoints - 1) / MostPoints);
+        var width = Math.Max(shortest, (length + MaxPoints - 1) / MaxPoints);
         var interval = width * Figures.Interval / (double)Nanoseconds.PerSecond;
         // The last interval counts only if the load lasted to its end; else the line would seem to drop.
         var whole = Math.Max(length / width, Math.Min(length, 1));

@@ -54,7 +54,7 @@ internal static class ReportHtml
                 new XElement("p", new XElement("code", report.CommandLine)),
                 new XElement("h2", "Results"),
                 new XElement("div", new XAttribute("class", "wide"), Operations(report)),
-                Words.Lines(report).Select(l => new XElement("p", l)),
+                FigureText.Lines(report).Select(l => new XElement("p", l)),
                 new XElement("h2", "Throughput over time"),
                 Charts(report.Operations.Select((o, i) => Throughput(report, o, i))),
                 new XElement("h2", "Latency distribution"),
@@ -67,13 +67,13 @@ internal static class ReportHtml
     }
 
     private static XElement Operations(Report report) => new("table",
-        new XElement("thead", new XElement("tr", Words.Heading.Select(h => new XElement("th", h)))),
+        new XElement("thead", new XElement("tr", FigureText.Heading.Select(h => new XElement("th", h)))),
         new XElement("tbody", report.Operations.Select(o =>
-            new XElement("tr", Words.Row(o).Select(c => new XElement("td", c))))));
+            new XElement("tr", FigureText.Row(o).Select(c => new XElement("td", c))))));
 
     private static XElement Parameters(Report report) => new("table", new XAttribute("class", "parameters"),
         new XElement("tbody",
-            report.Parameters.Append(new KeyValuePair<string, string>("machine", Words.Of(report.Machine)))
+            report.Parameters.Append(new KeyValuePair<string, string>("machine", FigureText.Of(report.Machine)))
                 .Select(p => new XElement("tr", new XElement("td", p.Key), new XElement("td", p.Value)))));
 
     private static XElement Charts(IEnumerable<XElement> charts) =>
@@ -84,22 +84,23 @@ internal static class ReportHtml
         var (interval, rates) = operation.Throughput;
         var points = rates.Select((r, i) => new ChartPoint(
             (i + 0.5) * interval, r,
-            string.Create(CultureInfo.InvariantCulture, $"{(i + 0.5) * interval:F2} s: {Words.Number(r)}/s")));
+            string.Create(CultureInfo.InvariantCulture, $"{(i + 0.5) * interval:F2} s: {FigureText.Number(r)}/s")));
         // Kills are timed from the start of the puts.
         double? mark = color == 0 ? report.Kill?.AtSecond : null;
-        return SvgChart.Draw($"{Words.Label(operation.Name)} per second", new ChartAxis.Linear("s", operation.Seconds),
+        return SvgChart.Draw(
+            $"{FigureText.Label(operation.Name)} per second", new ChartAxis.Linear("s", operation.Seconds),
             new ChartAxis.Linear("", rates.DefaultIfEmpty(0).Max()),
-            [new ChartLine(Words.Label(operation.Name), color, [.. points])], mark);
+            [new ChartLine(FigureText.Label(operation.Name), color, [.. points])], mark);
     }
 
     private static XElement Latency(Report report)
     {
-        var lines = report.Operations.Select((o, i) => new ChartLine(Words.Label(o.Name), i, [.. o.Distribution
+        var lines = report.Operations.Select((o, i) => new ChartLine(FigureText.Label(o.Name), i, [.. o.Distribution
             .Where(p => p.Milliseconds > 0)
             .Select(p => new ChartPoint(
-                1 / (1 - Math.Min(p.Percentile, MostOf(o)) / 100), p.Milliseconds,
+                1 / (1 - Math.Min(p.Percentile, MaxPercentile(o)) / 100), p.Milliseconds,
                 string.Create(
-                    CultureInfo.InvariantCulture, $"p{p.Percentile}: {Words.Milliseconds(p.Milliseconds)} ms")))]))
+                    CultureInfo.InvariantCulture, $"p{p.Percentile}: {FigureText.Milliseconds(p.Milliseconds)} ms")))]))
             .ToArray();
         var all = lines.SelectMany(l => l.Points).DefaultIfEmpty(new ChartPoint(10, 1, "")).ToArray();
         return SvgChart.Draw("latency in ms by percentile", new ChartAxis.Percentile(all.Max(p => p.X)),
@@ -107,5 +108,5 @@ internal static class ReportHtml
     }
 
     // Of a thousand operations the slowest is the p99.9: beyond it there is nothing to see.
-    private static double MostOf(OperationReport operation) => 100 * (1 - 1.0 / Math.Max(operation.Count, 2));
+    private static double MaxPercentile(OperationReport operation) => 100 * (1 - 1.0 / Math.Max(operation.Count, 2));
 }

@@ -12,16 +12,17 @@ internal static class ReportTable
     {
         var console = terminal.TableConsole(WidthOfFiles);
         var table = new Table().Border(TableBorder.Rounded);
-        foreach (var heading in Words.Heading)
+        foreach (var heading in FigureText.Heading)
         {
             var column = new TableColumn(heading).NoWrap();
             table.AddColumn(heading == "operation" ? column : column.RightAligned());
         }
 
-        foreach (var operation in report.Operations) table.AddRow([.. Words.Row(operation).Select(c => new Text(c))]);
+        foreach (var operation in report.Operations)
+            table.AddRow([.. FigureText.Row(operation).Select(c => new Text(c))]);
         terminal.Out.WriteLine(
             $"bench {report.Bench}: {string.Join(", ", report.Parameters.Select(p => $"{p.Key} {p.Value}"))}");
         console.Write(table);
-        foreach (var line in Words.Lines(report)) terminal.Out.WriteLine(line);
+        foreach (var line in FigureText.Lines(report)) terminal.Out.WriteLine(line);
     }
 }

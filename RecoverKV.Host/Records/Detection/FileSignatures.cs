@@ -48,7 +48,7 @@ internal static class FileSignatures
     {
         // SQLite keeps the application id at offset 68.
         if (start.StartsWith("SQLite format 3\0"u8) && start.Length >= 72
-            && BinaryPrimitives.ReadInt32BigEndian(start[68..]) == StoreFile.ApplicationId)
+            && BinaryPrimitives.ReadInt32BigEndian(start[68..]) == CheckpointFile.ApplicationId)
             return "a RecoverKV backup or checkpoint; use `recoverkv restore` for a backup";
         var text = Encoding.Latin1.GetString(start[..Math.Min(start.Length, 512)]);
         foreach (var (offset, signature, what) in Foreign)

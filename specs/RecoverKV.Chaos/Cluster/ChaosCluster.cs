@@ -12,7 +12,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
 {
     private readonly Dictionary<long, (string Node, long Digest)> _digests = [];
     private readonly Lock _lock = new();
-    private Teller? _watch;
+    private ReportingProcess? _watch;
     private volatile string? _foreign;
     private volatile Sample _last = new(0, []);
     private readonly ConcurrentQueue<Sample> _samples = new();
@@ -85,11 +85,11 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Waits for a state that a sample shows which was taken from now on.</summary>
     /// <returns>The sample; null if there was none within the time.</returns>
     public async Task<Sample?> WaitAsync(
-        Func<Sample, bool> state, TimeSpan patience, CancellationToken cancellation = default)
+        Func<Sample, bool> state, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var from = MonotonicClock.Now;
         for (var clock = Stopwatch.StartNew();
-            clock.Elapsed < patience && !cancellation.IsCancellationRequested;
+            clock.Elapsed < timeout && !cancellation.IsCancellationRequested;
             await Task.Delay(20, CancellationToken.None))
         {
             if (_watch is { HasEnded: true })
@@ -146,7 +146,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>The settings of TLS.</summary>
     public string TlsOf(ChaosNode node) => Tls?.Hocon(node.Name) ?? "tls.mode = off";
 
-    private void Watch() => _watch = Teller.Start<Sample>(
+    private void Watch() => _watch = ReportingProcess.Start<Sample>(
         Network.AtClients(Commands.Program("recoverkv-chaos", "watch", "--contact", string.Join(',', Contacts))),
         (_, sample) => Take(sample));
 

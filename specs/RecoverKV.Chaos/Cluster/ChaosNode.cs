@@ -90,12 +90,12 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     }
 
     /// <summary>Asks it to leave, and waits until it has.</summary>
-    public async Task StopAsync(TimeSpan patience)
+    public async Task StopAsync(TimeSpan timeout)
     {
         if (_process is null) return;
         _killed = true;
         Signals.Send(Pid, Signals.Terminate);
-        using var end = new CancellationTokenSource(patience);
+        using var end = new CancellationTokenSource(timeout);
         await _process.WaitForExitAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await KillAsync();
     }

@@ -17,16 +17,16 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
     /// <summary>Watchers of a run.</summary>
     public const int Watchers = 3;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private readonly WatchCheck[] _watches = [.. Enumerable.Range(0, Watchers).Select(_ => new WatchCheck())];
-    private readonly Dictionary<string, (Hold Hold, Teller By)> _holds = [];
-    private readonly List<Teller> _watchers = [], _contenders = [];
+    private readonly Dictionary<string, (Hold Hold, ReportingProcess By)> _holds = [];
+    private readonly List<ReportingProcess> _watchers = [], _contenders = [];
     private readonly CancellationTokenSource _end = new();
     private readonly List<string> _wrong = [];
     private readonly List<long> _kills = [];
-    private Teller? _leasing;
+    private ReportingProcess? _leasing;
     private Task _killing = Task.CompletedTask;
 
     /// <summary>Starts all of them. The store must be empty.</summary>
@@ -46,9 +46,9 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
     }
 
     /// <summary>Waits until all watchers have been told so many revisions.</summary>
-    public Task ToldAsync(long revisions, TimeSpan patience) => UntilAsync(
+    public Task ToldAsync(long revisions, TimeSpan timeout) => UntilAsync(
         () => _watches.All(w => w.Revision >= revisions),
-        () => $"the load did not make {revisions} revisions in {patience.TotalSeconds:F0} s", patience);
+        () => $"the load did not make {revisions} revisions in {timeout.TotalSeconds:F0} s", timeout);
 
     /// <summary>SIGSTOP of the first watcher for a while.</summary>
     /// <param name="during">Ends it.</param>
@@ -127,17 +127,17 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
     {
         await _end.CancelAsync();
         await _killing;
-        foreach (var teller in _watchers.Concat(_contenders).Append(_leasing).OfType<Teller>())
+        foreach (var teller in _watchers.Concat(_contenders).Append(_leasing).OfType<ReportingProcess>())
             await teller.DisposeAsync();
         _end.Dispose();
     }
 
-    private Teller Start<T>(string command, Action<Teller, T> told) => Teller.Start(
+    private ReportingProcess Start<T>(string command, Action<ReportingProcess, T> told) => ReportingProcess.Start(
         cluster.Network.AtClients(Commands.Program(
             "recoverkv-chaos", command, "--contact", string.Join(',', cluster.Contacts))),
         told);
 
-    private Teller StartHolder(string command) => Start<Hold>(command, (by, hold) =>
+    private ReportingProcess StartHolder(string command) => Start<Hold>(command, (by, hold) =>
     {
         lock (_gate) _holds[hold.Key] = (hold, by);
     });
@@ -167,7 +167,7 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
     }
 
     /// <summary>Who was killed keeps nothing alive.</summary>
-    private void Abandon(Teller holder)
+    private void Abandon(ReportingProcess holder)
     {
         lock (_gate)
         {
@@ -176,21 +176,21 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
         }
     }
 
-    private async Task EndAsync(Teller teller)
+    private async Task EndAsync(ReportingProcess teller)
     {
         if (teller.HasEnded) _wrong.Add($"a process ended by itself: {teller.Error}");
-        await teller.EndAsync(Patience);
+        await teller.EndAsync(Timeout);
         Abandon(teller);
     }
 
-    private async Task<bool> UntilAsync(Func<bool> isSo, Func<string> otherwise, TimeSpan? patience = null)
+    private async Task<bool> UntilAsync(Func<bool> isSo, Func<string> otherwise, TimeSpan? timeout = null)
     {
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(20))
         {
             lock (_gate)
             {
                 if (isSo()) return true;
-                if (clock.Elapsed < (patience ?? Patience)) continue;
+                if (clock.Elapsed < (timeout ?? Timeout)) continue;
                 _wrong.Add(otherwise());
                 return false;
             }

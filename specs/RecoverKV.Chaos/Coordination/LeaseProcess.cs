@@ -7,7 +7,7 @@ namespace RecoverKV.Chaos.Coordination;
 /// while, and leaves it to its end.</summary>
 internal static class LeaseProcess
 {
-    private const int Holders = 4, MostKeepAlives = 8;
+    private const int Holders = 4, MaxKeepAlives = 8;
 
     public static Task<int> RunAsync(string[] contacts) => ClientProcess.RunAsync(
         contacts, Holders, (client, end) => ClientProcess.RepeatAsync(
@@ -20,11 +20,11 @@ internal static class LeaseProcess
         // Not disposed: it has to end by itself.
         var lease = await client.GrantLeaseAsync(timeToLive, keepAlive: false, cancellationToken: end);
         var hold = new Hold($"{Words.Leases}{lease.Id}", nanoseconds, sent + nanoseconds);
-        Teller.Tell(hold);
+        ReportingProcess.Tell(hold);
         try
         {
             await client.PutAsync(hold.Key, Words.Value(lease.Id, 0), new PutOptions { Lease = lease.Id }, end);
-            for (var left = Random.Shared.Next(MostKeepAlives); left > 0; left--)
+            for (var left = Random.Shared.Next(MaxKeepAlives); left > 0; left--)
             {
                 await Task.Delay(timeToLive / 3, end);
                 sent = MonotonicClock.Now;
@@ -35,7 +35,7 @@ internal static class LeaseProcess
                 }
 
                 hold = hold with { SureUntil = sent + nanoseconds };
-                Teller.Tell(hold);
+                ReportingProcess.Tell(hold);
             }
         }
         catch (LeaseUnknownException)
@@ -45,7 +45,7 @@ internal static class LeaseProcess
         finally
         {
             hold = hold with { KeptUntil = MonotonicClock.Now };
-            Teller.Tell(hold);
+            ReportingProcess.Tell(hold);
         }
     }
 }

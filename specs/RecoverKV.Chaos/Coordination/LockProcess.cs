@@ -33,7 +33,7 @@ internal static class LockProcess
         var since = MonotonicClock.Now;
         var hold = new Hold(
             held.Key, (long)TimeToLive.TotalNanoseconds, since, Token: held.Token, Since: since);
-        Teller.Tell(hold);
+        ReportingProcess.Tell(hold);
         try
         {
             var time = LongestHold.TotalNanoseconds * Random.Shared.NextDouble();
@@ -42,7 +42,7 @@ internal static class LockProcess
                 await Task.Delay(Tick);
                 var now = MonotonicClock.Now;
                 if (now - last < StoodStill.TotalNanoseconds && !held.Lost.IsCancellationRequested)
-                    Teller.Tell(hold = hold with { SureUntil = now });
+                    ReportingProcess.Tell(hold = hold with { SureUntil = now });
                 last = now;
             }
 
@@ -55,7 +55,7 @@ internal static class LockProcess
         }
         finally
         {
-            Teller.Tell(hold with { KeptUntil = MonotonicClock.Now });
+            ReportingProcess.Tell(hold with { KeptUntil = MonotonicClock.Now });
         }
     }
 }

@@ -10,7 +10,7 @@ namespace RecoverKV.Chaos.Coordination;
 internal sealed class ServedTimes
 {
     /// <summary>Nanoseconds between two acknowledged writes.</summary>
-    private const long LongestPause = 300_000_000;
+    private const long MaxPause = 300_000_000;
 
     private readonly List<(long From, long To)> _times = [];
 
@@ -22,7 +22,7 @@ internal sealed class ServedTimes
         var (node, epoch) = ((string?)null, (long?)null);
         foreach (var at in history.Where(h => h.Uid != 0 && h.Outcome == Outcome.Applied).Select(h => h.Return).Order())
         {
-            var isSame = _times.Count > 0 && at - _times[^1].To <= LongestPause;
+            var isSame = _times.Count > 0 && at - _times[^1].To <= MaxPause;
             for (; next < leaders.Count && leaders[next].At <= at; next++)
             {
                 isSame &= leaders[next].Node is not null && (leaders[next].Node, leaders[next].Epoch) == (node, epoch);

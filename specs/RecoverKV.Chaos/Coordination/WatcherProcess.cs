@@ -20,7 +20,7 @@ internal static class WatcherProcess
                 await foreach (var told in client.WatchAsync(Words.All, new WatchOptions { FromRevision = from }, end))
                 {
                     var item = told.Item;
-                    Teller.Tell(new WatchTold(
+                    ReportingProcess.Tell(new WatchTold(
                         MonotonicClock.Now, told.Revision, item.Key.ToString(), item.Version, item.Uid,
                         item.Value.IsEmpty ? 0 : Words.Number(item.Value.Span), told.IsLast));
                 }
@@ -28,7 +28,7 @@ internal static class WatcherProcess
             catch (CompactedException e)
             {
                 from = e.FirstRevision;
-                Teller.Tell(new WatchTold(MonotonicClock.Now, from, null));
+                ReportingProcess.Tell(new WatchTold(MonotonicClock.Now, from, null));
             }
         }
     }

@@ -11,7 +11,7 @@ namespace RecoverKV.Chaos.Faults;
 /// </summary>
 internal sealed class ForeignFolder(ChaosCluster cluster, ChaosNode node)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private readonly string _data = Path.Combine(node.Folder, "data");
     private string? _seen;
 
@@ -25,7 +25,7 @@ internal sealed class ForeignFolder(ChaosCluster cluster, ChaosNode node)
         cluster.Foreign = node.Name;
         node.Start();
         if (await ReachedAsync(() => cluster.Nodes.Where(n => n != node).All(n => Mode(n) == NodeMode.Alive))) return;
-        _seen = $"the others were not ALIVE within {Patience.TotalSeconds:F0} s "
+        _seen = $"the others were not ALIVE within {Timeout.TotalSeconds:F0} s "
             + $"beside {node.Name} with the folder of another store";
     }
 
@@ -51,7 +51,7 @@ internal sealed class ForeignFolder(ChaosCluster cluster, ChaosNode node)
     {
         // What is known is up to some tenths of a second old.
         await Task.Delay(1000);
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Patience; await Task.Delay(50))
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Timeout; await Task.Delay(50))
         {
             if (state()) return true;
         }
@@ -75,19 +75,19 @@ internal sealed class ForeignFolder(ChaosCluster cluster, ChaosNode node)
             }
 
             """);
-        using var maker = Process.Start(Commands.Of(cluster.Network.AtNode(
+        using var checkpointer = Process.Start(Commands.Of(cluster.Network.AtNode(
             node.Number, Commands.Program("recoverkv", "node", "--config", config, "--stop-with-stdin"))))!;
-        maker.OutputDataReceived += (_, _) => { };
-        maker.ErrorDataReceived += (_, _) => { };
-        maker.BeginOutputReadLine();
-        maker.BeginErrorReadLine();
+        checkpointer.OutputDataReceived += (_, _) => { };
+        checkpointer.ErrorDataReceived += (_, _) => { };
+        checkpointer.BeginOutputReadLine();
+        checkpointer.BeginErrorReadLine();
         for (var i = 1; i <= 3; i++)
         {
             await Commands.RunAsync(cluster.Network.AtNode(node.Number, Commands.Program(
                 "recoverkv", "put", $"foreign{i}", "x", "--contact", address, "--timeout", "20")));
         }
 
-        maker.StandardInput.Close();
-        await maker.WaitForExitAsync();
+        checkpointer.StandardInput.Close();
+        await checkpointer.WaitForExitAsync();
     }
 }

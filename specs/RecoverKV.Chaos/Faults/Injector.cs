@@ -216,8 +216,8 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
         return detail;
     }
 
-    private Task<Sample?> AliveAsync(IReadOnlyCollection<ChaosNode> nodes, TimeSpan patience) => cluster.WaitAsync(
-        s => nodes.All(n => s.Nodes.Any(o => o.Node == n.Name && o.Mode == NodeMode.Alive)), patience);
+    private Task<Sample?> AliveAsync(IReadOnlyCollection<ChaosNode> nodes, TimeSpan timeout) => cluster.WaitAsync(
+        s => nodes.All(n => s.Nodes.Any(o => o.Node == n.Name && o.Mode == NodeMode.Alive)), timeout);
 
     private Task<string> CutAsync(IReadOnlyCollection<ChaosNode> side, bool bothWays) => CutAsync(
     [

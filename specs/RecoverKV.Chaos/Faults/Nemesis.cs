@@ -11,7 +11,7 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(1);
 
     /// <summary>Without a fault all nodes must be ALIVE within this time.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private readonly Injector _injector = new(cluster, random, Lease);
     private readonly List<FaultKind> _deck = [];
@@ -91,7 +91,7 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
 
     private async Task<bool> BecomeWellAsync(IReadOnlyList<FaultKind> faults)
     {
-        var end = DateTime.UtcNow + Patience;
+        var end = DateTime.UtcNow + Timeout;
         while (DateTime.UtcNow < end)
         {
             if (await cluster.WaitAsync(cluster.IsWell, end - DateTime.UtcNow) is not null) return true;
@@ -109,7 +109,7 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
             }
         }
 
-        Violation = $"not all nodes were ALIVE within {Patience.TotalSeconds:F0} s after {string.Join(" + ", faults)}: "
+        Violation = $"not all nodes were ALIVE within {Timeout.TotalSeconds:F0} s after {string.Join(" + ", faults)}: "
             + string.Join(", ", cluster.Last.Nodes.Select(
                 n => $"{n.Node} {n.Mode} epoch {n.Epoch} applied {n.Applied}"));
         return false;

@@ -17,7 +17,7 @@ internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int
     public const int Rate = 2000;
 
     private static readonly byte[] Value = new byte[100];
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     // Those that were acknowledged.
     private long _puts;
@@ -38,7 +38,7 @@ internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int
     {
         await using var cluster = await OwnCluster.StartAsync(Path.GetTempPath(), [], withTls: false);
         await using var client = await RecoverKvClient.ConnectAsync(
-            cluster.Contact, new RecoverKvClientOptions { ConnectTimeout = Patience, Deadline = Patience },
+            cluster.Contact, new RecoverKvClientOptions { ConnectTimeout = Timeout, Deadline = Timeout },
             cancellation);
         await cluster.ReadyAsync(client, cancellation);
         var store = new LargeStore(cluster, client, keys, cancellation);
@@ -166,7 +166,7 @@ internal sealed class LargeStore(OwnCluster cluster, RecoverKvClient client, int
             var have = (await client.GetStatusAsync(cancellation)).Nodes
                 .Select(n => (n.Keys, n.Revision, n.Digest)).Distinct().ToList();
             if (have is [var all] && all.Keys == keys && all.Revision == 1 + _puts) return;
-            if (clock.Elapsed > Patience)
+            if (clock.Elapsed > Timeout)
                 throw new ChaosException(
                     $"after {_puts} puts of {keys} keys nodes have (keys, revision, digest) {string.Join(", ", have)}");
         }

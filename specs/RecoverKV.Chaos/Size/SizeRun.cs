@@ -55,7 +55,7 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
     }
 
     /// <summary>The same by few callers, for a time: then each write is a batch, and a fact, of its own.</summary>
-    public async Task<string> TrickleAsync(double minutes)
+    public async Task<string> SoakAsync(double minutes)
     {
         await LargeStore.UseAsync(keys, async store =>
         {
@@ -67,7 +67,7 @@ internal sealed class SizeRun(int keys, TextWriter output, CancellationToken can
         }, cancellation);
         return _table.Text(
             $"Overwrites by {FewCallers} callers, {keys:N0} {(keys == 1 ? "key" : "keys")}",
-            $"trickle --keys {keys} --minutes {minutes}");
+            $"soak --keys {keys} --minutes {minutes}");
     }
 
     private async Task RestartAsync(LargeStore store, string when)

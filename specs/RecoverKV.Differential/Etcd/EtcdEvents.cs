@@ -7,7 +7,7 @@ namespace RecoverKV.Differential.Etcd;
 internal sealed class EtcdEvents : IEvents
 {
     // Far more than it takes to tell of a change that was made: who waits that long has lost it.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly HttpResponseMessage _response;
     private readonly StreamReader _lines;
@@ -29,12 +29,12 @@ internal sealed class EtcdEvents : IEvents
     {
         var changes = new List<WatchChange>();
         if (_refusal is { } refusal) return new Told(changes, 0, refusal);
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
             while (changes.Count == 0 || changes[^1].Item.ModRevision < revision)
             {
-                using var message = await NextAsync(patience.Token);
+                using var message = await NextAsync(timeout.Token);
                 var result = message.RootElement.GetProperty("result");
                 if (EtcdAnswers.Is(result, "canceled"))
                     return new Told(changes, EtcdAnswers.Number(result, "compact_revision"));

@@ -8,5 +8,5 @@ internal sealed class Deadline
 {
     private readonly long _start = Stopwatch.GetTimestamp();
 
-    public bool IsOver => Stopwatch.GetElapsedTime(_start) > TestCluster.Patience;
+    public bool IsOver => Stopwatch.GetElapsedTime(_start) > TestCluster.Timeout;
 }

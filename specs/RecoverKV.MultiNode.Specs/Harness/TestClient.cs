@@ -41,7 +41,7 @@ internal sealed class TestClient(TlsOptions? tls)
         AskAsync<ScanReply>(node, new ScanRequest(NextId(), ReadConsistency.Linearizable, cursor, maxItems));
 
     public Task<T?> AskAsync<T>(TestNode node, object message, TimeSpan? limit = null) where T : class => AskAsync<T>(
-        node, ClientCodec.ManifestOf(message), ClientCodec.Encode(message).ToArray(), limit ?? TestCluster.Patience);
+        node, ClientCodec.ManifestOf(message), ClientCodec.Encode(message).ToArray(), limit ?? TestCluster.Timeout);
 
     /// <summary>Asks by any bytes.</summary>
     public async Task<T?> AskAsync<T>(TestNode node, string manifest, byte[] message, TimeSpan limit) where T : class

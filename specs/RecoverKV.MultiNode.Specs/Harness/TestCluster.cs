@@ -15,7 +15,7 @@ internal sealed class TestCluster : IAsyncDisposable
 {
     /// <summary>How long any wait may take: longer than a member is doubted that was left out again and again
     /// (R8).</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(30);
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("recoverkv-spec-");
@@ -130,8 +130,8 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Waits for a state; fails with what every node says if it does not come.</summary>
     public async Task<Statuses> WaitUntilAsync(string what, Func<Statuses, bool> condition)
     {
-        var patience = new Deadline();
-        while (!patience.IsOver)
+        var timeout = new Deadline();
+        while (!timeout.IsOver)
         {
             var statuses = await StatusesAsync();
             if (condition(statuses)) return statuses;
@@ -154,8 +154,8 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Waits until all are ALIVE; then all have the same writes, those that the ledger knows.</summary>
     public async Task AssertAllEqualAsync()
     {
-        var patience = new Deadline();
-        while (!patience.IsOver)
+        var timeout = new Deadline();
+        while (!timeout.IsOver)
         {
             var before = await WaitUntilHealedAsync();
             var dumps = new List<(string Node, Dictionary<Key, Version>? State)>();
@@ -203,8 +203,8 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>A read of any consistency; waits while the node may not answer.</summary>
     public async Task<ReadAnswer> ReadAsync(TestNode node, ReadConsistency consistency, params Key[] keys)
     {
-        var patience = new Deadline();
-        while (!patience.IsOver)
+        var timeout = new Deadline();
+        while (!timeout.IsOver)
         {
             var answer = await Client.ReadAsync(node, consistency, keys);
             if (answer?.Status == ReadStatus.Done) return answer;

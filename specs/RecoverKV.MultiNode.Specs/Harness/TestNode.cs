@@ -60,7 +60,7 @@ internal sealed class TestNode(string name, int port, string data, Config config
     public async Task<long> FetchedUidsAsync()
     {
         var answer = await System.ActorSelection(ReplicaActor.Path)
-            .Ask<ReplicaActor.Inspection>(ReplicaActor.Inspect.Instance, TestCluster.Patience);
+            .Ask<ReplicaActor.Inspection>(ReplicaActor.Inspect.Instance, TestCluster.Timeout);
         return answer.FetchedUids;
     }
 
@@ -70,7 +70,7 @@ internal sealed class TestNode(string name, int port, string data, Config config
     {
         await FetchedUidsAsync();
         await Persistence.Instance.Apply(System).JournalFor(null)
-            .Ask<ActorIdentity>(new Identify(null), TestCluster.Patience);
+            .Ask<ActorIdentity>(new Identify(null), TestCluster.Timeout);
     }
 
     /// <summary>What it is called in <see cref="MemoryLogger"/>.</summary>

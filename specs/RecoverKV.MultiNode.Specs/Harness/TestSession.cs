@@ -53,8 +53,8 @@ internal sealed class TestSession
         // Who had the last answer; a node that is down would be waited for.
         var hint = _answered;
         WriteAnswer? last = null;
-        var patience = new Deadline();
-        for (var i = 0; !patience.IsOver; i++)
+        var timeout = new Deadline();
+        for (var i = 0; !timeout.IsOver; i++)
         {
             var node = nodes.FirstOrDefault(n => n.Name == hint) ?? nodes[i % nodes.Count];
             var reply = node.IsRunning ? await _cluster.Client.WriteAsync(node, request) : null;

@@ -21,7 +21,7 @@ public sealed class LongCutSpec : IAsyncLifetime
         await using var load = Load.Start(_cluster);
         var ended = _cluster.Nodes.Select(ConnectionsEndedAsync).ToArray();
         await _cluster.IsolateAsync(sequencer);
-        await Task.WhenAll(ended).WaitAsync(TestCluster.Patience);
+        await Task.WhenAll(ended).WaitAsync(TestCluster.Timeout);
         await load.ProceedAsync(100);
 
         await _cluster.HealAsync();

@@ -91,7 +91,7 @@ public abstract class PartitionSpec(PartitionedCluster fixture)
         var key = NewKey();
         _cluster.Ledger.Attempt(key, Value);
         var request = session.Next(new WriteOperation(OperationKind.Put, key, Value));
-        return (await _cluster.Client.WriteAsync(node, request, TestCluster.Patience))?.Answer.Status;
+        return (await _cluster.Client.WriteAsync(node, request, TestCluster.Timeout))?.Answer.Status;
     }
 
     private static string Names(TestNode[] nodes) => string.Join(' ', nodes.Select(n => n.Name));

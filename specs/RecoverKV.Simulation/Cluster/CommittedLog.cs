@@ -3,13 +3,13 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Simulation.Plain;
+using RecoverKV.Simulation.ReferenceModel;
 
 namespace RecoverKV.Simulation.Cluster;
 
 /// <summary>
 /// The one order of committed writes, as the first replica tells it, and what it means: a second, plain
-/// implementation of state (<see cref="PlainState"/>) and sessions (R9) that every answer is compared with.
+/// implementation of state (<see cref="ReferenceState"/>) and sessions (R9) that every answer is compared with.
 /// </summary>
 internal sealed class CommittedLog(SessionLimits limits)
 {
@@ -17,7 +17,7 @@ internal sealed class CommittedLog(SessionLimits limits)
     /// <param name="Uid">The entry that did it.</param>
     /// <param name="Plain">What it did.</param>
     /// <param name="IsPreviousKept">Whether what its keys had before can be told again.</param>
-    public sealed record Result(long Uid, PlainResult Plain, bool IsPreviousKept);
+    public sealed record Result(long Uid, ReferenceResult Plain, bool IsPreviousKept);
 
     /// <summary>What the state was at a uid.</summary>
     /// <param name="Revision">Its revision.</param>
@@ -26,7 +26,7 @@ internal sealed class CommittedLog(SessionLimits limits)
     /// <param name="Leases">Its leases.</param>
     /// <param name="LeaseClock">The reading of its lease clock.</param>
     public sealed record Point(
-        long Revision, long Compacted, int Changes, ImmutableSortedDictionary<long, PlainLease> Leases,
+        long Revision, long Compacted, int Changes, ImmutableSortedDictionary<long, ReferenceLease> Leases,
         long LeaseClock = 0);
 
     private sealed class Session
@@ -49,7 +49,7 @@ internal sealed class CommittedLog(SessionLimits limits)
 
     private readonly List<JournalImage.Entry> _entries = [];
     private readonly List<Epoch> _epochs = [];
-    private readonly List<Point> _points = [new Point(1, 0, 0, ImmutableSortedDictionary<long, PlainLease>.Empty)];
+    private readonly List<Point> _points = [new Point(1, 0, 0, ImmutableSortedDictionary<long, ReferenceLease>.Empty)];
 
     /// <summary>The uid that made each revision.</summary>
     private readonly List<long> _made = [0, 0];
@@ -61,7 +61,7 @@ internal sealed class CommittedLog(SessionLimits limits)
     public long Top => _entries.Count;
 
     /// <summary>What all of it comes to.</summary>
-    public PlainState State { get; } = new();
+    public ReferenceState State { get; } = new();
 
     /// <summary>The first so many.</summary>
     public IReadOnlyList<JournalImage.Entry> First(long count) => _entries.GetRange(0, (int)count);

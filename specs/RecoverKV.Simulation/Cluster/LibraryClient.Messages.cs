@@ -98,7 +98,7 @@ internal sealed partial class LibraryClient
         var node = link.Node;
         link.ToNode(() => node.Input(core =>
         {
-            if (OtherStore.Refusal(message, node.Store, () => ViewOf(node, core, 0)) is { } refusal)
+            if (ClusterIdMismatch.Refusal(message, node.Store, () => ViewOf(node, core, 0)) is { } refusal)
                 link.ToClient(() => Received(node, refusal));
             // While a client knows no store it names none; here it never begins with another one's.
             else if (node.IsForeign) link.Break();

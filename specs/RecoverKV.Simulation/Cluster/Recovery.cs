@@ -13,7 +13,7 @@ internal static class Recovery
         // A member may have lost its disk at the end: it takes a peer's state, and fetches what came since.
         var limit = cluster.Scheduler.Now + cluster.Scenario.Recovery
             + cluster.Scenario.FetchTime(cluster.Committed.Top)
-            + cluster.Nodes.Max(n => n.Disk.Saved.MostParts) * cluster.Scenario.PartTime;
+            + cluster.Nodes.Max(n => n.Disk.Saved.MaxParts) * cluster.Scenario.PartTime;
         while (true)
         {
             var until = cluster.Scheduler.Now + Slice;

@@ -25,7 +25,7 @@ internal sealed class SavedCheckpoint
     public required StateRecords Records { get; init; }
 
     /// <summary>In how many parts a peer gets it at most.</summary>
-    public long MostParts => Records.Keys.Count + Records.Leases.Count
+    public long MaxParts => Records.Keys.Count + Records.Leases.Count
         + Records.History.Values.Sum(r => r.Last - r.First + 1)
         + Records.Sessions.Values.Sum(s => 1L + s.Answers.Length);
 

@@ -2,7 +2,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
-using RecoverKV.Simulation.Plain;
+using RecoverKV.Simulation.ReferenceModel;
 
 namespace RecoverKV.Simulation.Properties;
 
@@ -20,7 +20,7 @@ internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cl
 
     // The interval between entries of the lease clock, and the windows in which the last one may not be committed.
     private const double LostWithView = 1000 + 3 * Window;
-    private const double Allowance = PlainState.MaxClockStep + 3 * Window;
+    private const double Allowance = ReferenceState.MaxClockStep + 3 * Window;
 
     // The sequencer's clock may be slow.
     private const double ClockTolerance = 1.1;

@@ -1,7 +1,7 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
-using RecoverKV.Simulation.Plain;
+using RecoverKV.Simulation.ReferenceModel;
 
 namespace RecoverKV.Simulation.Properties;
 
@@ -14,7 +14,7 @@ internal sealed class LeasesLast(SimulatedCluster cluster) : Property(cluster)
 {
     /// <summary>By the uid of their grants: who was answered last, and when he had sent what was answered.</summary>
     private readonly Dictionary<long, (SimulatedClient Client, TimeSpan SentAt)> _kept = [];
-    private readonly Dictionary<long, (PlainLease Lease, TimeSpan At)> _ended = [];
+    private readonly Dictionary<long, (ReferenceLease Lease, TimeSpan At)> _ended = [];
     private long _seen;
 
     protected override string Name => "Leases last";
@@ -60,7 +60,7 @@ internal sealed class LeasesLast(SimulatedCluster cluster) : Property(cluster)
         if (_ended.TryGetValue(granted, out var ended)) Check(ended.Lease, ended.At);
     }
 
-    private void Check(PlainLease lease, TimeSpan end)
+    private void Check(ReferenceLease lease, TimeSpan end)
     {
         if (!_kept.TryGetValue(lease.Granted, out var kept)) return;
         var lasted = (end - kept.SentAt).TotalMilliseconds * kept.Client.ClockRate;

@@ -2,7 +2,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
-using RecoverKV.Simulation.Plain;
+using RecoverKV.Simulation.ReferenceModel;
 
 namespace RecoverKV.Simulation.Properties;
 
@@ -99,7 +99,7 @@ internal sealed class ScansSeeAnswers(SimulatedCluster cluster, AnsweredUids ans
     private List<KeyValue> KeysIn(long revision, ScanRequest scan, Key? last)
     {
         var keys = Cluster.Committed.State.KeysIn(revision).Values.Where(k => scan.Range.Contains(k.Key)
-            && PlainTransaction.IsWithin(scan.Query ?? Everything, k)
+            && ReferenceTransaction.IsWithin(scan.Query ?? Everything, k)
             && (last is not { } behind || (scan.Reverse ? k.Key < behind : k.Key > behind)));
         return scan.Reverse ? [.. keys.Reverse()] : [.. keys];
     }

@@ -1,6 +1,6 @@
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
-using RecoverKV.Simulation.Plain;
+using RecoverKV.Simulation.ReferenceModel;
 
 namespace RecoverKV.Simulation.Properties;
 
@@ -17,7 +17,7 @@ internal sealed class WatchesTellAll(SimulatedCluster cluster) : Property(cluste
 
     protected override string Name => "Watches tell of every change";
 
-    private List<PlainChange> Changes => Cluster.Committed.State.Changes;
+    private List<ReferenceChange> Changes => Cluster.Committed.State.Changes;
 
     public override void OnWatchAnswer(SimulatedNode node, WatchCaller connection, WatchAnswer answer)
     {
@@ -58,7 +58,7 @@ internal sealed class WatchesTellAll(SimulatedCluster cluster) : Property(cluste
     }
 
     /// <summary>The next change that the watch is to be told of, which may still come.</summary>
-    private PlainChange? Next(ClientWatch watch)
+    private ReferenceChange? Next(ClientWatch watch)
     {
         for (; _next[watch] < Changes.Count; _next[watch]++)
         {
@@ -72,7 +72,7 @@ internal sealed class WatchesTellAll(SimulatedCluster cluster) : Property(cluste
         return null;
     }
 
-    private static bool IsOf(WatchChange told, PlainChange change, bool withPrevious)
+    private static bool IsOf(WatchChange told, ReferenceChange change, bool withPrevious)
     {
         var after = change.After ?? new KeyValue(change.Key, default, 0, change.Revision, 0, 0, 0);
         return Values.Same(told.Item, after) && Values.Same(told.Previous, withPrevious ? change.Before : null);
@@ -81,6 +81,6 @@ internal sealed class WatchesTellAll(SimulatedCluster cluster) : Property(cluste
     private static string Show(in WatchChange change) =>
         $"{change.Item.Key}@{change.Item.ModRevision} version {change.Item.Version}";
 
-    private static string Show(PlainChange? change) =>
+    private static string Show(ReferenceChange? change) =>
         change is null ? "nothing" : $"{change.Key}@{change.Revision} version {change.After?.Version ?? 0}";
 }

@@ -105,7 +105,7 @@ public sealed class ConnectSpec
     [Fact]
     public async Task The_reason_of_a_refusal_is_passed_on()
     {
-        var refusal = new Welcome(0, "too many connections").Encode();
+        var refusal = new HandshakeResponse(0, "too many connections").Encode();
 
         var reason = await ReasonAsync([(byte)refusal.Length, 0, 0, 0, .. refusal], Short);
 

@@ -200,8 +200,9 @@ internal sealed class FakeNode
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (_cluster.Tls is { } tls) stream = (await tls.AcceptAsync(stream, default)).Stream;
             var incoming = new FrameReader(ClientLimits.FrameBytes);
-            Assert.Equal(Role.Client, Knock.Decode((await Greeting.ReceiveAsync(stream, incoming, default))!)!.Role);
-            await Greeting.SendAsync(stream, new Welcome(Knock.Version).Encode(), default);
+            Assert.Equal(
+                Role.Client, HandshakeRequest.Decode((await Handshake.ReceiveAsync(stream, incoming, default))!)!.Role);
+            await Handshake.SendAsync(stream, new HandshakeResponse(HandshakeRequest.Version).Encode(), default);
             var link = new FrameLink(socket, stream, _strand, incoming);
             _links.Add(link);
             link.Start(new Connection(this, link));
@@ -217,7 +218,7 @@ internal sealed class FakeNode
     {
         ClusterViewRequest request => _cluster.View(request.Id),
         WriteBatch or ReadBatch or ScanRequest
-            when OtherStore.Refusal(message, _cluster.Store, () => _cluster.View()) is { } refusal => refusal,
+            when ClusterIdMismatch.Refusal(message, _cluster.Store, () => _cluster.View()) is { } refusal => refusal,
         WriteBatch batch when _cluster.Sequencer != Id => new WriteReplies(
             [.. batch.Requests.Select(r => new WriteAnswer(r.Session, r.Number, WriteStatus.NotSequencer, 0, []))],
             _cluster.View()),

@@ -16,7 +16,7 @@ internal sealed class PipelineHarness
     private readonly ClientCore _core;
 
     /// <summary>How long a call may last.</summary>
-    internal long Patience { get; init; } = Deadline;
+    internal long Timeout { get; init; } = Deadline;
 
     internal PipelineHarness(int seed = 1)
     {
@@ -43,7 +43,7 @@ internal sealed class PipelineHarness
 
     internal ReadPipeline Reads => _core.Reads;
 
-    internal Asks Asks => _core.Asks;
+    internal PendingRequests PendingRequests => _core.PendingRequests;
 
     internal LeaseKeeper Leases => _core.Leases;
 
@@ -76,12 +76,12 @@ internal sealed class PipelineHarness
 
     internal Task<WriteResult> Write(CancellationToken cancellation, params WriteOperation[] operations) =>
         Writes.Submit(
-            operations, false, operations.Sum(o => o.Key.Length + o.Value.Length + 32), Now + Patience, cancellation);
+            operations, false, operations.Sum(o => o.Key.Length + o.Value.Length + 32), Now + Timeout, cancellation);
 
     internal Task<GetResult> Get(string key, CancellationToken cancellation = default)
     {
         var read = new PendingRead<GetResult>(
-            [key], ReadConsistency.Linearizable, Now + Patience,
+            [key], ReadConsistency.Linearizable, Now + Timeout,
             answer => new GetResult(answer.Versions[0], TimeSpan.Zero));
         read.CancelWith(cancellation);
         Reads.Submit(read);
@@ -92,7 +92,7 @@ internal sealed class PipelineHarness
     internal List<Task<WriteResult>> FillTheAir()
     {
         var sent = new List<Task<WriteResult>>();
-        while (Sent.Count < Timing.Flights) sent.Add(Put($"k{sent.Count}"));
+        while (Sent.Count < Timing.MaxInFlightBatches) sent.Add(Put($"k{sent.Count}"));
         return sent;
     }
 

@@ -34,11 +34,11 @@ public sealed class ReadPipelineSpec
     public void Calls_that_come_while_messages_are_unanswered_go_together()
     {
         for (var i = 0; i < 300; i++) _ = _h.Get($"k{i}");
-        Assert.True(_h.Sent.Count <= 3 * Timing.Flights, $"{_h.Sent.Count} messages");
+        Assert.True(_h.Sent.Count <= 3 * Timing.MaxInFlightBatches, $"{_h.Sent.Count} messages");
 
         foreach (var (to, read) in _h.SentReads.ToList()) _h.AnswerRead(read.Id, ReadStatus.Done, from: to);
 
-        Assert.True(_h.Sent.Count <= 6 * Timing.Flights, $"{_h.Sent.Count} messages");
+        Assert.True(_h.Sent.Count <= 6 * Timing.MaxInFlightBatches, $"{_h.Sent.Count} messages");
         Assert.Equal(300, _h.SentReads.Count);
         Assert.Equal(300, _h.SentReads.Select(s => s.Read.Id).Distinct().Count());
     }
@@ -115,7 +115,7 @@ public sealed class ReadPipelineSpec
 
         route.Suspect();
         _h.Reads.Lost(route);
-        _h.Pass(Timing.FlightMost * 2);
+        _h.Pass(Timing.MaxFlight * 2);
 
         Assert.All(lost, id => Assert.Contains(_h.SentReads, s => s.Read.Id == id && s.To != "b"));
         Assert.Equal(60, _h.SentReads.Where(s => s.To != "b").Select(s => s.Read.Id).Distinct().Count());
@@ -140,7 +140,7 @@ public sealed class ReadPipelineSpec
         _ = _h.Get("first");
         _h.AnswerRead(_h.SentReads[0].Read.Id, ReadStatus.Done, new string('x', 1_000_000), _h.SentReads[0].To);
         for (var i = 0; i < 30; i++) _ = _h.Get($"k{i}");
-        _h.Pass(Timing.FlightMost * 4);
+        _h.Pass(Timing.MaxFlight * 4);
         Assert.Equal([2, 2, 2], _h.SentReads.Skip(1).GroupBy(s => s.To).Select(g => g.Count()));
 
         _h.Pass(2_000);
@@ -148,7 +148,7 @@ public sealed class ReadPipelineSpec
 
         foreach (var (to, read) in _h.SentReads.Skip(1).ToList())
             _h.AnswerRead(read.Id, ReadStatus.Done, new string('x', 1_000_000), to);
-        _h.Pass(Timing.FlightMost * 4);
+        _h.Pass(Timing.MaxFlight * 4);
         Assert.Equal(13, _h.SentReads.Select(s => s.Read.Id).Distinct().Count());
     }
 
@@ -165,7 +165,7 @@ public sealed class ReadPipelineSpec
 
         Assert.Equal(2, _h.SentReads.Count);
         for (var i = 0; i < 100; i++) _ = _h.Get("others");
-        _h.Pass(Timing.FlightMost * 2);
+        _h.Pass(Timing.MaxFlight * 2);
         Assert.DoesNotContain(to, _h.SentReads.Skip(1).Select(s => s.To));
         _h.AnswerRead(first.Id, ReadStatus.Done, from: _h.SentReads[1].To);
         Assert.Equal("v", (await read).Text);

@@ -217,7 +217,7 @@ public sealed class RecoverKvClientSpec
         cluster.Intercept = (node, message, reply) =>
         {
             if (node.Id != "n2") return false;
-            if (OtherStore.Refusal(message, stranger.Cluster, () => stranger) is { } refusal) reply(refusal);
+            if (ClusterIdMismatch.Refusal(message, stranger.Cluster, () => stranger) is { } refusal) reply(refusal);
             else if (message is ClusterViewRequest request) reply(stranger with { Id = request.Id });
             return true;
         };

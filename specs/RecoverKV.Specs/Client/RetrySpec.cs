@@ -9,9 +9,9 @@ namespace RecoverKV.Specs.Client;
 public sealed class RetrySpec
 {
     private const int MaxPause = 250;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly PipelineHarness _h = new() { Patience = 600_000 };
+    private readonly PipelineHarness _h = new() { Timeout = 600_000 };
 
     [Fact]
     public void No_pause_between_attempts_exceeds_250_ms()
@@ -32,7 +32,7 @@ public sealed class RetrySpec
 
         _h.Lose("a");
 
-        Assert.Null(await attempt.WaitAsync(Patience));
+        Assert.Null(await attempt.WaitAsync(Timeout));
     }
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class RetrySpec
 
         _h.Map.Offer(PipelineHarness.View(epoch, sequencer, inSync.Split(' ')), null);
 
-        Assert.Null(await attempt.WaitAsync(Patience));
+        Assert.Null(await attempt.WaitAsync(Timeout));
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class RetrySpec
         {
             var attempt = AskAsync(attempts);
             _h.Now += 1_000;
-            Assert.Null(await attempt.WaitAsync(Patience));
+            Assert.Null(await attempt.WaitAsync(Timeout));
         }
     }
 
@@ -71,7 +71,7 @@ public sealed class RetrySpec
         var first = AskAsync(attempts);
         node.Heard(_h.Now + 1);
         _h.Now += 1_000;
-        Assert.Null(await first.WaitAsync(Patience));
+        Assert.Null(await first.WaitAsync(Timeout));
 
         var second = AskAsync(attempts);
         _h.Now += 1_500;
@@ -81,7 +81,7 @@ public sealed class RetrySpec
         _h.Receive("a", new AdminReply(ids[1], true));
 
         Assert.Equal(ids[1], ids[2]);
-        Assert.NotNull(await second.WaitAsync(Patience));
+        Assert.NotNull(await second.WaitAsync(Timeout));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class RetrySpec
     {
         await RefuseAWriteAsync();
 
-        PassWhileNodeAResponds(Timing.WriteRetryMost + MaxPause);
+        PassWhileNodeAResponds(Timing.MaxWriteRetry + MaxPause);
 
         Assert.Single(_h.Requests);
     }
@@ -148,7 +148,7 @@ public sealed class RetrySpec
         Assert.Equal(["a", "b"], _h.Sent.Select(s => s.To));
     }
 
-    private Attempts NewAttempts() => new(_h.Map, _h.Asks, () => _h.Now, timeout: 1_000);
+    private Attempts NewAttempts() => new(_h.Map, _h.PendingRequests, () => _h.Now, timeout: 1_000);
 
     private Task<AdminReply?> AskAsync(Attempts attempts) =>
         attempts.AskAsync<AdminReply>(_h.Map.Named("a"), id => new CheckpointNode(id), long.MaxValue, default);

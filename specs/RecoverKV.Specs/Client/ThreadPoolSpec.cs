@@ -9,7 +9,7 @@ namespace RecoverKV.Specs.Client;
 /// <summary>The client does not need the application's threads, and application code does not get its thread.</summary>
 public sealed class ThreadPoolSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData(false)]
@@ -64,7 +64,7 @@ public sealed class ThreadPoolSpec
         responses.SetResult();
         cluster.Nodes[0].Disconnect();
 
-        Assert.All(await Task.WhenAll(onPool).WaitAsync(Patience), Assert.True);
+        Assert.All(await Task.WhenAll(onPool).WaitAsync(Timeout), Assert.True);
 
         static async Task<bool> ContinuesOnPoolAsync(ValueTask<bool> step) =>
             await step.ConfigureAwait(false) && Thread.CurrentThread.IsThreadPoolThread;
@@ -92,7 +92,7 @@ public sealed class ThreadPoolSpec
             Assert.Null(await client.KeepAliveAsync(lease.Id));
         }
 
-        await Task.WhenAll(called).WaitAsync(Patience);
+        await Task.WhenAll(called).WaitAsync(Timeout);
         Assert.True((await client.PutAsync("k", "v")).Applied);
         release.Set();
     }
@@ -138,7 +138,7 @@ public sealed class ThreadPoolSpec
         };
         start.Environment.Remove("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS");
         using var process = Process.Start(start)!;
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Timeout);
         await using var kill = limit.Token.Register(process.Kill);
         return string.Concat(await Task.WhenAll(
             process.StandardOutput.ReadToEndAsync(CancellationToken.None),

@@ -33,7 +33,7 @@ public sealed class WatchKeeperSpec
         var (first, id) = (watch.Node!.Node, watch.Id);
         Tell(watch, 8, Put("a", 8), Put("a", 9));
         Answer(watch, new WatchAnswer(id, status, [], 0));
-        _h.Pass(Timing.BackoffMost);
+        _h.Pass(Timing.MaxBackoff);
 
         var (to, request) = Asked(watch);
         Assert.NotEqual(first, to);
@@ -71,7 +71,7 @@ public sealed class WatchKeeperSpec
         _h.Lose(watch.Node!.Node);
 
         // From here on it has a begin: nothing behind it may be left out.
-        _h.Pass(Timing.BackoffMost);
+        _h.Pass(Timing.MaxBackoff);
         Assert.Equal(21, Asked(watch).Request.From);
     }
 
@@ -184,10 +184,10 @@ public sealed class WatchKeeperSpec
     public void A_node_that_does_not_begin_a_watch_is_left_with_more_patience_each_time()
     {
         var watch = _h.Watches.Open(KeyRange.All, new WatchOptions());
-        foreach (var patience in new[] { Timing.WatchBegin, 2 * Timing.WatchBegin })
+        foreach (var timeout in new[] { Timing.WatchBegin, 2 * Timing.WatchBegin })
         {
             var id = watch.Id;
-            for (var waited = 0; waited < patience - 500; waited += 500) Live();
+            for (var waited = 0; waited < timeout - 500; waited += 500) Live();
             Assert.Equal(id, watch.Id);
             Live();
             Assert.NotEqual(id, watch.Id);
@@ -257,10 +257,10 @@ public sealed class WatchKeeperSpec
     public void A_single_revision_of_any_size_is_told_as_a_whole()
     {
         var watch = Begin(from: 5);
-        for (var i = 0; i < 3 * OpenWatch.MostEvents; i++) Tell(watch, 4, Put($"k{i}", 5));
+        for (var i = 0; i < 3 * OpenWatch.MaxEvents; i++) Tell(watch, 4, Put($"k{i}", 5));
         Tell(watch, 5);
 
-        Assert.Equal(3 * OpenWatch.MostEvents, Taken(watch).Count);
+        Assert.Equal(3 * OpenWatch.MaxEvents, Taken(watch).Count);
         Assert.Equal(6, Asked(watch).Request.From);
     }
 

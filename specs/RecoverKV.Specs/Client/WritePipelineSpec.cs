@@ -53,7 +53,7 @@ public sealed class WritePipelineSpec
         var second = Put("second", () => isRead = true, stop.Token);
         var third = Put("third", () => throw new ObjectDisposedException("memory"));
         var last = _h.Put("last");
-        for (var number = 2; number <= 1 + Timing.Flights; number++) _h.Answer(7, number, WriteStatus.Done);
+        for (var number = 2; number <= 1 + Timing.MaxInFlightBatches; number++) _h.Answer(7, number, WriteStatus.Done);
 
         Assert.True(isStopped);
         Assert.False(isRead);
@@ -136,25 +136,25 @@ public sealed class WritePipelineSpec
         await _h.OpenSessionAsync();
         _h.FillTheAir();
         _ = _h.Put("next");
-        Assert.Equal(Timing.Flights, _h.Sent.Count);
+        Assert.Equal(Timing.MaxInFlightBatches, _h.Sent.Count);
 
-        _h.Pass(Timing.FlightMost + Timing.Sweep);
+        _h.Pass(Timing.MaxFlight + Timing.Sweep);
 
-        Assert.Equal(Timing.Flights + 1, _h.Sent.Count);
+        Assert.Equal(Timing.MaxInFlightBatches + 1, _h.Sent.Count);
     }
 
     [Fact]
     public async Task A_message_stays_small_unless_one_write_is_large()
     {
         await _h.OpenSessionAsync();
-        for (var i = 0; i < Timing.Flights; i++) _ = _h.Put($"first{i}");
+        for (var i = 0; i < Timing.MaxInFlightBatches; i++) _ = _h.Put($"first{i}");
         for (var i = 0; i < 10; i++) _ = _h.Put($"k{i}", new string('x', 100_000));
         _ = _h.Put("large", new string('x', 1_000_000));
 
         _h.Answer(7, 2, WriteStatus.Done);
         _h.Answer(7, 3, WriteStatus.Done);
 
-        var sizes = _h.Sent.Skip(Timing.Flights).Select(s => ((WriteBatch)s.Message).Requests.Count);
+        var sizes = _h.Sent.Skip(Timing.MaxInFlightBatches).Select(s => ((WriteBatch)s.Message).Requests.Count);
         Assert.Equal([2, 2], sizes);
     }
 
@@ -375,7 +375,7 @@ public sealed class WritePipelineSpec
             while (answered < sent) _h.Answer(7, 2 + answered++, WriteStatus.Done, from: "a");
         }
 
-        Assert.InRange(most, 5, Timing.WindowMost / 1_000_000 + 1);
+        Assert.InRange(most, 5, Timing.MaxWindow / 1_000_000 + 1);
         Assert.Equal(Enumerable.Range(2, 60).Select(n => (long)n), _h.Requests.Select(r => r.Request.Number));
     }
 

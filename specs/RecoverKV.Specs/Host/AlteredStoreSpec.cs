@@ -23,12 +23,12 @@ public sealed class AlteredStoreSpec : IDisposable
             Assert.Equal(0, (await up.RunAsync(["checkpoint"])).Code);
         }
 
-        var store = _folder.File("node2", StoreFile.Name);
+        var store = _folder.File("node2", CheckpointFile.Name);
         Alter(store, "k2", "other");
         await using (var up = await RunningUp.StartWithSettingsAsync(_folder.Path))
         {
             while (Directory.GetDirectories(_folder.File("node2"), "retired-*").Length == 0)
-                await Task.Delay(50, up.Patience);
+                await Task.Delay(50, up.Timeout);
             await AllAliveAsync(up);
             Assert.Equal(0, (await up.RunAsync(["checkpoint"])).Code);
             Assert.Equal("v2\n", (await up.RunAsync(["get", "k2"])).Output);
@@ -43,14 +43,14 @@ public sealed class AlteredStoreSpec : IDisposable
         {
             var (_, output, _) = await up.RunAsync(["status"]);
             if (output.Split("ALIVE").Length == 4) return;
-            await Task.Delay(50, up.Patience);
+            await Task.Delay(50, up.Timeout);
         }
     }
 
-    private static (StoreHead Head, KeyValueState State) Read(string store)
+    private static (CheckpointHead Head, KeyValueState State) Read(string store)
     {
         var state = new KeyValueState();
-        return (StoreReader.Load(store, state)!, state);
+        return (CheckpointReader.Load(store, state)!, state);
     }
 
     // With checksums that are right: nothing but the comparison with others can find it.
@@ -61,7 +61,7 @@ public sealed class AlteredStoreSpec : IDisposable
         var after = before with { Value = Encoding.UTF8.GetBytes(value) };
         var part = new StatePart();
         part.Keys.Add(after);
-        using var file = StoreFile.Open(store);
+        using var file = CheckpointFile.Open(store);
         file.Begin(all: false);
         file.Write(part);
         var digest = head.Totals.Digest - KeySpace.DigestOf(before) + KeySpace.DigestOf(after);

@@ -21,7 +21,7 @@ public sealed class BumpRevisionSpec : IDisposable
         _source.Apply(U(1), WriteRequestCodec.Create(0, 1, 0, []));
         for (var i = 1; i <= 10; i++) _source.Apply(_source.Applied.Next, Write(1, i, Put("k", $"v{i}")));
         var capture = _source.Capture();
-        using var file = StoreFile.Open(BackupFile);
+        using var file = CheckpointFile.Open(BackupFile);
         while (capture.Next(50, 10_000) is { } part) file.Take(_source.Applied, part);
         Backup.Finish(file, new BackupInfo(Guid.NewGuid(), _source.Applied, capture.Totals, 8 << 20));
     }
@@ -104,7 +104,7 @@ public sealed class BumpRevisionSpec : IDisposable
     private KeyValueState Load()
     {
         var state = new KeyValueState();
-        StoreReader.Load(Path.Combine(Target, "a", StoreFile.Name), state);
+        CheckpointReader.Load(Path.Combine(Target, "a", CheckpointFile.Name), state);
         return state;
     }
 

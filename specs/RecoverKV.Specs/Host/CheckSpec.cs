@@ -7,7 +7,7 @@ namespace RecoverKV.Specs.Host;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class CheckSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task An_available_store_passes_all_ten()
@@ -65,7 +65,7 @@ public sealed class CheckSpec
     }
 
     private static Task<IReadOnlyList<CheckResult>> RunAsync(MemoryStore store) =>
-        new CheckRun(store, Patience, CancellationToken.None).RunAsync(_ => { });
+        new CheckRun(store, Timeout, CancellationToken.None).RunAsync(_ => { });
 
     private static List<int> Indexes(IReadOnlyList<CheckResult> results, Verdict verdict) =>
         [.. results.Index().Where(r => r.Item.Verdict == verdict).Select(r => r.Index)];

@@ -5,7 +5,7 @@ namespace RecoverKV.Specs.Host;
 
 public sealed class LineQueueSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public void Lines_are_written_in_order()
@@ -13,7 +13,7 @@ public sealed class LineQueueSpec
         var written = new ConcurrentQueue<string>();
         var lines = new LineQueue(written.Enqueue);
         for (var i = 0; i < 500; i++) lines.Add($"{i}");
-        Assert.True(lines.Flush(Patience));
+        Assert.True(lines.Flush(Timeout));
         Assert.Equal(Enumerable.Range(0, 500).Select(i => $"{i}"), written);
     }
 
@@ -36,9 +36,9 @@ public sealed class LineQueueSpec
         for (var i = 0; i < 10; i++) lines.Add($"{i}");
         Assert.False(lines.Flush(TimeSpan.Zero));
         read.Set();
-        Assert.True(lines.Flush(Patience));
+        Assert.True(lines.Flush(Timeout));
         lines.Add("last");
-        Assert.True(lines.Flush(Patience));
+        Assert.True(lines.Flush(Timeout));
         Assert.Equal(
             ["first", "0", "1", "2", "(7 lines were dropped because the output was not read fast enough)", "last"],
             written);
@@ -55,7 +55,7 @@ public sealed class LineQueueSpec
         });
         lines.Add("bad");
         lines.Add("good");
-        Assert.True(lines.Flush(Patience));
+        Assert.True(lines.Flush(Timeout));
         Assert.Equal(["good"], written);
     }
 }

@@ -138,7 +138,7 @@ public sealed class LocalClusterSpec : IDisposable
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         using var terminal = new TestTerminal();
         var failure = await Assert.ThrowsAsync<CommandFailedException>(() => Runner.RunAsync(
-            terminal.Terminal, Options(1) with { Port = port, PortPatience = TimeSpan.Zero }));
+            terminal.Terminal, Options(1) with { Port = port, PortTimeout = TimeSpan.Zero }));
         Assert.Contains($"127.0.0.1:{port} is in use", failure.Message, StringComparison.Ordinal);
         Assert.Equal("", terminal.Output);
     }

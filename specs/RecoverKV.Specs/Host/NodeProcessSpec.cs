@@ -9,11 +9,11 @@ public sealed class NodeProcessSpec : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("recoverkv-child").FullName;
     private readonly Channel<string> _notices = Channel.CreateUnbounded<string>();
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(30));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(30));
 
     public void Dispose()
     {
-        _patience.Dispose();
+        _timeout.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -31,7 +31,7 @@ public sealed class NodeProcessSpec : IDisposable
         Assert.StartsWith("child started again, pid ", await NoticeAsync(), StringComparison.Ordinal);
         Assert.NotEqual(first, child.Pid);
         await stop.CancelAsync();
-        await run.WaitAsync(_patience.Token);
+        await run.WaitAsync(_timeout.Token);
         Assert.Equal(0, child.Pid);
         Assert.Equal("left", (await File.ReadAllLinesAsync(LogFile))[^1]);
     }
@@ -48,7 +48,7 @@ public sealed class NodeProcessSpec : IDisposable
         await NoticeAsync();
         Assert.Equal("child stopped gracefully, starting it again", await NoticeAsync());
         await stop.CancelAsync();
-        await run.WaitAsync(_patience.Token);
+        await run.WaitAsync(_timeout.Token);
     }
 
     [LinuxFact]
@@ -65,7 +65,7 @@ public sealed class NodeProcessSpec : IDisposable
             "child exited with code 3 (the journal is damaged), starting it again in 0.5 s", await NoticeAsync());
         Assert.Equal("the journal is damaged", child.LastError);
         await stop.CancelAsync();
-        await run.WaitAsync(_patience.Token);
+        await run.WaitAsync(_timeout.Token);
     }
 
     [LinuxFact]
@@ -88,7 +88,7 @@ public sealed class NodeProcessSpec : IDisposable
         }
 
         await stop.CancelAsync();
-        await run.WaitAsync(_patience.Token);
+        await run.WaitAsync(_timeout.Token);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class NodeProcessSpec : IDisposable
         string? again;
         while (!_notices.Reader.TryRead(out again))
         {
-            _patience.Token.ThrowIfCancellationRequested();
+            _timeout.Token.ThrowIfCancellationRequested();
             log.Write("kept");
         }
 
@@ -124,10 +124,10 @@ public sealed class NodeProcessSpec : IDisposable
             + "the last time it was killed by signal 6 (Out of memory.)",
             await NoticeAsync(), StringComparison.Ordinal);
         var runs = Path.Combine(_folder, "runs");
-        while (File.ReadAllLines(runs).Length < 5) await Task.Delay(50, _patience.Token);
+        while (File.ReadAllLines(runs).Length < 5) await Task.Delay(50, _timeout.Token);
         Assert.False(_notices.Reader.TryRead(out var more), more);
         await stop.CancelAsync();
-        await run.WaitAsync(_patience.Token);
+        await run.WaitAsync(_timeout.Token);
     }
 
     [LinuxFact]
@@ -139,7 +139,7 @@ public sealed class NodeProcessSpec : IDisposable
         await NoticeAsync();
         await stop.CancelAsync();
         child.Kill();
-        await run.WaitAsync(_patience.Token);
+        await run.WaitAsync(_timeout.Token);
         Assert.Equal("killing child", await NoticeAsync());
     }
 
@@ -151,7 +151,7 @@ public sealed class NodeProcessSpec : IDisposable
         var run = child.RunAsync(stop.Token);
         Assert.Contains("/no/such/program", await NoticeAsync(), StringComparison.Ordinal);
         await stop.CancelAsync();
-        await run.WaitAsync(_patience.Token);
+        await run.WaitAsync(_timeout.Token);
     }
 
     private string LogFile => Path.Combine(_folder, "node.log");
@@ -167,5 +167,5 @@ public sealed class NodeProcessSpec : IDisposable
 
     private void Notice(string text) => _notices.Writer.TryWrite(text);
 
-    private ValueTask<string> NoticeAsync() => _notices.Reader.ReadAsync(_patience.Token);
+    private ValueTask<string> NoticeAsync() => _notices.Reader.ReadAsync(_timeout.Token);
 }

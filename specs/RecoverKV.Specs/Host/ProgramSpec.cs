@@ -9,11 +9,11 @@ namespace RecoverKV.Specs.Host;
 public sealed class ProgramSpec : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("recoverkv-program").FullName;
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(120));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(120));
 
     public void Dispose()
     {
-        _patience.Dispose();
+        _timeout.Dispose();
         Directory.Delete(_data, recursive: true);
     }
 
@@ -27,7 +27,7 @@ public sealed class ProgramSpec : IDisposable
     {
         using var shell = Shell(script);
         Assert.Equal(
-            (code, error), (await CodeAsync(shell), await shell.StandardError.ReadToEndAsync(_patience.Token)));
+            (code, error), (await CodeAsync(shell), await shell.StandardError.ReadToEndAsync(_timeout.Token)));
     }
 
     [LinuxFact]
@@ -39,7 +39,7 @@ public sealed class ProgramSpec : IDisposable
         Assert.Equal(3, await CodeAsync(shell));
         Assert.Equal(
             "recoverkv: cannot write to standard output: Broken pipe\n",
-            await shell.StandardError.ReadToEndAsync(_patience.Token));
+            await shell.StandardError.ReadToEndAsync(_timeout.Token));
     }
 
     [LinuxFact]
@@ -47,7 +47,7 @@ public sealed class ProgramSpec : IDisposable
     {
         using var shell = Shell("exec \"$@\" get \"$(printf '\\377')\"");
         Assert.Equal(2, await CodeAsync(shell));
-        Assert.Contains("--hex", await shell.StandardError.ReadToEndAsync(_patience.Token), StringComparison.Ordinal);
+        Assert.Contains("--hex", await shell.StandardError.ReadToEndAsync(_timeout.Token), StringComparison.Ordinal);
     }
 
     [LinuxTheory]
@@ -57,7 +57,7 @@ public sealed class ProgramSpec : IDisposable
     {
         using var shell = Shell($"cd \"$DATA\"; ulimit -n 64; exec \"$@\" {command}");
         Assert.Equal(3, await CodeAsync(shell));
-        var error = await shell.StandardError.ReadToEndAsync(_patience.Token);
+        var error = await shell.StandardError.ReadToEndAsync(_timeout.Token);
         Assert.StartsWith("recoverkv: ", error, StringComparison.Ordinal);
         Assert.Equal(1, error.Count(c => c == '\n'));
     }
@@ -76,9 +76,9 @@ public sealed class ProgramSpec : IDisposable
         using (var load = Shell($"exec \"$@\" load - --contact {contact}"))
         {
             await load.StandardInput.WriteAsync("loaded\tvalue\n");
-            await load.StandardInput.FlushAsync(_patience.Token);
+            await load.StandardInput.FlushAsync(_timeout.Token);
             while (await RunAsync("get", "loaded", "--contact", contact) != 0)
-                _patience.Token.ThrowIfCancellationRequested();
+                _timeout.Token.ThrowIfCancellationRequested();
             await SignalAsync("TERM", load.Id);
             Assert.Equal(3, await CodeAsync(load));
         }
@@ -95,9 +95,9 @@ public sealed class ProgramSpec : IDisposable
         var node = "";
         while (node.Length == 0)
         {
-            await Task.Delay(50, _patience.Token);
+            await Task.Delay(50, _timeout.Token);
             if (Directory.EnumerateFiles(_data, "pid", SearchOption.AllDirectories).FirstOrDefault() is { } pid)
-                node = (await File.ReadAllTextAsync(pid, _patience.Token)).Trim();
+                node = (await File.ReadAllTextAsync(pid, _timeout.Token)).Trim();
         }
 
         const string Measured = "TieredPGO=1";
@@ -108,14 +108,14 @@ public sealed class ProgramSpec : IDisposable
     }
 
     private Task<string> EnvironmentOfAsync(string process) =>
-        File.ReadAllTextAsync($"/proc/{process}/environ", _patience.Token);
+        File.ReadAllTextAsync($"/proc/{process}/environ", _timeout.Token);
 
     /// <summary>The process of the node once it serves, and is another one than before.</summary>
     private async Task<int> PidAsync(string contact, int before)
     {
         while (true)
         {
-            _patience.Token.ThrowIfCancellationRequested();
+            _timeout.Token.ThrowIfCancellationRequested();
             using var terminal = new TestTerminal();
             if (await Cli.RunAsync(["status", "--json", "--timeout", "2", "--contact", contact], terminal.Terminal)
                 != 0) continue;
@@ -135,12 +135,12 @@ public sealed class ProgramSpec : IDisposable
     private async Task SignalAsync(string signal, int pid)
     {
         using var kill = Process.Start("kill", [$"-{signal}", $"{pid}"]);
-        await kill.WaitForExitAsync(_patience.Token);
+        await kill.WaitForExitAsync(_timeout.Token);
     }
 
     private async Task<int> CodeAsync(Process process)
     {
-        await process.WaitForExitAsync(_patience.Token);
+        await process.WaitForExitAsync(_timeout.Token);
         return process.ExitCode;
     }
 

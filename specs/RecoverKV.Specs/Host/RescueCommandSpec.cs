@@ -104,7 +104,7 @@ public sealed class RescueCommandSpec : IDisposable
         {
             foreach (var folder in folders)
                 if ((await up.RunAsync(["status", Path.GetFileName(folder)])).Code == 0) return folder;
-            up.Patience.ThrowIfCancellationRequested();
+            up.Timeout.ThrowIfCancellationRequested();
         }
     }
 

@@ -11,7 +11,7 @@ namespace RecoverKV.Specs.Host;
 internal sealed class RunningUp : IAsyncDisposable
 {
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(120));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(120));
 
     private readonly string _data;
 
@@ -47,7 +47,7 @@ internal sealed class RunningUp : IAsyncDisposable
     public int GrpcPort { get; }
 
     /// <summary>Gives up after a while, so that no spec hangs.</summary>
-    public CancellationToken Patience => _patience.Token;
+    public CancellationToken Timeout => _timeout.Token;
 
     /// <summary>Starts it and waits until all nodes are ALIVE.</summary>
     public static Task<RunningUp> StartAsync(string data) => StartAsync(data, _ => ["--chaos"]);
@@ -79,7 +79,7 @@ internal sealed class RunningUp : IAsyncDisposable
         var seen = new List<string>();
         try
         {
-            await foreach (var line in _lines.Reader.ReadAllAsync(Patience))
+            await foreach (var line in _lines.Reader.ReadAllAsync(Timeout))
             {
                 seen.Add(line);
                 if (line == wanted) return;
@@ -113,7 +113,7 @@ internal sealed class RunningUp : IAsyncDisposable
                 [.. json.RootElement.GetProperty("nodes").EnumerateArray()
                     .Select(n => n.GetProperty("pid").GetInt32())];
             if (pids.All(p => p > 0)) return pids;
-            Patience.ThrowIfCancellationRequested();
+            Timeout.ThrowIfCancellationRequested();
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class RunningUp : IAsyncDisposable
         if (!Process.HasExited) Process.Kill();
         await Process.WaitForExitAsync(CancellationToken.None);
         Process.Dispose();
-        _patience.Dispose();
+        _timeout.Dispose();
         if (!Directory.Exists(_data)) return;
         foreach (var file in Directory.GetFiles(_data, "pid", SearchOption.AllDirectories)) await EndOfAsync(file);
     }

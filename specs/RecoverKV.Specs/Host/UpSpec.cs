@@ -33,9 +33,9 @@ public sealed class UpSpec : IDisposable
 
             pids = await up.PidsAsync();
             using (var term = Process.Start("kill", ["-TERM", $"{up.Process.Id}"]))
-                await term.WaitForExitAsync(up.Patience);
+                await term.WaitForExitAsync(up.Timeout);
             await up.LineAsync("all nodes have stopped");
-            await up.Process.WaitForExitAsync(up.Patience);
+            await up.Process.WaitForExitAsync(up.Timeout);
             Assert.Equal(0, up.Process.ExitCode);
             Assert.All(pids, pid => Assert.False(Runs(pid)));
         }
@@ -46,7 +46,7 @@ public sealed class UpSpec : IDisposable
             Assert.Equal(records.Order(), await DumpAsync(up));
             var pids = await up.PidsAsync();
             up.Process.Kill();
-            while (pids.Any(Runs)) await Task.Delay(50, up.Patience);
+            while (pids.Any(Runs)) await Task.Delay(50, up.Timeout);
         }
     }
 

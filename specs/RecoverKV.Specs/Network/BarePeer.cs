@@ -32,28 +32,30 @@ internal sealed class BarePeer(TcpClient socket) : IDisposable
 
     /// <summary>A connection of a node that has this door.</summary>
     public static async Task<BarePeer> GreetAsync(
-        Door door, Member to, Role role = Role.Node, int port = 0, int buffer = 0)
+        ListenerContext context, Member to, Role role = Role.Node, int port = 0, int buffer = 0)
     {
         var peer = await ConnectAsync(to, buffer);
         using var limit = new CancellationTokenSource(Limit);
-        await NodeGreeting.ConnectAsync(peer.Stream, peer.Incoming, door, to, role, port, objection: null, limit.Token);
+        await NodeHandshake.ConnectAsync(
+            peer.Stream, peer.Incoming, context, to, role, port, objection: null, limit.Token);
         return peer;
     }
 
     /// <summary>What connects next, and its knock.</summary>
-    public static async Task<(BarePeer Peer, Knock Knock)> AcceptAsync(TcpListener listener)
+    public static async Task<(BarePeer Peer, HandshakeRequest Request)> AcceptAsync(TcpListener listener)
     {
         var peer = new BarePeer(await listener.AcceptTcpClientAsync().WaitAsync(Limit));
-        return (peer, Knock.Decode((await peer.NextAsync())!)!);
+        return (peer, HandshakeRequest.Decode((await peer.NextAsync())!)!);
     }
 
     /// <summary>The same, welcomed as by a node that has this door.</summary>
-    public static async Task<(BarePeer Peer, Knock Knock)> WelcomeAsync(TcpListener listener, Door door)
+    public static async Task<(BarePeer Peer, HandshakeRequest Request)> WelcomeAsync(
+        TcpListener listener, ListenerContext context)
     {
-        var (peer, knock) = await AcceptAsync(listener);
+        var (peer, request) = await AcceptAsync(listener);
         using var limit = new CancellationTokenSource(Limit);
-        Assert.Null(await NodeGreeting.AcceptAsync(peer.Stream, peer.Incoming, door, knock, limit.Token));
-        return (peer, knock);
+        Assert.Null(await NodeHandshake.AcceptAsync(peer.Stream, peer.Incoming, context, request, limit.Token));
+        return (peer, request);
     }
 
     public async Task SendAsync(params byte[] frame)
@@ -70,7 +72,7 @@ internal sealed class BarePeer(TcpClient socket) : IDisposable
         using var limit = new CancellationTokenSource(Limit);
         try
         {
-            return await Greeting.ReceiveAsync(Stream, Incoming, limit.Token);
+            return await Handshake.ReceiveAsync(Stream, Incoming, limit.Token);
         }
         catch (IOException e)
             when (e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
@@ -81,7 +83,8 @@ internal sealed class BarePeer(TcpClient socket) : IDisposable
     }
 
     /// <summary>The next frame, as an answer to a greeting; null when the connection has ended.</summary>
-    public async Task<Welcome?> WelcomeAsync() => await NextAsync() is { } frame ? Welcome.Decode(frame) : null;
+    public async Task<HandshakeResponse?> WelcomeAsync() =>
+        await NextAsync() is { } frame ? HandshakeResponse.Decode(frame) : null;
 
     public void Dispose() => Socket.Dispose();
 }

@@ -4,7 +4,7 @@ namespace RecoverKV.Specs.Network;
 
 public class FramesSpec
 {
-    private const int Longest = 1 << 20;
+    private const int MaxLength = 1 << 20;
 
     [Theory]
     [InlineData(1)]
@@ -13,8 +13,8 @@ public class FramesSpec
     public void Frames_come_out_as_they_went_in_however_the_stream_is_cut(int seed)
     {
         var random = new Random(seed);
-        var reader = new FrameReader(Longest);
-        var writer = new FrameWriter(8 * Longest);
+        var reader = new FrameReader(MaxLength);
+        var writer = new FrameWriter(8 * MaxLength);
         var expected = new Queue<byte[]>();
         for (var round = 0; round < 200; round++)
         {
@@ -42,7 +42,7 @@ public class FramesSpec
     }
 
     [Theory]
-    [InlineData(Longest + 1)]
+    [InlineData(MaxLength + 1)]
     [InlineData(-1)]
     [InlineData(int.MinValue)]
     public void A_length_that_no_frame_has_is_refused(int length) =>
@@ -51,7 +51,7 @@ public class FramesSpec
     [Fact]
     public void A_header_alone_takes_no_memory()
     {
-        var reader = ReaderAfter(BitConverter.GetBytes(Longest));
+        var reader = ReaderAfter(BitConverter.GetBytes(MaxLength));
         Assert.False(reader.TryRead(out _));
         Assert.InRange(reader.Room().Length, 1, 20_000);
     }
@@ -101,7 +101,7 @@ public class FramesSpec
         Assert.True(reader.TryRead(out var first));
         Assert.Equal([7], first);
         Assert.Throws<InvalidDataException>(() => reader.TryRead(out _));
-        reader.Longest = 2;
+        reader.MaxLength = 2;
         Assert.True(reader.IsAmidFrame);
         Assert.True(reader.TryRead(out var second));
         Assert.Equal([8, 9], second);
@@ -110,7 +110,7 @@ public class FramesSpec
 
     private static FrameReader ReaderAfter(byte[] bytes)
     {
-        var reader = new FrameReader(Longest);
+        var reader = new FrameReader(MaxLength);
         bytes.CopyTo(reader.Room());
         reader.Received(bytes.Length);
         return reader;

@@ -113,8 +113,8 @@ public sealed class IntermediateCaSpec : IAsyncLifetime
         await using var client = await RunningNodes.ConnectAsync(ports, trusted);
         await client.PutAsync("key", "value");
         await RunningNodes.UntilAsync(client, n => n.Mode == RecoverKV.Client.Contracts.NodeMode.Alive);
-        using var welcome = GrpcClient(grpc, trusted);
-        Assert.Equal(Answer.Ok(0), await welcome.InitAsync($"127.0.0.1:{ports[0]}"));
+        using var response = GrpcClient(grpc, trusted);
+        Assert.Equal(Answer.Ok(0), await response.InitAsync($"127.0.0.1:{ports[0]}"));
 
         var other = Save("other", Issue("other", _sibling), [_sibling, _root]);
         using var rejected = GrpcClient(grpc, other);

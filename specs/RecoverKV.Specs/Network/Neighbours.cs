@@ -41,14 +41,15 @@ internal sealed class Neighbours
             }
             """));
 
-    public Door Door(string node, string secret = Secret, string more = "") =>
+    public ListenerContext ListenerContext(string node, string secret = Secret, string more = "") =>
         new(Settings(node, secret: secret, more: more));
 
     /// <summary>An actor system without remoting, for a transport by itself.</summary>
-    public static ActorSystem System(Door door) => ActorSystem.Create(NodeSettings.SystemName, ActorSystemSetup.Create(
+    public static ActorSystem System(ListenerContext context) => ActorSystem.Create(
+        NodeSettings.SystemName, ActorSystemSetup.Create(
         BootstrapSetup.Create().WithConfig(
             ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }")),
-        door));
+        context));
 
     /// <summary>The transport of such a system, for this member.</summary>
     public SocketTransport Transport(

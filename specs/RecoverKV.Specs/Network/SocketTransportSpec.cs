@@ -13,7 +13,7 @@ namespace RecoverKV.Specs.Network;
 /// <summary>The transport itself between nodes, without Akka's protocol above it.</summary>
 public sealed class SocketTransportSpec : IAsyncLifetime
 {
-    private const int Longest = 1 << 20;
+    private const int MaxLength = 1 << 20;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly Neighbours _nodes = new("a", "b", "six");
     private readonly List<SocketTransport> _transports = [];
@@ -99,12 +99,12 @@ public sealed class SocketTransportSpec : IAsyncLifetime
         var (raw, handle) = await RawAsync();
         using var _ = raw;
         // Far more than the system keeps, and less than waits.
-        for (var i = 0; i < Count; i++) Assert.True(handle.Write(Payload(i, Longest - Frame.Header)));
+        for (var i = 0; i < Count; i++) Assert.True(handle.Write(Payload(i, MaxLength - Frame.Header)));
         for (var i = 0; i < 2 * Count; i++)
         {
             var frame = await raw.NextAsync();
-            Assert.True(Payload(i, Longest - Frame.Header).Span.SequenceEqual(frame));
-            if (i < Count) Assert.True(handle.Write(Payload(Count + i, Longest - Frame.Header)));
+            Assert.True(Payload(i, MaxLength - Frame.Header).Span.SequenceEqual(frame));
+            if (i < Count) Assert.True(handle.Write(Payload(Count + i, MaxLength - Frame.Header)));
         }
     }
 
@@ -114,10 +114,10 @@ public sealed class SocketTransportSpec : IAsyncLifetime
         var (raw, handle) = await RawAsync();
         using var _ = raw;
         var end = new End(handle);
-        var payload = Payload(0, Longest);
+        var payload = Payload(0, MaxLength);
         var written = 0;
         // As much waits as may, beside as much that is being sent, and what the system keeps.
-        while (handle.Write(payload)) Assert.InRange(++written, 0, 2 * FrameLink.Waiting / Longest + 10);
+        while (handle.Write(payload)) Assert.InRange(++written, 0, 2 * FrameLink.Waiting / MaxLength + 10);
         Assert.Null(await end.NextAsync());
     }
 
@@ -127,13 +127,13 @@ public sealed class SocketTransportSpec : IAsyncLifetime
         var (raw, handle) = await RawAsync();
         using var _ = raw;
         var end = new End(handle);
-        for (var i = 0; i < 30; i++) Assert.True(handle.Write(Payload(0, Longest)));
+        for (var i = 0; i < 30; i++) Assert.True(handle.Write(Payload(0, MaxLength)));
         handle.Disassociate("spec", _systems[0].Log);
         Assert.Null(await end.NextAsync());
     }
 
     [Theory]
-    [InlineData(Longest + 1)]
+    [InlineData(MaxLength + 1)]
     [InlineData(-5)]
     public async Task Who_announces_a_frame_that_is_none_is_cut_off(int length)
     {
@@ -154,7 +154,7 @@ public sealed class SocketTransportSpec : IAsyncLifetime
         var (raw, handle) = await RawAsync();
         using var _ = raw;
         var end = new End(handle);
-        var frame = Framed(Payload(0, Longest).ToByteArray());
+        var frame = Framed(Payload(0, MaxLength).ToByteArray());
         var sent = 0;
         var sign = end.NextAsync();
         while (!sign.IsCompleted)
@@ -165,7 +165,7 @@ public sealed class SocketTransportSpec : IAsyncLifetime
 
         Assert.Equal(Pdu.Heartbeat, await sign);
         await raw.Stream.WriteAsync(frame.AsMemory(sent));
-        Assert.Equal(Payload(0, Longest), await end.NextAsync());
+        Assert.Equal(Payload(0, MaxLength), await end.NextAsync());
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class SocketTransportSpec : IAsyncLifetime
 
     private ActorSystem NewSystem(string node)
     {
-        var system = Neighbours.System(_nodes.Door(node));
+        var system = Neighbours.System(_nodes.ListenerContext(node));
         _systems.Add(system);
         return system;
     }
@@ -242,7 +242,7 @@ public sealed class SocketTransportSpec : IAsyncLifetime
     private async Task<Listening> ListenAsync(string node)
     {
         var system = NewSystem(node);
-        var transport = _nodes.Transport(system, node, Longest);
+        var transport = _nodes.Transport(system, node, MaxLength);
         _transports.Add(transport);
         var (address, listener) = await transport.Listen();
         Assert.Equal(_nodes[node].Port, address.Port);
@@ -267,7 +267,7 @@ public sealed class SocketTransportSpec : IAsyncLifetime
         var (_, _, inbound) = await ListenAsync("a");
         // So that it is the transport that keeps what is not read, and not the system, whose buffers may grow to tens
         // of MiB.
-        var raw = await BarePeer.GreetAsync(_nodes.Door("b"), _nodes["a"], buffer: 64 * 1024);
+        var raw = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"], buffer: 64 * 1024);
         return (raw, await inbound.NextAsync());
     }
 

@@ -24,7 +24,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     private readonly Channel<IAssociationEvent> _told = Channel.CreateUnbounded<IAssociationEvent>();
     private readonly List<(ActorSystem, SocketTransport)> _running = [];
     private SocketTransport _transport = null!;
-    private Door _door = null!;
+    private ListenerContext _context = null!;
 
     public Task InitializeAsync() => StartAsync("required");
 
@@ -58,7 +58,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         {
             using var peer = await ConnectAsync(certificate);
             Assert.Contains(why, await GreetAsync(peer, node, role), StringComparison.Ordinal);
-            Assert.Contains(why, _door.Refusal, StringComparison.Ordinal);
+            Assert.Contains(why, _context.Refusal, StringComparison.Ordinal);
             Assert.Null(await peer.NextAsync());
         }
 
@@ -71,10 +71,10 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     public async Task Who_does_not_speak_TLS_is_told_so(object role)
     {
         using var peer = await BarePeer.ConnectAsync(_nodes["a"]);
-        await peer.SendAsync(new Knock((Role)role, From: "b", To: "a", Nonce: new byte[16]).Encode());
-        var welcome = (await peer.WelcomeAsync())!;
-        Assert.Equal(0, welcome.Version);
-        Assert.Contains("requires TLS", welcome.Refusal, StringComparison.Ordinal);
+        await peer.SendAsync(new HandshakeRequest((Role)role, From: "b", To: "a", Nonce: new byte[16]).Encode());
+        var response = (await peer.WelcomeAsync())!;
+        Assert.Equal(0, response.Version);
+        Assert.Contains("requires TLS", response.Refusal, StringComparison.Ordinal);
         Assert.Null(await peer.NextAsync());
         await AssertToldOfNobodyAsync();
     }
@@ -148,7 +148,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         Assert.Contains(why, await WelcomeAsync(peer), StringComparison.Ordinal);
         var failure = await Assert.ThrowsAsync<InvalidAssociationException>(() => associating.WaitAsync(Limit));
         Assert.Contains(why, failure.Message, StringComparison.Ordinal);
-        Assert.Contains(why, _door.Refusal, StringComparison.Ordinal);
+        Assert.Contains(why, _context.Refusal, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -201,8 +201,9 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
 
     private async Task StartAsync(string? clients)
     {
-        _door = clients is null ? _nodes.Door("a") : _nodes.Door("a", secret: "", _certificates.Settings("a", clients));
-        var system = Neighbours.System(_door);
+        _context = clients is null ? _nodes.ListenerContext("a")
+            : _nodes.ListenerContext("a", secret: "", _certificates.Settings("a", clients));
+        var system = Neighbours.System(_context);
         _transport = _nodes.Transport(system, "a");
         var (_, listener) = await _transport.Listen();
         listener.SetResult(new Listener(_told.Writer));
@@ -263,16 +264,16 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         using var limit = new CancellationTokenSource(Limit);
         if (role == Role.Client)
         {
-            await Greeting.SendAsync(peer.Stream, new Knock(role).Encode(), limit.Token);
-            var welcome = Welcome.Decode((await peer.NextAsync())!)!;
-            return welcome.Version == Knock.Version ? null : welcome.Refusal;
+            await Handshake.SendAsync(peer.Stream, new HandshakeRequest(role).Encode(), limit.Token);
+            var response = HandshakeResponse.Decode((await peer.NextAsync())!)!;
+            return response.Version == HandshakeRequest.Version ? null : response.Refusal;
         }
 
         try
         {
-            var door = _nodes.Door(node, secret: "", _certificates.Settings(node));
-            await NodeGreeting.ConnectAsync(
-                peer.Stream, peer.Incoming, door, _nodes["a"], role, port: 0, objection: null, limit.Token);
+            var context = _nodes.ListenerContext(node, secret: "", _certificates.Settings(node));
+            await NodeHandshake.ConnectAsync(
+                peer.Stream, peer.Incoming, context, _nodes["a"], role, port: 0, objection: null, limit.Token);
             return null;
         }
         catch (IOException e)
@@ -286,9 +287,9 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     private async Task<string?> WelcomeAsync(Peer peer)
     {
         using var limit = new CancellationTokenSource(Limit);
-        var knock = Knock.Decode((await peer.NextAsync())!)!;
-        var door = _nodes.Door("b", secret: "", _certificates.Settings("b"));
-        return await NodeGreeting.AcceptAsync(peer.Stream, peer.Incoming, door, knock, limit.Token);
+        var request = HandshakeRequest.Decode((await peer.NextAsync())!)!;
+        var context = _nodes.ListenerContext("b", secret: "", _certificates.Settings("b"));
+        return await NodeHandshake.AcceptAsync(peer.Stream, peer.Incoming, context, request, limit.Token);
     }
 
     private Task<AssociationHandle> AssociateAsync(string node) =>
@@ -338,7 +339,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
             using var limit = new CancellationTokenSource(Limit);
             try
             {
-                return await Greeting.ReceiveAsync(stream, Incoming, limit.Token);
+                return await Handshake.ReceiveAsync(stream, Incoming, limit.Token);
             }
             catch (IOException)
             {

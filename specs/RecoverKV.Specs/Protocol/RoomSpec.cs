@@ -80,7 +80,7 @@ public sealed class RoomSpec
     public void What_a_checkpoint_has_room_for_counts_with_every_write()
     {
         var kit = Sequencer(log: 1);
-        kit.DiskRoom(null, most: 2 * PageUse.MostTimes * KeyBytes).Nothing();
+        kit.DiskRoom(null, most: 2 * PageUse.MaxTimes * KeyBytes).Nothing();
         kit.Submit(Ann, R(2), R(3));
         kit.Submit(Bob, R(4)).Exactly(Refuses(Bob, R(4), WriteStatus.Busy, InFlight));
         kit.AllAcknowledge(3);
@@ -142,7 +142,7 @@ public sealed class RoomSpec
     public void A_disk_that_is_small_beside_the_memory_is_not_full_for_that()
     {
         var kit = Sequencer(log: 1, options: Quota(1L << 40));
-        kit.DiskRoom(null, most: 100 * PageUse.MostTimes * KeyBytes).Nothing();
+        kit.DiskRoom(null, most: 100 * PageUse.MaxTimes * KeyBytes).Nothing();
         Assert.Null(kit.Trouble);
         kit.DiskRoom(null, most: kit.Core.State.FileBytes - 1).Nothing();
         Assert.Contains("a larger checkpoint would not fit", kit.Trouble, StringComparison.Ordinal);

@@ -64,7 +64,7 @@ public sealed class ReleasedDataSpec : IDisposable
         var history = History.Where(change => change.Revision <= revision).ToList();
 
         var events = new List<(long, string, string?)>();
-        await foreach (var change in client.WatchAsync(default, new WatchOptions { FromRevision = 1 }, up.Patience))
+        await foreach (var change in client.WatchAsync(default, new WatchOptions { FromRevision = 1 }, up.Timeout))
         {
             var value = change.Kind == WatchEventKind.Delete ? null : Text(change.Item.Value.Span);
             events.Add((change.Revision, Text(change.Item.Key.Bytes.Span), value));

@@ -8,10 +8,10 @@ namespace RecoverKV.Specs.Replica;
 /// <summary>Whatever a node has to say to a client at once, each of its messages fits the frame.</summary>
 public sealed class CallerFramesSpec : IDisposable
 {
-    private const int Most = 32 * 1024;
+    private const int MaxBytes = 32 * 1024;
     private static readonly ClusterView View = new(0, 3, "a", [new("a", "h", 1, true)], 10, 10);
     private readonly ActorSystem _system = ActorSystem.Create("caller-frames");
-    private readonly Callers _callers = new(Most);
+    private readonly Callers _callers = new(MaxBytes);
 
     public void Dispose() => _system.Dispose();
 
@@ -27,7 +27,7 @@ public sealed class CallerFramesSpec : IDisposable
             n => _callers.Answer(n, new WriteAnswer(7, 1, WriteStatus.Done, 9, [new Version(new byte[9000], 8)])),
             100));
         Assert.Equal(2, await SentAsync(
-            n => _callers.Answer(n, new ReadAnswer(7, ReadStatus.Done, [new Version(new byte[Most], 8)])), 2));
+            n => _callers.Answer(n, new ReadAnswer(7, ReadStatus.Done, [new Version(new byte[MaxBytes], 8)])), 2));
         Assert.Equal(20_000, await SentAsync(
             n => _callers.Answer(n, new ReadAnswer(7, ReadStatus.NotAlive, [])), 20_000));
     }
@@ -35,8 +35,8 @@ public sealed class CallerFramesSpec : IDisposable
     [Fact]
     public void A_page_whose_one_value_does_not_fit_is_an_error_that_says_so()
     {
-        var page = new ScanReply(4, ReadStatus.Done, [new("k", new Version(new byte[Most], 8))], new byte[12]);
-        var fits = page with { Items = [new("k", new Version(new byte[Most - 100], 8))] };
+        var page = new ScanReply(4, ReadStatus.Done, [new("k", new Version(new byte[MaxBytes], 8))], new byte[12]);
+        var fits = page with { Items = [new("k", new Version(new byte[MaxBytes - 100], 8))] };
 
         Assert.Same(fits, _callers.Fit(fits));
         var refused = _callers.Fit(page);
@@ -54,7 +54,7 @@ public sealed class CallerFramesSpec : IDisposable
             try
             {
                 var bytes = ClientCodec.Encode(message).ToArray();
-                Assert.InRange(bytes.Length, 1, Most + 1024);
+                Assert.InRange(bytes.Length, 1, MaxBytes + 1024);
                 var back = ClientCodec.Decode(ClientCodec.ManifestOf(message), bytes);
                 got += back is WriteReplies writes ? writes.Answers.Count : ((ReadReplies)back).Answers.Count;
                 if (got >= times) all.TrySetResult();

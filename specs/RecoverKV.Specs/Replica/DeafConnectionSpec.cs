@@ -18,7 +18,7 @@ namespace RecoverKV.Specs.Replica;
 /// </summary>
 public sealed class DeafConnectionSpec : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly Neighbours _nodes = new("a", "b");
     private readonly Channel<object> _answers = Channel.CreateUnbounded<object>();
     private readonly ActorSystem _a, _b;
@@ -34,13 +34,13 @@ public sealed class DeafConnectionSpec : IAsyncDisposable
         var (toA, toB) = (LinkTo("a", _b), LinkTo("b", _a));
         _a.ActorOf(Props.Create(() => new Receiver(_answers.Writer)), "node");
         _b.ActorOf(Props.Create(() => new Echo(toA)), "node");
-        Assert.True(await IsAnsweredAsync(toB, Patience));
+        Assert.True(await IsAnsweredAsync(toB, Timeout));
 
         for (var round = 0; round < 5; round++)
         {
             await BreakSecondConnectionAsync();
             // The answer that was on its way may be lost; the ones after it must not.
-            var deadline = DateTime.UtcNow + Patience;
+            var deadline = DateTime.UtcNow + Timeout;
             var inARow = 0;
             while ((inARow = await IsAnsweredAsync(toB, TimeSpan.FromSeconds(1)) ? inARow + 1 : 0) < 20)
                 Assert.True(DateTime.UtcNow < deadline, "the connection stayed deaf");
@@ -57,7 +57,7 @@ public sealed class DeafConnectionSpec : IAsyncDisposable
             """).WithFallback(AkkaConfig.Of(settings));
         return ActorSystem.Create(
             NodeSettings.SystemName,
-            ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new Door(settings)));
+            ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new ListenerContext(settings)));
     }
 
     private IActorRef LinkTo(string node, ActorSystem from) =>
@@ -68,11 +68,11 @@ public sealed class DeafConnectionSpec : IAsyncDisposable
         new Commit(new Epoch(1), new Uid(number)));
 
     /// <summary>Sends something over the link, and says whether the other node's answer came within the time.</summary>
-    private async Task<bool> IsAnsweredAsync(IActorRef link, TimeSpan patience)
+    private async Task<bool> IsAnsweredAsync(IActorRef link, TimeSpan timeout)
     {
         var number = ++_asked;
         link.Tell(Message("a", "b", number));
-        using var limit = new CancellationTokenSource(patience);
+        using var limit = new CancellationTokenSource(timeout);
         try
         {
             while (!Message("b", "a", number).Equals(await _answers.Reader.ReadAsync(limit.Token)))
@@ -90,7 +90,7 @@ public sealed class DeafConnectionSpec : IAsyncDisposable
 
     private async Task BreakSecondConnectionAsync()
     {
-        using var connection = await BarePeer.GreetAsync(_nodes.Door("b"), _nodes["a"]);
+        using var connection = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         await connection.SendAsync(AkkaFrames.Associate(_nodes["b"], AddressUidExtension.Uid(_b)));
         Assert.NotNull(await connection.NextAsync());
     }

@@ -55,13 +55,14 @@ public sealed class ShrinkPolicySpec : TestKit
         using (var file = File.Create(folder.Store)) file.SetLength(Large);
         var (writer, kit) = (CreateTestProbe(), CoreKit.Start(2, 3, Journal(View1(1, 2), Batch(1, 1, 3))));
         kit.Receive(1, Beat(1, kit.Now, 3));
-        var maker = new CheckpointMaker(
+        var checkpointer = new Checkpointer(
             kit.Core, folder, new CheckpointSettings(1_000_000, 1_000_000), writer, TestActor,
             Logging.GetLogger(Sys, this), Uid.Zero, 0);
-        maker.Tick(kit.Now);
+        checkpointer.Tick(kit.Now);
         kit.Later(1000);
-        maker.Tick(kit.Now);
-        Assert.Equal(new StoreWriter.Begin(After: null, Shrinks: true), writer.ExpectMsg<StoreWriter.Begin>());
+        checkpointer.Tick(kit.Now);
+        Assert.Equal(
+            new CheckpointWriter.Begin(After: null, Shrinks: true), writer.ExpectMsg<CheckpointWriter.Begin>());
     }
 
     [Theory]

@@ -29,7 +29,7 @@ namespace RecoverKV.Specs.Serialization;
 /// </summary>
 public sealed class ClosedSerializationSpec : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private const string Daemon = "/system/cluster/core/daemon";
     private static int _foreignMade;
     private readonly TemporaryFolder _folder = new();
@@ -67,7 +67,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         await Task.WhenAll(BothUpAsync(one), BothUpAsync(two));
         var removed = RemovedAsync(two, "node1");
         await CoordinatedShutdown.Get(one).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance)
-            .WaitAsync(Patience);
+            .WaitAsync(Timeout);
         await removed;
         while (warnings.Reader.TryRead(out var warning))
             Assert.DoesNotContain("dropped", ((Warning)warning).Message.ToString(), StringComparison.OrdinalIgnoreCase);
@@ -82,13 +82,13 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         var system = Start("node1");
         var target = Resolve(system, "/user/node");
         target.Tell(Knock);
-        var (peer, _) = await BarePeer.WelcomeAsync(listener, _members.Door("node2"));
+        var (peer, _) = await BarePeer.WelcomeAsync(listener, _members.ListenerContext("node2"));
         using var __ = peer;
         await peer.SendAsync(AkkaFrames.Associate(_members["node2"]));
         // What was sent before may be lost: this is sent until it comes.
         var frames = new List<byte[]>();
         var (next, last) = (peer.NextAsync(), PeerCodec.Encode(Last));
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Timeout);
         while (true)
         {
             limit.Token.ThrowIfCancellationRequested();
@@ -161,7 +161,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         Assert.False(_elsewhere.Reader.TryRead(out _));
         // The one that leaves is the one that says so itself, after all that.
         Cluster.Get(insider).Leave(Cluster.Get(insider).SelfAddress);
-        Assert.Equal(_members["node1"].Port, (await leaving.WaitAsync(Patience)).Port);
+        Assert.Equal(_members["node1"].Port, (await leaving.WaitAsync(Timeout)).Port);
         Assert.False(node.WhenTerminated.IsCompleted);
     }
 
@@ -174,7 +174,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         var insider = StartInsider();
         var target = Resolve(insider, "/user/node");
         target.Tell(Knock);
-        var (peer, _) = await BarePeer.WelcomeAsync(listener, _members.Door("node2"));
+        var (peer, _) = await BarePeer.WelcomeAsync(listener, _members.ListenerContext("node2"));
         using var __ = peer;
         await peer.SendAsync(AkkaFrames.Associate(_members["node2"]));
         var complaints = new HashSet<string>();
@@ -182,7 +182,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         var next = peer.NextAsync();
         var wanted = new[] { AkkaFrames.Json, 2, 3, AkkaFrames.Misc, AkkaFrames.SystemMessages }
             .Select(id => $"(serializer {id},");
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Timeout);
         while (!wanted.All(w => complaints.Any(c => c.Contains(w, StringComparison.Ordinal))))
         {
             foreach (var foreign in ForeignMessages()) target.Tell(foreign);
@@ -221,7 +221,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
             stranger.ActorSelection(Target + path).Tell(PoisonPill.Instance);
         }
 
-        var error = Assert.IsType<AssociationErrorEvent>(await failed.Task.WaitAsync(Patience));
+        var error = Assert.IsType<AssociationErrorEvent>(await failed.Task.WaitAsync(Timeout));
         Assert.Equal(_members["node2"].Port, error.RemoteAddress.Port);
         await stranger.Terminate();
         Assert.False(_received.Reader.TryRead(out _));
@@ -250,7 +250,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         var config = ConfigurationFactory.ParseString(more).WithFallback(AkkaConfig.Of(settings));
         var journal = JournalFile.Setups(folder.Journal, settings.Durability);
         var system = ActorSystem.Create(NodeSettings.SystemName, ActorSystemSetup.Create(
-            [BootstrapSetup.Create().WithConfig(config), new Door(settings), .. journal]));
+            [BootstrapSetup.Create().WithConfig(config), new ListenerContext(settings), .. journal]));
         _nodes.Add((system, folder));
         return system;
     }
@@ -282,7 +282,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
     private async Task<IActorRef> ConnectAsync(ActorSystem system)
     {
         var target = Resolve(system, "/user/node");
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Timeout);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         var arrived = _received.Reader.WaitToReadAsync(limit.Token).AsTask();
         while (!arrived.IsCompleted)
@@ -297,7 +297,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
 
     private async Task<object> NextAsync()
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Timeout);
         while (true)
         {
             var message = await _received.Reader.ReadAsync(limit.Token);
@@ -324,7 +324,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
     {
         var seen = new TaskCompletionSource<Address>(TaskCreationOptions.RunContinuationsAsynchronously);
         system.ActorOf(Props.Create(() => new Watch(wanted, seen)));
-        return seen.Task.WaitAsync(Patience);
+        return seen.Task.WaitAsync(Timeout);
     }
 
     /// <summary>One of Akka's own, which know no settings.</summary>

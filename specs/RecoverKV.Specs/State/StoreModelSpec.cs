@@ -11,7 +11,7 @@ namespace RecoverKV.Specs.State;
 public sealed class StoreModelSpec
 {
     private static readonly RequestLimits Limits = new(10_000, 100, 100);
-    private readonly PlainStore _plain = new();
+    private readonly ReferenceStore _plain = new();
     private readonly MemoryCheckpoint _checkpoint = new();
     private readonly List<(WriteRequest Request, WriteAnswer Answer, long OldestRead)> _done = [];
     private KeyValueState _state = new();

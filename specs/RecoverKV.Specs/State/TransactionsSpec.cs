@@ -18,7 +18,7 @@ public sealed class TransactionsSpec
     public void Conditions_and_reads_that_look_at_all_keys_look_at_so_many()
     {
         const int Some = 1000;
-        for (var i = 0; i <= TransactionRun.MostLookedAt / Some; i++)
+        for (var i = 0; i <= TransactionRun.MaxLookedAt / Some; i++)
             _kit.Do([.. Enumerable.Range(0, Some)
                 .Select(k => new WriteOperation(OperationKind.Put, $"{i}/{k}", default))]);
         var all = new Condition(KeyRange.All, ConditionTarget.Version, Comparison.Greater, 0);

@@ -11,7 +11,7 @@ namespace RecoverKV.Specs.State;
 public sealed class WatchModelSpec
 {
     private readonly KeyValueState _state = new();
-    private readonly PlainStore _plain = new();
+    private readonly ReferenceStore _plain = new();
     private readonly List<Watcher> _watchers = [];
     private readonly Client[] _clients = [new(), new(), new()];
     private readonly WatchTable _table;
@@ -42,7 +42,7 @@ public sealed class WatchModelSpec
         public bool IsBegun { get; set; }
 
         /// <summary>What it is to be told of, up to a revision.</summary>
-        public IEnumerable<string> Due(PlainStore plain, long upTo) => plain.Changes
+        public IEnumerable<string> Due(ReferenceStore plain, long upTo) => plain.Changes
             .Where(c => c.Item.ModRevision >= from && c.Item.ModRevision <= upTo && Request.Range.Contains(c.Item.Key)
                 && (c.Item.Version > 0 ? !Request.WithoutPuts : !Request.WithoutDeletes))
             .Select(c => Text.Of(Request.Previous ? c : c with { Previous = null }));

@@ -105,7 +105,7 @@ public sealed class WatchTableSpec
     public void Ranges_that_are_looked_at_for_each_key_are_few()
     {
         var range = KeyRange.Between("a", "c");
-        for (var i = 1; i <= WatchTable.MostRanges; i++) _table.Begin(_ann, new WatchRequest(i, range));
+        for (var i = 1; i <= WatchTable.MaxRanges; i++) _table.Begin(_ann, new WatchRequest(i, range));
         _told.Clear();
         _table.Begin(_bob, new WatchRequest(1, range));
         _table.Begin(_bob, new WatchRequest(2, KeyRange.Prefix("a")));
@@ -272,7 +272,7 @@ public sealed class WatchTableSpec
     [Fact]
     public void One_client_leaves_room_for_others()
     {
-        for (var i = 1; i <= WatchTable.Most * 3 / 4; i++)
+        for (var i = 1; i <= WatchTable.MaxWatches * 3 / 4; i++)
             _table.Begin(_ann, new WatchRequest(i, KeyRange.Only($"{i}")));
         _told.Clear();
         _table.Begin(_ann, new WatchRequest(1_000_000, KeyRange.All));

@@ -22,7 +22,7 @@ public sealed class BackupSpec : IDisposable
         for (var i = 1; i <= 300; i++) _state.Apply(_state.Applied.Next, Write(1, i, Put($"k{i}", new string('v', i))));
         var capture = _state.Capture();
         _totals = capture.Totals;
-        using var file = StoreFile.Open(File);
+        using var file = CheckpointFile.Open(File);
         while (capture.Next(50, 10_000) is { } part) file.Take(_state.Applied, part);
         Backup.Finish(file, Info);
     }
@@ -78,7 +78,7 @@ public sealed class BackupSpec : IDisposable
             using var folder = DataFolder.Open(Path.Combine(Restored, node), new NodeId(node));
             Assert.Equal((cluster, false, 2L), (folder.Cluster, folder.IsNew, folder.DurableFacts));
             var state = new KeyValueState();
-            var head = StoreReader.Load(folder.Store, state)!;
+            var head = CheckpointReader.Load(folder.Store, state)!;
             Assert.Equal(
                 (_state.Digest, _state.Applied, _state.Revision), (state.Digest, state.Applied, state.Revision));
             Assert.Equal((folder.PersistenceId, cluster, 3L), (head.Replica, head.Cluster, head.Base.ReplayFrom));
@@ -106,7 +106,7 @@ public sealed class BackupSpec : IDisposable
         foreach (var node in new[] { "a", "b", "c" })
         {
             using var folder = DataFolder.Open(Path.Combine(Restored, node), new NodeId(node));
-            Assert.Equal(_state.Applied, StoreReader.Load(folder.Store, new KeyValueState())!.Base.Applied);
+            Assert.Equal(_state.Applied, CheckpointReader.Load(folder.Store, new KeyValueState())!.Base.Applied);
         }
     }
 
@@ -124,10 +124,10 @@ public sealed class BackupSpec : IDisposable
     [Fact]
     public void A_node_s_checkpoint_is_no_backup()
     {
-        using (var file = StoreFile.Open(File))
+        using (var file = CheckpointFile.Open(File))
         {
             file.Begin(all: false);
-            file.Finish(new StoreHead(
+            file.Finish(new CheckpointHead(
                 "replica-n1", Cluster, _totals, LogBase.None with { Applied = _state.Applied }));
         }
 
@@ -167,7 +167,7 @@ public sealed class BackupSpec : IDisposable
     public void More_or_fewer_bytes_at_its_end_are_found()
     {
         var good = System.IO.File.ReadAllBytes(File);
-        foreach (var length in new[] { 1, 15, 16, 17, StoreFile.PageBytes })
+        foreach (var length in new[] { 1, 15, 16, 17, CheckpointFile.PageBytes })
         {
             System.IO.File.WriteAllBytes(File, good[..^length]);
             Refused("damaged");
@@ -179,10 +179,10 @@ public sealed class BackupSpec : IDisposable
     [Fact]
     public void One_of_a_build_before_seals_is_taken()
     {
-        using (var file = StoreFile.Open(File))
+        using (var file = CheckpointFile.Open(File))
         {
             file.Begin(all: false);
-            file.Finish(new StoreHead(
+            file.Finish(new CheckpointHead(
                 "backup", Cluster, _totals, LogBase.None with
                 {
                     Applied = _state.Applied,
@@ -210,7 +210,7 @@ public sealed class BackupSpec : IDisposable
     {
         System.IO.File.Delete(File);
         var capture = new KeyValueState().Capture();
-        using (var file = StoreFile.Open(File))
+        using (var file = CheckpointFile.Open(File))
         {
             file.Take(U(3), new StatePart());
             Assert.Throws<BadBackupException>(() => Backup.Finish(file, Info with { At = U(3) }));

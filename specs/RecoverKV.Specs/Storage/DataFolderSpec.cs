@@ -18,7 +18,7 @@ public sealed class DataFolderSpec : IDisposable
     public void R11_a_checkpoint_alone_is_not_begun_anew()
     {
         using var folder = new TemporaryFolder();
-        File.WriteAllText(Path.Combine(folder.Path, StoreFile.Name), "x");
+        File.WriteAllText(Path.Combine(folder.Path, CheckpointFile.Name), "x");
         var refused = Assert.Throws<NodeFailedException>(() => DataFolder.Open(folder.Path, new NodeId("n1")));
         Assert.Contains("exists, but", refused.Message, StringComparison.Ordinal);
     }
@@ -80,7 +80,7 @@ public sealed class DataFolderSpec : IDisposable
 
     [LinuxTheory]
     [InlineData(JournalFile.Name)]
-    [InlineData(StoreFile.Name)]
+    [InlineData(CheckpointFile.Name)]
     public void A_file_that_is_a_link_is_refused(string name)
     {
         using (DataFolder.Open(_folder.Path, Node))
@@ -96,7 +96,7 @@ public sealed class DataFolderSpec : IDisposable
 
     [Theory]
     [InlineData(JournalFile.Name)]
-    [InlineData(StoreFile.Name)]
+    [InlineData(CheckpointFile.Name)]
     [InlineData(DataFolder.IdentityName)]
     public void A_folder_in_the_place_of_a_file_is_refused_and_nothing_is_moved(string name)
     {

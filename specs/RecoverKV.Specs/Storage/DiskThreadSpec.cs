@@ -8,7 +8,7 @@ namespace RecoverKV.Specs.Storage;
 public sealed class DiskThreadSpec
 {
     private const string Dispatcher = "disk-thread-of-a-spec";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private sealed class Threads : ReceiveActor
     {
@@ -27,13 +27,13 @@ public sealed class DiskThreadSpec
         var actors = Enumerable.Range(0, 3).Select(
             _ => system.ActorOf(Props.Create(() => new Threads()).WithDispatcher(Dispatcher))).ToArray();
         var asked = Enumerable.Range(0, 300).Select(
-            i => actors[i % actors.Length].Ask<(int Number, Thread Thread)>(i, Patience));
+            i => actors[i % actors.Length].Ask<(int Number, Thread Thread)>(i, Timeout));
         var answers = await Task.WhenAll(asked);
 
         Assert.Equal(Enumerable.Range(0, 300), answers.Select(a => a.Number));
         var thread = Assert.Single(answers.Select(a => a.Thread).Distinct());
         Assert.Equal(Dispatcher, thread.Name);
         await system.Terminate();
-        Assert.True(thread.Join(Patience));
+        Assert.True(thread.Join(Timeout));
     }
 }

@@ -18,7 +18,7 @@ namespace RecoverKV.Specs.Storage;
 /// does.</summary>
 internal sealed class JournalHarness : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly NodeId Node = new("node1");
     private readonly ActorSystem _system;
     private readonly IActorRef _writer;
@@ -37,7 +37,7 @@ internal sealed class JournalHarness : IAsyncDisposable
                 .WithFallback(config);
         _system = ActorSystem.Create(NodeSettings.SystemName, ActorSystemSetup.Create(
             [
-                BootstrapSetup.Create().WithConfig(config), new Door(settings),
+                BootstrapSetup.Create().WithConfig(config), new ListenerContext(settings),
                 .. JournalFile.Setups(Folder.Journal, durability, pragmas)
             ]));
         _writer = _system.ActorOf(Props.Create(() => new Writer(this)));
@@ -46,13 +46,13 @@ internal sealed class JournalHarness : IAsyncDisposable
     public DataFolder Folder { get; }
 
     /// <summary>What was replayed; fails with what the recovery failed with.</summary>
-    public Task<IReadOnlyList<Fact>> Recovered => _recovered.Task.WaitAsync(Patience);
+    public Task<IReadOnlyList<Fact>> Recovered => _recovered.Task.WaitAsync(Timeout);
 
     /// <summary>Ends with the cause when a fact could not be written.</summary>
-    public Task<Exception> PersistFailure => _persistFailure.Task.WaitAsync(Patience);
+    public Task<Exception> PersistFailure => _persistFailure.Task.WaitAsync(Timeout);
 
     /// <summary>The next word of the journal about whether it waits for the disk.</summary>
-    public Task<string?> NextTroubleAsync() => _troubles.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    public Task<string?> NextTroubleAsync() => _troubles.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
 
     /// <param name="path">The data folder.</param>
     /// <param name="durability">What a commit waits for.</param>
@@ -107,14 +107,14 @@ internal sealed class JournalHarness : IAsyncDisposable
 
     /// <summary>Persists the facts, all in flight at once; ends when all are durable.</summary>
     public Task PersistAsync(params Fact[] facts) =>
-        Task.WhenAll(facts.Select(fact => _writer.Ask<Done>(fact, Patience)));
+        Task.WhenAll(facts.Select(fact => _writer.Ask<Done>(fact, Timeout)));
 
     /// <summary>R10: lets the journal forget the facts below a number, as behind a checkpoint.</summary>
     public void Forget(long before) => Persistence.Instance.Apply(_system).JournalFor("")
         .Tell(new ReplicaJournal.Forget(Folder.PersistenceId, before, 0, long.MaxValue));
 
     /// <summary>Has the plugin delete the facts up to this number, which no replica does.</summary>
-    public Task DeleteAsync(long last) => _writer.Ask<DeleteMessagesSuccess>(new Deletion(last), Patience);
+    public Task DeleteAsync(long last) => _writer.Ask<DeleteMessagesSuccess>(new Deletion(last), Timeout);
 
     public async ValueTask DisposeAsync()
     {

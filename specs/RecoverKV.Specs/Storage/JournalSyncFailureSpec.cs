@@ -134,7 +134,7 @@ public sealed class JournalSyncFailureSpec : IDisposable
     public void Every_kind_of_connection_asks_macOS_to_flush_the_cache_of_the_drive()
     {
         using var reader = JournalFile.Connect(Database, pooling: false);
-        using var store = StoreReader.Connect(_folder.File(StoreFile.Name), SqliteOpenMode.ReadWriteCreate);
+        using var store = CheckpointReader.Connect(_folder.File(CheckpointFile.Name), SqliteOpenMode.ReadWriteCreate);
         foreach (var connection in new[] { _writer, reader, store })
         {
             Assert.Equal(1L, JournalFile.Scalar(connection, "PRAGMA fullfsync"));

@@ -18,7 +18,8 @@ public sealed class KeyBlocksSpec : IDisposable
     {
         _connection.Open();
         JournalFile.Execute(
-            _connection, $"{StoreSchema.Blocks}{StoreSchema.Views} PRAGMA user_version = {StoreFile.Format};");
+            _connection,
+            $"{CheckpointSchema.Blocks}{CheckpointSchema.Views} PRAGMA user_version = {CheckpointFile.Format};");
         _blocks = new KeyBlocks(_connection);
     }
 
@@ -58,10 +59,10 @@ public sealed class KeyBlocksSpec : IDisposable
 
     private void HasWhatIsExpected()
     {
-        Assert.Equal(_expected.Values.Select(Shown), StoreRows.Keys(_connection, null).Select(Shown));
+        Assert.Equal(_expected.Values.Select(Shown), CheckpointRows.Keys(_connection, null).Select(Shown));
         Assert.Equal(
             _expected.Count == 0 ? null : _expected.Last().Key,
-            StoreRows.LastKey(_connection) is { } last ? Encoding.ASCII.GetString(last) : null);
+            CheckpointRows.LastKey(_connection) is { } last ? Encoding.ASCII.GetString(last) : null);
     }
 
     private List<(string Start, int Bytes, int Keys)> Rows()
@@ -112,11 +113,12 @@ public sealed class KeyBlocksSpec : IDisposable
             Assert.All(Rows().Take(1), r => Assert.Equal("", r.Start));
             Assert.All(Rows().Skip(1), r => Assert.NotEqual(0, r.Keys));
             Assert.All(Rows(), r => Assert.True(
-                r.Keys <= 1 || r.Bytes + r.Start.Length < StoreFile.PageBytes, $"{r.Keys} keys have {r.Bytes} bytes"));
+                r.Keys <= 1 || r.Bytes + r.Start.Length < CheckpointFile.PageBytes,
+                $"{r.Keys} keys have {r.Bytes} bytes"));
             var after = Key();
             Assert.Equal(
                 _expected.Where(p => string.CompareOrdinal(p.Key, after) > 0).Select(p => Shown(p.Value)),
-                StoreRows.Keys(_connection, Encoding.ASCII.GetBytes(after)).Select(Shown));
+                CheckpointRows.Keys(_connection, Encoding.ASCII.GetBytes(after)).Select(Shown));
         }
 
         Delete([.. _expected.Keys]);
@@ -142,7 +144,7 @@ public sealed class KeyBlocksSpec : IDisposable
     [Fact]
     public void Keys_of_any_length_are_kept()
     {
-        foreach (var length in Enumerable.Range(StoreFile.PageBytes - 200, 300).Append(65_536))
+        foreach (var length in Enumerable.Range(CheckpointFile.PageBytes - 200, 300).Append(65_536))
             Put([new string('k', length), $"k{length}"], () => 10);
         HasWhatIsExpected();
         Delete([.. _expected.Keys.Where(k => k.Length % 2 == 0)]);
@@ -158,7 +160,7 @@ public sealed class KeyBlocksSpec : IDisposable
         {
             var rows = Rows();
             var bytes = rows.Sum(r => (long)r.Bytes);
-            Assert.True(bytes > share * StoreFile.PageBytes * rows.Count, $"{rows.Count} rows have {bytes} bytes");
+            Assert.True(bytes > share * CheckpointFile.PageBytes * rows.Count, $"{rows.Count} rows have {bytes} bytes");
         }
 
         for (var i = 0; i < 40; i++) Put(Enumerable.Range(500 * i, 500).Select(k => $"{k:D9}"), () => 100);

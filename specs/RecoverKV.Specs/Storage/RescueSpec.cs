@@ -56,10 +56,10 @@ public sealed class RescueSpec : IDisposable
         var core = new ReplicaCore(new ProtocolOptions { Self = member, Nodes = [member.Node], Run = 1, Seed = 0 });
         foreach (var fact in facts) core.Replay(fact);
         var made = core.BeginCheckpoint()!;
-        using var file = StoreFile.Open(path);
+        using var file = CheckpointFile.Open(path);
         file.Begin(all: true);
         while (made.State.Next(100, 10_000) is { } part) file.Write(part);
-        file.Finish(new StoreHead(DataFolder.PersistenceIdOf(member), Store, made.State.Totals, made.Base));
+        file.Finish(new CheckpointHead(DataFolder.PersistenceIdOf(member), Store, made.State.Totals, made.Base));
     }
 
     private Rescued Rescued(params string[] folders)
@@ -103,7 +103,7 @@ public sealed class RescueSpec : IDisposable
             using var folder = DataFolder.Open(Path.Combine(Out, node), new NodeId(node));
             Assert.NotEqual(Store, folder.Cluster);
             var state = new KeyValueState();
-            var head = StoreReader.Load(folder.Store, state)!;
+            var head = CheckpointReader.Load(folder.Store, state)!;
             Assert.Equal((expected.Digest, expected.Applied), (state.Digest, state.Applied));
             Assert.Equal(4 * 1024 * 1024, head.Base.View.FrameSize);
         }
@@ -160,7 +160,7 @@ public sealed class RescueSpec : IDisposable
     public void What_one_that_was_ended_has_left_is_not_gone_on_with()
     {
         var left = Directory.CreateDirectory(Path.Combine(Out, "rescue.partial")).FullName;
-        using (var file = StoreFile.Open(Path.Combine(left, "rescued.rkv"))) file.Take(U(7), new StatePart());
+        using (var file = CheckpointFile.Open(Path.Combine(left, "rescued.rkv"))) file.Take(U(7), new StatePart());
         Rescued(Folder(1, [Accepted(First), Entries(1, 1, 20)]));
         Has(20);
     }
@@ -284,11 +284,11 @@ public sealed class RescueSpec : IDisposable
     public void A_checkpoint_is_not_needed_where_the_journal_has_everything(bool isThere)
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20)], checkpointOf: 3);
-        var store = Path.Combine(one, StoreFile.Name);
+        var store = Path.Combine(one, CheckpointFile.Name);
         if (isThere) Noise(store, 8192, 4096);
         else File.Delete(store);
         Rescued(one);
-        if (isThere) Says($"{StoreFile.Name} cannot be used: ");
+        if (isThere) Says($"{CheckpointFile.Name} cannot be used: ");
         Has(40);
     }
 
@@ -297,7 +297,7 @@ public sealed class RescueSpec : IDisposable
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20), last], checkpointOf: 3);
         Execute(JournalOf(one), "DELETE FROM journal WHERE sequence_number < 2");
-        Execute(Path.Combine(one, StoreFile.Name), damage);
+        Execute(Path.Combine(one, CheckpointFile.Name), damage);
         return one;
     }
 
@@ -308,7 +308,7 @@ public sealed class RescueSpec : IDisposable
     public void A_checkpoint_whose_history_alone_is_damaged_counts_without_it(string damage)
     {
         var rescued = Rescued(WithDamagedHistory(Entries(1, 41, 50, 40), damage));
-        Says($"the key history in {StoreFile.Name} is unusable and is discarded: ");
+        Says($"the key history in {CheckpointFile.Name} is unusable and is discarded: ");
         Assert.Equal(rescued.Backup.Totals.Revision, rescued.Backup.Totals.Compacted);
         Has(50);
     }
@@ -346,7 +346,7 @@ public sealed class RescueSpec : IDisposable
     public void A_journal_that_has_everything_keeps_the_history_that_is_damaged_in_the_checkpoint()
     {
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20), Entries(1, 21, 40, 20)], checkpointOf: 3);
-        Execute(Path.Combine(one, StoreFile.Name), "DELETE FROM history");
+        Execute(Path.Combine(one, CheckpointFile.Name), "DELETE FROM history");
         Assert.Equal(0, Rescued(one).Backup.Totals.Compacted);
         Has(40);
     }

@@ -12,7 +12,7 @@ using static RecoverKV.Specs.Protocol.Given;
 namespace RecoverKV.Specs.Storage;
 
 /// <summary>An operation fails if any one of its syncs fails, even if all later syncs succeed.</summary>
-public sealed class SyncFailureSpec : StoreFileFixture
+public sealed class SyncFailureSpec : CheckpointFileFixture
 {
     private const int Interrupted = 4, NoSpace = 28;
 
@@ -23,7 +23,7 @@ public sealed class SyncFailureSpec : StoreFileFixture
         var path = Path.Combine(directory, "backup.rkv");
         State.ForgetCapture();
         var capture = State.Capture();
-        using var file = StoreFile.Open(path);
+        using var file = CheckpointFile.Open(path);
         while (capture.Next(50, 10_000) is { } part) file.Take(State.Applied, part);
         Backup.Finish(file, new BackupInfo(Guid.NewGuid(), State.Applied, capture.Totals, 8 << 20));
         return path;
@@ -98,7 +98,7 @@ public sealed class SyncFailureSpec : StoreFileFixture
     public void A_checkpoint() => FailsWithEachSync(directory =>
     {
         State.ForgetCapture();
-        using var file = StoreFile.Open(Path.Combine(directory, StoreFile.Name));
+        using var file = CheckpointFile.Open(Path.Combine(directory, CheckpointFile.Name));
         Save(file);
     });
 
@@ -126,10 +126,10 @@ public sealed class SyncFailureSpec : StoreFileFixture
     [LinuxFact]
     public void A_start_does_not_trust_a_checkpoint_whose_log_cannot_be_synced()
     {
-        using var file = StoreFile.Open(Store);
+        using var file = CheckpointFile.Open(Store);
         using var failing = new FailingSyncs((_, path) => path == Store + "-wal");
         Assert.Throws<SyncFailedException>(() => Save(file));
-        Assert.Throws<SyncFailedException>(() => StoreReader.Load(Store, new KeyValueState(), leavesLog: true));
+        Assert.Throws<SyncFailedException>(() => CheckpointReader.Load(Store, new KeyValueState(), leavesLog: true));
     }
 
     [LinuxFact]

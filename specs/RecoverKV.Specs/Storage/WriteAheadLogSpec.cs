@@ -17,7 +17,7 @@ public sealed class WriteAheadLogSpec : IDisposable
         JournalFile.ConnectForWriting(_folder.File("file.db"), Durability.Os, "PRAGMA journal_mode = WAL");
 
     [Theory]
-    [InlineData(long.MaxValue, WriteAheadLog.Most)]
+    [InlineData(long.MaxValue, WriteAheadLog.MaxBytes)]
     [InlineData(2 * WriteAheadLog.Interval, 2 * WriteAheadLog.Interval)]
     [InlineData(WriteAheadLog.Interval / 2, WriteAheadLog.Interval / 2)]
     public void Writes_wait_for_a_move_that_takes_so_long_that_the_log_has_grown_to_its_most(long room, long most)

@@ -39,7 +39,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         await StartAsync();
         using var client = new OriginalClient(_port);
         Assert.Equal(Answer.Ok(0), await client.InitAsync("s:1"));
-        using var strangers = new Strangers(_port);
+        using var strangers = new ConnectionFlood(_port);
         var halves = new List<HalfRequest>();
         for (var i = 1; i <= 2; i++)
         {
@@ -64,7 +64,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         using var client = new OriginalClient(_port);
         Assert.Equal(Answer.Ok(0), await client.InitAsync("s:1"));
         await client.SetAsync("a", new string('v', Large));
-        using var strangers = new Strangers(_port);
+        using var strangers = new ConnectionFlood(_port);
         var answers = new List<HttpResponseMessage>();
         for (var i = 0; i < 2; i++)
         {
@@ -142,7 +142,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
     }
 
     /// <summary>Who speaks HTTP/2 by himself.</summary>
-    private sealed class Strangers(int port) : IDisposable
+    private sealed class ConnectionFlood(int port) : IDisposable
     {
         private readonly HttpClient _http = new(new SocketsHttpHandler { EnableMultipleHttp2Connections = true });
 

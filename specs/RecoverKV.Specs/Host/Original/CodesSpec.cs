@@ -181,7 +181,7 @@ public sealed class CodesSpec : IAsyncLifetime
     [Fact]
     public async Task Without_an_answer_a_call_ends_by_its_deadline()
     {
-        using var client = new OriginalClient(await StartAsync()) { Patience = TimeSpan.FromSeconds(0.5) };
+        using var client = new OriginalClient(await StartAsync()) { Timeout = TimeSpan.FromSeconds(0.5) };
         while (await client.InitAsync("s:1") is { Status: StatusCode.DeadlineExceeded }) await client.FreeAsync();
         _cluster.Intercept = (_, _, _) => true;
         Assert.Equal(StatusCode.DeadlineExceeded, (await client.GetAsync("a")).Status);

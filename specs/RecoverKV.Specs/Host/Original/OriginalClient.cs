@@ -47,7 +47,7 @@ internal sealed class OriginalClient : IDisposable
     public string Id { get; }
 
     /// <summary>Calls end by then.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(60);
 
     public ChannelBase Channel => _channel;
 
@@ -76,7 +76,7 @@ internal sealed class OriginalClient : IDisposable
     {
         // As a stream of answers, which shows the message even where an error status follows it.
         using var call = _channel.CreateCallInvoker().AsyncServerStreamingCall(
-            method, null, new CallOptions(deadline: DateTime.UtcNow + Patience), request);
+            method, null, new CallOptions(deadline: DateTime.UtcNow + Timeout), request);
         var response = new Response();
         try
         {

@@ -179,7 +179,7 @@ public sealed class UpGrpcSpec : IAsyncLifetime
         {
             var answer = await client.InitAsync(Servers);
             if (answer != Answer.Ok(-1)) return answer;
-            _up.Patience.ThrowIfCancellationRequested();
+            _up.Timeout.ThrowIfCancellationRequested();
         }
     }
 
@@ -196,8 +196,8 @@ public sealed class UpGrpcSpec : IAsyncLifetime
         try
         {
             using var process = Process.GetProcessById(pid);
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-            await process.WaitForExitAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+            await process.WaitForExitAsync(timeout.Token);
         }
         catch (ArgumentException)
         {

@@ -1,0 +1,141 @@
+using System.Net.Sockets;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Actors.Network;
+
+/// <summary>Who has greeted, and over what.</summary>
+/// <param name="HandshakeRequest">What it has said, and proven.</param>
+/// <param name="Stream">What is said over the connection from now on.</param>
+internal sealed record AcceptedConnection(HandshakeRequest HandshakeRequest, Stream Stream);
+
+/// <summary>Hears what a connection is for that was accepted, and whether whoever made it may say so.
+/// Thread-safe.</summary>
+/// <param name="context">Of the node.</param>
+/// <param name="descriptors">Of the process.</param>
+/// <param name="clients">Of the node.</param>
+/// <param name="ofStrangers">Told of those that are refused,</param>
+/// <param name="ofPeers">and of members that are.</param>
+internal sealed class ConnectionAcceptor(
+    ListenerContext context, FileDescriptorBudget descriptors, ClientListener clients, RateLimitedLog ofStrangers,
+    RateLimitedLog ofPeers)
+{
+    /// <summary>What the other side says first, once it has proven it; null if it is refused.</summary>
+    internal async Task<AcceptedConnection?> GreetAsync(Socket socket, FrameReader incoming, CancellationToken limit)
+    {
+        // Whoever comes next is not to wait for the work of a handshake.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        Secured? secured = null;
+        AcceptedConnection? accepted = null;
+        try
+        {
+            if (await SpeaksTlsAsync(socket, limit).ConfigureAwait(false))
+            {
+                secured = await SecureAsync(socket, stream, limit).ConfigureAwait(false);
+                if (secured is null) return null;
+                stream = secured.Stream;
+            }
+
+            if (await ReceiveAsync(socket, stream, incoming, limit).ConfigureAwait(false) is not { } request)
+                return null;
+            var refusal = await DecideAsync(socket, stream, incoming, request, secured, limit).ConfigureAwait(false);
+            if (refusal is null) return accepted = new AcceptedConnection(request, stream);
+            if (refusal.Length > 0) await RefuseAsync(socket, stream, request, refusal, limit).ConfigureAwait(false);
+            return null;
+        }
+        finally
+        {
+            secured?.Certificate?.Dispose();
+            if (accepted is null)
+            {
+                await stream.DisposeAsync().ConfigureAwait(false);
+                incoming.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Says that connections are closed as there are too many.</summary>
+    internal void ComplainOfCrowd() => ofStrangers.Add(
+        $"Too many connections; closing new ones. This process is limited to {descriptors.Limit} open files "
+        + $"(ulimit -n), some of which are reserved for peers and data files, and to {descriptors.Silent} pending "
+        + "handshakes");
+
+    /// <summary>Whether TLS begins: none of our first frames has a length that begins as its records do.</summary>
+    private static async Task<bool> SpeaksTlsAsync(Socket socket, CancellationToken limit)
+    {
+        const byte handshake = 0x16;
+        var first = new byte[1];
+        var length = await socket.ReceiveAsync(first, SocketFlags.Peek, limit).ConfigureAwait(false);
+        return length == 1 && first[0] == handshake;
+    }
+
+    private async Task<Secured?> SecureAsync(Socket socket, Stream stream, CancellationToken limit)
+    {
+        var why = "it uses TLS, but TLS is off on this node (recoverkv.tls.mode)";
+        try
+        {
+            if (context.Tls is { } tls) return await tls.Current.AcceptAsync(stream, limit).ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            why = e.Message;
+        }
+
+        ofStrangers.Add($"Closed the connection from {socket.RemoteEndPoint}: {why}");
+        return null;
+    }
+
+    private async Task<HandshakeRequest?> ReceiveAsync(
+        Socket socket, Stream stream, FrameReader incoming, CancellationToken limit)
+    {
+        if (await Handshake.ReceiveAsync(stream, incoming, limit).ConfigureAwait(false) is not { } frame) return null;
+        var request = HandshakeRequest.Decode(frame);
+        if (request is null)
+            ofStrangers.Add(
+                $"Closed the connection from {socket.RemoteEndPoint}: it did not send a RecoverKV handshake");
+        return request;
+    }
+
+    /// <summary>Why it is refused; null if it is not. An empty text: it has gone.</summary>
+    private async Task<string?> DecideAsync(
+        Socket socket, Stream stream, FrameReader incoming, HandshakeRequest request, Secured? secured,
+        CancellationToken limit)
+    {
+        if (request.Oldest > HandshakeRequest.Version || request.Newest < HandshakeRequest.Version)
+            return $"incompatible protocol versions: the connecting side supports {request.Oldest} to "
+                + $"{request.Newest}, this node supports {HandshakeRequest.Version}";
+        if (ObjectionTo(request, secured) is { } objection) return objection;
+        if (!descriptors.MayKeep(socket, isPeer: request.Role != Role.Client)
+            && (request.Role != Role.Client || !clients.MakePlace()))
+        {
+            ComplainOfCrowd();
+            return "this node has too many connections";
+        }
+
+        if (request.Role != Role.Client)
+            return await NodeHandshake.AcceptAsync(stream, incoming, context, request, limit).ConfigureAwait(false);
+        await Handshake.SendAsync(stream, new HandshakeResponse(HandshakeRequest.Version).Encode(), limit)
+            .ConfigureAwait(false);
+        return null;
+    }
+
+    private string? ObjectionTo(HandshakeRequest request, Secured? secured) =>
+        context.Tls is not { } tls ? null
+        : secured is null ? "this node requires TLS (recoverkv.tls); on the command line, pass --cacert"
+        : request.Role == Role.Client ? tls.ClientObjection(secured)
+        : !Member.IsNodeId(request.From) ? "invalid peer handshake"
+        : NodeCredentials.Objection(secured, request.From);
+
+    private async Task RefuseAsync(
+        Socket socket, Stream stream, HandshakeRequest request, string why, CancellationToken limit)
+    {
+        var isPeer = request.Role != Role.Client && context.Find(request.From) is not null;
+        var who = isPeer ? $"'{request.From}'" : request.Role == Role.Client ? "a client" : "an unknown node";
+        var line = $"Rejected {who} at {socket.RemoteEndPoint}: {why}";
+        if (isPeer) context.Refused(line);
+        (isPeer ? ofPeers : ofStrangers).Add(line);
+        await Handshake.SendAsync(stream, new HandshakeResponse(0, why).Encode(), limit).ConfigureAwait(false);
+    }
+}

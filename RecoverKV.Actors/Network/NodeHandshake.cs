@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Actors.Network;
+
+/// <summary>
+/// How two nodes meet: each proves to the other that it knows the cluster's secret, without telling it; and by its
+/// certificate that it is the node that it says, where there is TLS, which needs no secret. Who a node says it is holds
+/// for the connection, and so does whom it means. Whether it belongs to this store is the protocol's to say (R12):
+/// there it is named on both sides.
+/// </summary>
+internal static class NodeHandshake
+{
+    private const int NonceBytes = 16;
+    private const string WrongSecret =
+        "the cluster secret does not match; recoverkv.secret must be the same on all nodes";
+
+    /// <summary>The side that has made the connection.</summary>
+    /// <param name="stream">What is said over it.</param>
+    /// <param name="incoming">What has come.</param>
+    /// <param name="context">Of this node.</param>
+    /// <param name="to">Who is meant.</param>
+    /// <param name="role">What the connection is for.</param>
+    /// <param name="port">Of a lane: whose.</param>
+    /// <param name="objection">Why the other side is not taken, by its certificate; null if it is.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="IOException">Refused, here or there.</exception>
+    internal static async Task ConnectAsync(
+        Stream stream, FrameReader incoming, ListenerContext context, Member to, Role role, int port, string? objection,
+        CancellationToken cancellation)
+    {
+        var request = new HandshakeRequest(
+            role, From: context.Self, To: to.Node.Name, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Port: port);
+        await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
+        var response = await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
+        if (!CryptographicOperations.FixedTimeEquals(
+            response.Proof.Span, context.Proof(accepts: true, request, response.Nonce)))
+            objection ??= WrongSecret;
+        if (objection is not null)
+        {
+            // So that it is named there, too; but nothing that is made of the secret goes to who has not proven to know
+            // it.
+            await Handshake.SendAsync(stream, new HandshakeResponse(0, objection).Encode(), cancellation)
+                .ConfigureAwait(false);
+            throw new IOException($"rejected {to}: {objection}");
+        }
+
+        var proof = new HandshakeResponse(
+            HandshakeRequest.Version, Proof: context.Proof(accepts: false, request, response.Nonce));
+        await Handshake.SendAsync(stream, proof.Encode(), cancellation).ConfigureAwait(false);
+        await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The side that was connected to.</summary>
+    /// <returns>Why the other side is refused; null if it is not. An empty text: it has gone.</returns>
+    internal static async Task<string?> AcceptAsync(
+        Stream stream, FrameReader incoming, ListenerContext context, HandshakeRequest request,
+        CancellationToken cancellation)
+    {
+        if (context.Secret.Length == 0 && context.Tls is null)
+            return "this node accepts no peers because recoverkv.secret is not set";
+        if (request.Nonce.Length != NonceBytes || !Member.IsNodeId(request.From)) return "invalid peer handshake";
+        // Who stands in another's place would pass the proof on, as that other's.
+        if (request.To != context.Self)
+            return $"the connection was meant for another node but reached {context.Self}; check the addresses in "
+                + "recoverkv.members on both nodes";
+        var nonce = RandomNumberGenerator.GetBytes(NonceBytes);
+        var response = new HandshakeResponse(
+            HandshakeRequest.Version, Nonce: nonce, Proof: context.Proof(accepts: true, request, nonce));
+        await Handshake.SendAsync(stream, response.Encode(), cancellation).ConfigureAwait(false);
+        if (await Handshake.ReceiveAsync(stream, incoming, cancellation).ConfigureAwait(false) is not { } frame)
+            return "";
+        var answer = HandshakeResponse.Decode(frame);
+        if (answer is { Version: 0, Refusal.Length: > 0 }) return $"it rejected this node: {answer.Refusal}";
+        if (answer is null
+            || !CryptographicOperations.FixedTimeEquals(
+                answer.Proof.Span, context.Proof(accepts: false, request, nonce)))
+        {
+            return WrongSecret;
+        }
+
+        await Handshake.SendAsync(stream, new HandshakeResponse(HandshakeRequest.Version).Encode(), cancellation)
+            .ConfigureAwait(false);
+        return null;
+    }
+
+    private static async Task<HandshakeResponse> ReceiveAsync(
+        Stream stream, FrameReader incoming, Member from, CancellationToken cancellation)
+    {
+        var frame = await Handshake.ReceiveAsync(stream, incoming, cancellation).ConfigureAwait(false)
+            ?? throw new IOException($"{from} closed the connection during the handshake");
+        var response = HandshakeResponse.Decode(frame)
+            ?? throw new IOException($"{from} sent an invalid handshake response");
+        return response.Version == HandshakeRequest.Version ? response : throw new IOException(string.Create(
+            CultureInfo.InvariantCulture, $"{from} rejected this node: {response.Refusal}"));
+    }
+}

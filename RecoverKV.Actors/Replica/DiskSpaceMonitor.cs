@@ -1,0 +1,72 @@
+using Akka.Actor;
+using Akka.Event;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage;
+
+namespace RecoverKV.Actors.Replica;
+
+/// <summary>Looks now and then, on another thread, whether the disk has room and still the files of the replica, and
+/// tells that. Used by its actor only.</summary>
+internal sealed class DiskSpaceMonitor(
+    ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, IActorRef self,
+    ILoggingAdapter log)
+{
+    /// <summary>How often it should look.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private bool _isLooking;
+    private string? _full;
+    private string? _failure;
+
+    /// <summary>It is time to look.</summary>
+    public sealed class Look
+    {
+        /// <summary>The only one.</summary>
+        public static readonly Look Instance = new();
+    }
+
+    /// <summary>What was seen.</summary>
+    public sealed record Seen(
+        string? Full, string? Deleted = null, Exception? Failure = null, long MaxBytes = long.MaxValue,
+        bool LacksCheckpoint = false);
+
+    /// <summary>Begins to look; <see cref="Seen"/> follows. A disk that hangs is looked at once.</summary>
+    public void Begin()
+    {
+        if (_isLooking) return;
+        _isLooking = true;
+        var (bytes, hasCheckpoint) = (core.State.FileBytes, core.CheckpointUid > Uid.Zero);
+        OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file
+                ? new Seen(null, file)
+                : new Seen(
+                    room.Look(bytes), MaxBytes: room.MaxBytes,
+                    LacksCheckpoint: hasCheckpoint && DataFolder.IsDeleted(folder.Store))) ?? new Seen(null))
+            .PipeTo(self, failure: e => new Seen(null, Failure: e));
+    }
+
+    /// <summary>It has looked.</summary>
+    public void End(TimeSpan now, Seen seen)
+    {
+        _isLooking = false;
+        if (seen.Deleted is { } file)
+        {
+            core.DiskLost(
+                now,
+                $"{file} was deleted or replaced while the node was running; all keys are still in memory (save them "
+                + $"with `recoverkv dump --stale --node {core.Options.Self.Node}`)");
+            return;
+        }
+
+        if (seen.Failure?.Message is var failure && failure != _failure && failure is not null)
+            log.Warning("Cannot determine the free disk space: {0}", failure.ReplaceLineEndings(" "));
+        _failure = failure;
+        if (failure is not null) return;
+        if (seen.LacksCheckpoint)
+            checkpoints.IsDamaged(new FileNotFoundException($"{folder.Store} was deleted while the node was running"));
+        if (seen.Full is { } full && _full is null)
+            log.Warning("The disk is full; writes that add data are rejected: {0}", full);
+        if (seen.Full is null && _full is not null) log.Warning("Disk space is available again");
+        _full = seen.Full;
+        core.DiskRoom(now, seen.Full, seen.MaxBytes);
+    }
+}

@@ -1,0 +1,41 @@
+namespace RecoverKV.Actors.State;
+
+/// <summary>
+/// R10: copies of records as they were when a capture began, by their slots. It grows page by page. Not thread-safe.
+/// </summary>
+internal sealed class CopyOnWriteRecords
+{
+    private const int PageSize = 256;
+    private readonly SlotSet _slots = new();
+    private readonly List<RecordAddress[]?> _pages = [];
+    private readonly RecordMemory _records;
+
+    /// <summary>None.</summary>
+    public CopyOnWriteRecords() => _records = new RecordMemory((slot, address) => At(slot) = address);
+
+    /// <summary>What the records take.</summary>
+    public long Bytes => _records.LiveBytes;
+
+    /// <summary>Whether it has that of a slot.</summary>
+    public bool Has(int slot) => _slots.Contains(slot);
+
+    /// <summary>Copies the record of a slot.</summary>
+    public void Add(int slot, in KeyRecord record)
+    {
+        while (_pages.Count <= slot / PageSize) _pages.Add(null);
+        At(slot) = _records.Add(slot, record.Key.Span, record.Value.Span, record.Fields);
+        _slots.Add(slot);
+    }
+
+    /// <summary>Takes out that of a slot, which it must have. Its bytes never change.</summary>
+    public KeyRecord Take(int slot)
+    {
+        var record = _records.Record(At(slot));
+        _records.Remove(At(slot));
+        _slots.Remove(slot);
+        return record;
+    }
+
+    private ref RecordAddress At(int slot) =>
+        ref (_pages[slot / PageSize] ??= new RecordAddress[PageSize])[slot % PageSize];
+}

@@ -1,0 +1,266 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>
+/// R13: one run of a transaction. It reads at points, each behind its own writes so far: so the same run over history,
+/// without writing, gives the answer once more (R9). As in etcd, which way nested transactions go, and whether all can
+/// be done, is settled before the first write.
+/// </summary>
+/// <param name="keys">The keys.</param>
+/// <param name="leases">The leases.</param>
+/// <param name="uid">The write.</param>
+/// <param name="revision">The revision that it makes if it changes anything.</param>
+/// <param name="point">The last change before it.</param>
+/// <param name="isRetry">Whether it was done already.</param>
+/// <param name="room">About the most bytes of keys and values in the outcome.</param>
+internal sealed class TransactionRun(
+    KeySpace keys, LeaseTable leases, Uid uid, long revision, long point, bool isRetry, long room)
+{
+    /// <summary>Of so many keys conditions and reads may look at each; beyond it the transaction breaks a limit. All
+    /// replicas do nothing else meanwhile. What is found by its place in the order does not count.</summary>
+    internal const int MaxLookedAt = 100_000;
+
+    private const int DeletedAtOnce = 256;
+
+    private readonly long _before = point;
+    private readonly Queue<bool> _path = new();
+    private long _point = point;
+    private readonly bool _isHeard = room > 0;
+    private long _room = room;
+    private int _operation;
+    private long _looked;
+
+    /// <summary>Whether it has changed anything.</summary>
+    public bool Changed => _point > _before;
+
+    /// <summary>The result, once all steps have run. Unless it is Done, nothing was changed.</summary>
+    public WriteStatus Status { get; private set; }
+
+    /// <summary>The outcome, once all steps have run; null unless the status is Done.</summary>
+    public TransactionOutcome? Outcome { get; private set; }
+
+    /// <summary>Runs the transaction. Yields 1 after each deleted key, where it may be paused.</summary>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="compacted">The first revision that can be read.</param>
+    public IEnumerable<int> Steps(Transaction transaction, long compacted)
+    {
+        Decide(transaction);
+        Status = _looked > MaxLookedAt ? WriteStatus.Invalid
+            : (isRetry ? null : Refusal(transaction, new Queue<bool>(_path), OfPut))
+            ?? Refusal(transaction, new Queue<bool>(_path), o => OfRead(o, compacted))
+            ?? WriteStatus.Done;
+        if (Status != WriteStatus.Done) return [];
+        return Run(transaction, outcome => Outcome = outcome with { Changed = Changed });
+    }
+
+    private void Decide(Transaction transaction)
+    {
+        var holds = transaction.Conditions.All(Holds);
+        _path.Enqueue(holds);
+        foreach (var operation in holds ? transaction.Then : transaction.Else)
+            if (operation is TransactionOperation.Nested nested) Decide(nested.Transaction);
+    }
+
+    private bool Holds(Condition condition)
+    {
+        if (condition.Range.Single is { } key) return Holds(condition, keys.Find(key, _before));
+        if (!MayLookAt(condition.Range)) return false;
+        var any = false;
+        foreach (var (_, record) in keys.Within(condition.Range, false, _before))
+        {
+            if (record is null) continue;
+            any = true;
+            if (!Holds(condition, record)) return false;
+        }
+
+        return any || Holds(condition, null);
+    }
+
+    private static bool Holds(Condition condition, KeyRecord? record)
+    {
+        var fields = record?.Fields ?? default;
+        if (condition.Target == ConditionTarget.Value && record is null) return false;
+        var order = condition.Target switch
+        {
+            ConditionTarget.Version => fields.Version.CompareTo(condition.Number),
+            ConditionTarget.CreateRevision => fields.Created.CompareTo(condition.Number),
+            ConditionTarget.ModRevision => fields.Modified.CompareTo(condition.Number),
+            ConditionTarget.Lease => fields.Lease.CompareTo(condition.Number),
+            _ => record!.Value.Value.Span.SequenceCompareTo(condition.Value.Span),
+        };
+        return condition.Comparison switch
+        {
+            Comparison.Equal => order == 0,
+            Comparison.Greater => order > 0,
+            Comparison.Less => order < 0,
+            _ => order != 0,
+        };
+    }
+
+    // What keeps it from being done. All puts are looked at before any read, as in etcd: where several things are
+    // wrong, clients act on the first.
+    private static WriteStatus? Refusal(
+        Transaction transaction, Queue<bool> path, Func<TransactionOperation, WriteStatus?> ofOperation)
+    {
+        foreach (var operation in path.Dequeue() ? transaction.Then : transaction.Else)
+        {
+            var refusal = operation is TransactionOperation.Nested nested
+                ? Refusal(nested.Transaction, path, ofOperation)
+                : ofOperation(operation);
+            if (refusal is not null) return refusal;
+        }
+
+        return null;
+    }
+
+    private WriteStatus? OfPut(TransactionOperation operation) => operation switch
+    {
+        TransactionOperation.Put put when (put.KeepValue || put.KeepLease) && keys.Find(put.Key) is null =>
+            WriteStatus.KeyUnknown,
+        TransactionOperation.Put { Lease: not 0 and var lease } when leases.Find(lease) is null =>
+            WriteStatus.LeaseUnknown,
+        _ => null,
+    };
+
+    private WriteStatus? OfRead(TransactionOperation operation, long compacted) => operation switch
+    {
+        TransactionOperation.Read { Query.Revision: var at } when at >= revision => WriteStatus.RevisionUnknown,
+        TransactionOperation.Read { Query.Revision: > 0 and var at } when at < compacted => WriteStatus.Compacted,
+        TransactionOperation.Read { Query: var query } when (isRetry || LooksAtAll(query)) && !MayLookAt(query.Range) =>
+            WriteStatus.Invalid,
+        TransactionOperation.Delete { Range: var range } when isRetry && !MayLookAt(range) => WriteStatus.Invalid,
+        _ => null,
+    };
+
+    // How many there are is the same on all replicas. A retry looks for all of them in the past, where none is found by
+    // its place; its answer is no part of the state.
+    private bool MayLookAt(KeyRange range) =>
+        (_looked += isRetry ? keys.PassedWithin(range) : keys.Keys.CountWithin(range)) <= MaxLookedAt;
+
+    private static bool LooksAtAll(RangeQuery query) =>
+        query is not
+        {
+            Revision: 0, SortBy: SortTarget.Key, MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0,
+            MaxCreateRevision: 0,
+        };
+
+    private IEnumerable<int> Run(Transaction transaction, Action<TransactionOutcome> done)
+    {
+        var holds = _path.Dequeue();
+        var operations = holds ? transaction.Then : transaction.Else;
+        var outcomes = new List<OperationOutcome>(operations.Count);
+        foreach (var operation in operations)
+        {
+            _operation++;
+            IEnumerable<int> steps = [];
+            switch (operation)
+            {
+                case TransactionOperation.Put put:
+                    outcomes.Add(Do(put));
+                    break;
+                case TransactionOperation.Read read:
+                    outcomes.Add(Do(read.Query));
+                    break;
+                case TransactionOperation.Delete delete:
+                    steps = Do(delete, outcomes);
+                    break;
+                case TransactionOperation.Nested nested:
+                    steps = Run(nested.Transaction, its => outcomes.Add(new OperationOutcome([], Transaction: its)));
+                    break;
+                default:
+                    throw new InvariantViolationException("unknown kind of operation in a transaction");
+            }
+
+            foreach (var cost in steps) yield return cost;
+        }
+
+        done(new TransactionOutcome(holds, [.. outcomes]));
+    }
+
+    private OperationOutcome Do(TransactionOperation.Put put)
+    {
+        var before = put.ReturnPrevious || put.KeepValue || put.KeepLease ? keys.Find(put.Key, _point) : null;
+        if (!isRetry)
+        {
+            var lease = put.KeepLease ? before!.Value.Fields.Lease
+                : put.TimeToLive > 0 ? GrantToKey(put.TimeToLive)
+                : put.Lease;
+            keys.Put(put.Key, (put.KeepValue ? before!.Value.Value : put.Value).Span, uid.Value, revision, lease);
+        }
+
+        _point++;
+        return put.ReturnPrevious && before is { } previous ? Fit([previous], 0) : new OperationOutcome([]);
+    }
+
+    // Its id is no other's: each operation of each write has its own.
+    private long GrantToKey(long timeToLive) =>
+        leases.Grant(
+            new LeaseRecord(-(uid.Value * CommandCodec.Elements + _operation), uid.Value, timeToLive)).Record.Id;
+
+    private IEnumerable<int> Do(TransactionOperation.Delete delete, List<OperationOutcome> outcomes)
+    {
+        var range = delete.Range;
+        IEnumerable<KeyRecord> Deleted(KeyRange rest) => Existing(rest, false).Where(r => !IsKept(r, range));
+        var outcome = delete.ReturnPrevious ? Fit(Deleted(range), 0) : new OperationOutcome([]);
+        var before = _point;
+        if (isRetry) _point += Deleted(range).Count();
+        for (var rest = range; !isRetry;)
+        {
+            // The key table must not change while it is enumerated.
+            var next = Deleted(rest).Take(DeletedAtOnce).Select(r => new Key(r.Key)).ToList();
+            foreach (var key in next)
+            {
+                keys.Delete(keys.Keys.Find(key), revision);
+                _point++;
+                yield return 1;
+            }
+
+            if (next.Count < DeletedAtOnce) break;
+            rest = range.After(next[^1], reverse: false);
+        }
+
+        outcomes.Add(outcome with { Count = _point - before });
+    }
+
+    // The gRPC endpoint's own keys are nobody else's, and not meant by a range around them.
+    private static bool IsKept(in KeyRecord record, KeyRange range) =>
+        ReservedPrefix.Begins(new Key(record.Key)) && !ReservedPrefix.Begins(new Key(range.From));
+
+    private IEnumerable<KeyRecord> Existing(KeyRange range, bool reverse, long? at = null)
+    {
+        if (range.Single is { } key) return keys.Find(key, at ?? _point) is { } record ? [record] : [];
+        return keys.Within(range, reverse, at ?? _point).Where(k => k.Record is not null).Select(k => k.Record!.Value);
+    }
+
+    private OperationOutcome Do(RangeQuery query)
+    {
+        if (!_isHeard) return new OperationOutcome([], More: true);
+        var at = query.Revision > 0 ? keys.History.LastOf(query.Revision) : _point;
+        var count = keys.Count(query.Range, at);
+        if (query.CountOnly) return new OperationOutcome([], count);
+        var isByKey = query.SortBy == SortTarget.Key;
+        var found = Existing(query.Range, isByKey && query.Descending, at)
+            .Where(r => query.Admits(r.Fields.Created, r.Fields.Modified));
+        if (!isByKey) found = query.Sorted(found, static r => r.Value, static r => r.Fields.Numbers);
+        return Fit(found, count, query.Limit, !query.KeysOnly);
+    }
+
+    // As many as the limit lets in, and a message.
+    private OperationOutcome Fit(IEnumerable<KeyRecord> records, long count, long limit = 0, bool withValues = true)
+    {
+        var items = new List<KeyValue>();
+        foreach (var record in records)
+        {
+            var item = record.ToKeyValue(withValues);
+            if (limit > 0 && items.Count == limit || RangesCodec.SizeOf(item) > _room)
+                return new OperationOutcome(items, count, More: true);
+            _room -= RangesCodec.SizeOf(item);
+            items.Add(item);
+        }
+
+        return new OperationOutcome(items, count);
+    }
+}

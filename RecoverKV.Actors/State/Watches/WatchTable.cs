@@ -1,0 +1,316 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>R14: what one client watches.</summary>
+/// <param name="caller">The client.</param>
+/// <param name="request">What it asked for, in memory of its own.</param>
+internal sealed class Watch(ICaller caller, WatchRequest request)
+{
+    public ICaller Caller { get; } = caller;
+    public long Id { get; } = request.Id;
+    public KeyRange Range { get; } = request.Range;
+
+    /// <summary>The first revision to tell of.</summary>
+    public required long From { get; init; }
+
+    /// <summary>While it is late: the first change that it has not been told of.</summary>
+    public long Next { get; set; }
+
+    /// <summary>It is told of changes from history, until it has come to the newest.</summary>
+    public bool IsLate { get; set; }
+
+    /// <summary>While it is late: whether it gets what is being read from history. That is settled before the first
+    /// change: a client that takes no more, or takes more again, in between would miss some.</summary>
+    public bool IsReading { get; set; }
+
+    /// <summary>What is about to be told.</summary>
+    public List<WatchChange> Changes { get; set; } = [];
+
+    public bool Wants(bool isPut) => isPut ? !request.WithoutPuts : !request.WithoutDeletes;
+
+    public WatchChange Tailored(in WatchChange change) => request.Previous ? change : change with { Previous = null };
+}
+
+/// <summary>
+/// R14: the watches at this replica. Each change is told when it is applied, to who takes it; who does not, or begins
+/// with an older revision, is late and reads history, all of these together. So nothing is kept for anybody, and who is
+/// slower than history loses it and is told so. Not thread-safe.
+/// </summary>
+/// <param name="state">The state.</param>
+/// <param name="tell">Tells a client.</param>
+/// <param name="maxBytes">About the most bytes of changes at once, unless a single one has more.</param>
+internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswer> tell, long maxBytes)
+{
+    /// <summary>Most watches at a replica; one client has three quarters at most.</summary>
+    public const int MaxWatches = 64 * 1024;
+
+    /// <summary>Of ranges that are neither a key nor a prefix: each write looks at all of them.</summary>
+    public const int MaxRanges = 4096;
+
+    // What is read from history in one step: a millisecond or so. With each change all ranges are looked at.
+    private const int StepCost = 8192 * ChangeCost;
+    private const int ChangeCost = 16;
+
+    // A revision that changes more is read from history, in steps.
+    private const int MaxAtOnce = 1024;
+    private const long StepBytes = 1024 * 1024;
+
+    // Beyond it a change that many watch is told to the others in the next steps.
+    private const long MaxBytesTold = 8 * StepBytes;
+
+    // Of an answer, besides its changes.
+    private const long BytesOfAnswer = 128;
+    private readonly Dictionary<ICaller, Dictionary<long, Watch>> _watches = [];
+    private readonly WatchIndex _present = new();
+    private readonly WatchIndex _late = new();
+    private readonly HashSet<Watch> _allLate = [];
+    private readonly List<Watch> _found = [];
+    private readonly HashSet<Watch> _told = [];
+
+    // Since the last step that read history: many revisions may be applied at once.
+    private long _bytesTold;
+
+    // Where the next step goes on reading history. Only when that has come to the newest change, or to nobody, it
+    // begins again with who is furthest behind: else those who are ahead would wait for ever for others who begin.
+    private long _reader;
+
+    // The last change that PartlyApplied has looked at, and the bounds of that revision's keys so far.
+    private long _checked;
+    private (Key Lowest, Key Highest)? _checkedKeys;
+
+    /// <summary>How many there are.</summary>
+    public int Count => _present.Count + _late.Count;
+
+    private History History => state.Keys.History;
+
+    /// <summary>Begins a watch, or says why not.</summary>
+    public void Begin(ICaller caller, WatchRequest request)
+    {
+        var from = request.From == 0 ? state.Revision + 1 : request.From;
+        if (from < state.Compacted)
+        {
+            tell(caller, new WatchAnswer(request.Id, WatchStatus.Compacted, [], state.Compacted));
+            return;
+        }
+
+        if (Count >= MaxWatches || caller.Share.Watches >= Share.Of(MaxWatches)
+            || WatchIndex.IsSlow(request.Range) && _present.Ranges + _late.Ranges >= MaxRanges)
+        {
+            tell(caller, new WatchAnswer(request.Id, WatchStatus.Busy, [], 0));
+            return;
+        }
+
+        End(caller, request.Id);
+        var watch = new Watch(caller, request with { Range = request.Range.Detach() }) { From = from };
+        if (!_watches.TryGetValue(caller, out var own)) _watches.Add(caller, own = []);
+        own.Add(watch.Id, watch);
+        caller.Share.Watches++;
+        tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], from - 1));
+        var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
+            && watch.Range.IsAtOrAboveFrom(highest.Bytes.Span) && watch.Range.IsBelowTo(lowest.Bytes.Span);
+        if (from > state.Revision && !hasMissed) _present.Add(watch);
+        else BeLate(watch, History.LastOf(state.Mutated(Mutations.WatchBeginsLate) ? from : from - 1) + 1);
+    }
+
+    /// <summary>Ends a watch; nothing, if there is none.</summary>
+    public void End(ICaller caller, long id)
+    {
+        if (!_watches.TryGetValue(caller, out var own) || !own.Remove(id, out var watch)) return;
+        if (own.Count == 0) _watches.Remove(caller);
+        caller.Share.Watches--;
+        if (watch.IsLate) _allLate.Remove(watch);
+        (watch.IsLate ? _late : _present).Remove(watch);
+    }
+
+    /// <summary>Ends all watches of a client that is gone.</summary>
+    public void End(ICaller caller)
+    {
+        if (!_watches.TryGetValue(caller, out var own)) return;
+        foreach (var id in own.Keys.ToArray()) End(caller, id);
+    }
+
+    /// <summary>This replica may not tell any more: all watches end, and their clients go on elsewhere.</summary>
+    public void EndAll()
+    {
+        foreach (var caller in _watches.Keys.ToArray())
+        {
+            End(caller);
+            tell(caller, new WatchAnswer(0, WatchStatus.NotAlive, [], 0));
+        }
+    }
+
+    /// <summary>Changes were applied, all of one revision.</summary>
+    /// <param name="first">The number of the first one.</param>
+    public void Applied(long first)
+    {
+        if (_present.Count == 0 || first > History.Last) return;
+        if (_checked >= first || History.Last - first >= MaxAtOnce)
+        {
+            PartlyApplied(first);
+            return;
+        }
+
+        for (var number = first; number <= History.Last; number++) Find(number, _present);
+        foreach (var watch in _told)
+        {
+            if (watch.Caller.TakesMore && _bytesTold < MaxBytesTold)
+            {
+                _bytesTold += Tell(watch, state.Revision);
+                continue;
+            }
+
+            watch.Changes = [];
+            _present.Remove(watch);
+            BeLate(watch, first);
+        }
+
+        _told.Clear();
+    }
+
+    /// <summary>A large revision has more changes. The watches that they concern will read it from history, and may
+    /// lose it to a compaction. All other watches stay up to date.</summary>
+    /// <param name="first">The number of the revision's first change.</param>
+    public void PartlyApplied(long first)
+    {
+        if (_checked < first) (_checked, _checkedKeys) = (first - 1, null);
+        var keys = new List<Key>();
+        while (_checked < History.Last)
+        {
+            var key = History[++_checked].Key;
+            var (lowest, highest) = _checkedKeys ?? (key, key);
+            _checkedKeys = (key.CompareTo(lowest) < 0 ? key : lowest, key.CompareTo(highest) > 0 ? key : highest);
+            keys.Add(key);
+        }
+
+        if (_present.Count == 0) return;
+        foreach (var watch in _present.Take(keys))
+        {
+            // A watch that starts at a later revision does not need this one.
+            if (watch.From > History.RevisionOf(first)) _present.Add(watch);
+            else BeLate(watch, first);
+        }
+    }
+
+    /// <summary>Tells who is late of the next changes that history has.</summary>
+    public void CatchUp()
+    {
+        _bytesTold = 0;
+        // History ends in the middle of a revision while the state is paused.
+        if (_allLate.Count == 0 || state.IsPaused) return;
+        var reading = _allLate.Where(w => w.Caller.TakesMore).ToArray();
+        if (reading.Length == 0) return;
+        foreach (var watch in reading.Where(w => w.Next < History.First).ToArray())
+        {
+            End(watch.Caller, watch.Id);
+            tell(watch.Caller, new WatchAnswer(watch.Id, WatchStatus.Compacted, [], state.Compacted));
+        }
+
+        reading = [.. reading.Where(w => w.Next >= History.First)];
+        if (reading.Length == 0) return;
+        if (!reading.Any(w => w.Next >= _reader)) _reader = 0;
+        reading = [.. reading.Where(w => w.Next >= _reader)];
+        foreach (var watch in reading) watch.IsReading = true;
+        var (number, bytes) = (reading.Min(w => w.Next), 0L);
+        for (var cost = 0; number <= History.Last && cost < StepCost && bytes < StepBytes;
+            cost += ChangeCost + _late.Ranges)
+            bytes += Find(number++, _late);
+        _reader = number > History.Last ? 0 : number;
+        bytes = 0;
+        foreach (var watch in reading)
+        {
+            watch.IsReading = false;
+            if (bytes >= MaxBytesTold && watch.Changes.Count > 0)
+            {
+                watch.Changes = [];
+                continue;
+            }
+
+            // The others are ahead.
+            if (watch.Next < number) watch.Next = number;
+            else if (watch.Next > History.Last + 1) continue;
+            var isPresent = watch.Next > History.Last;
+            if (watch.Changes.Count > 0 || isPresent)
+                bytes += Tell(watch, isPresent ? state.Revision : CompleteBelow(number));
+            if (!isPresent) continue;
+            _late.Remove(watch);
+            _allLate.Remove(watch);
+            watch.IsLate = false;
+            _present.Add(watch);
+        }
+
+        _told.Clear();
+    }
+
+    // Up to which revision all changes are below this one.
+    private long CompleteBelow(long number) => History.RevisionOf(number) - 1;
+
+    /// <summary>Tells who is up to date how far that is, so that it can go on from there elsewhere.</summary>
+    public void TellProgress()
+    {
+        foreach (var (caller, own) in _watches)
+        {
+            if (!own.Values.Any(w => w.IsLate) || state.Mutated(Mutations.ProgressOfLate))
+                tell(caller, new WatchAnswer(0, WatchStatus.Done, [], state.Revision));
+            else
+                foreach (var watch in own.Values.Where(w => !w.IsLate))
+                    tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], state.Revision));
+        }
+    }
+
+    private void BeLate(Watch watch, long next)
+    {
+        (watch.IsLate, watch.Next) = (true, next);
+        _late.Add(watch);
+        _allLate.Add(watch);
+    }
+
+    // Adds the change to what is about to be told, and says roughly how many bytes that are.
+    private long Find(long number, WatchIndex index)
+    {
+        var change = History[number];
+        _found.Clear();
+        index.Find(change.Key, _found);
+        if (_found.Count == 0) return 0;
+        var after = state.Keys.After(number, change.Key);
+        var item = after?.ToKeyValue()
+            ?? new KeyValue(change.Key, default, 0, change.Revision, 0, 0, 0);
+        var told = new WatchChange(item, change.Before?.ToKeyValue());
+        var bytes = 0L;
+        foreach (var watch in _found)
+        {
+            if (change.Revision < watch.From || !watch.Wants(after is not null)) continue;
+            var takes = state.Mutated(Mutations.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
+            if (watch.IsLate && (watch.Next > number || !takes)) continue;
+            watch.Changes.Add(watch.Tailored(told));
+            _told.Add(watch);
+            bytes += WatchesCodec.SizeOf(told);
+        }
+
+        return bytes;
+    }
+
+    // In pieces that fit a message; all but the last one are not all of their last revision. Says how many bytes they
+    // are.
+    private long Tell(Watch watch, long complete)
+    {
+        var (changes, begin, bytes, all) = (watch.Changes, 0, 0L, BytesOfAnswer);
+        watch.Changes = [];
+        for (var i = 0; i < changes.Count; i++)
+        {
+            bytes += WatchesCodec.SizeOf(changes[i]);
+            all += WatchesCodec.SizeOf(changes[i]);
+            if (i == begin || bytes <= maxBytes) continue;
+            var isTorn = state.Mutated(Mutations.TornRevision);
+            tell(watch.Caller, new WatchAnswer(
+                watch.Id, WatchStatus.Done, changes[begin..i], changes[i].Item.ModRevision - (isTorn ? 0 : 1)));
+            (begin, bytes) = (i, WatchesCodec.SizeOf(changes[i]));
+        }
+
+        tell(watch.Caller, new WatchAnswer(
+            watch.Id, WatchStatus.Done, begin == 0 ? changes : changes[begin..], complete));
+        return all;
+    }
+}

@@ -1,0 +1,248 @@
+using Akka.Persistence;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>What a backup has.</summary>
+/// <param name="Cluster">R12: the store that it was made of.</param>
+/// <param name="At">The uid that it shows.</param>
+/// <param name="Totals">Revision, keys, sessions, digest.</param>
+/// <param name="FrameSize">The largest message of that store, in bytes: the nodes of a new one need as much.</param>
+internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize)
+{
+    /// <summary>The same keys at a revision that is so much higher, with all earlier revisions compacted. The uid moves
+    /// too: uids identify versions in conditional writes and are the ids of leases, so they must not repeat
+    /// either.</summary>
+    /// <exception cref="BadBackupException">The uid would be too high.</exception>
+    public BackupInfo Bumped(long bump)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(bump);
+        if (bump == 0) return this;
+        // A node that starts with an empty disk refuses uids above UidsAhead. Half of that is left for future writes.
+        var room = Math.Max(0, WellFormed.UidsAhead / 2 - At.Value);
+        if (bump > room)
+            throw new BadBackupException($"the data is at uid {At}, so its revision can be bumped by at most {room}");
+        var revision = Totals.Revision + bump;
+        return this with
+        {
+            At = At + bump,
+            Totals = Totals with { Revision = revision, Compacted = revision, FirstChange = Totals.LastChange + 1 },
+        };
+    }
+}
+
+/// <summary>A file that is no backup, or no whole one; the message is one line.</summary>
+internal sealed class BadBackupException(string message, Exception? inner = null) : Exception(message, inner);
+
+/// <summary>
+/// R10: backups are checkpoints in a file of the same form, <see cref="CheckpointFile"/>, without a replica. Restored,
+/// one is the state of a store with an id of its own, whose first view all nodes have accepted and whose log has
+/// forgotten what the state has.
+/// </summary>
+internal static class Backup
+{
+    private const string Replica = "sealed backup";
+
+    // Builds before seals.
+    private const string Unsealed = "backup";
+
+    /// <summary>The name of what a restore makes a data folder in, until it is whole.</summary>
+    internal const string Unfinished = "restoring";
+
+    // What new volumes have.
+    private const string LostAndFound = "lost+found";
+
+    // Entries of the restored store begin in a view of their own.
+    private static readonly Epoch First = new(1);
+
+    /// <summary>All parts are in the file: it is whole from now on.</summary>
+    /// <exception cref="BadBackupException">They are not what was promised.</exception>
+    public static BackupInfo Finish(CheckpointFile file, BackupInfo info)
+    {
+        if (info.Totals.Differs(file.Sum()) is { } wrong)
+            throw new BadBackupException($"the received data does not match what the node announced ({wrong})");
+        file.FinishIncoming(Head(Replica, info.Cluster, info.Totals, LogBase.None with
+        {
+            Applied = info.At,
+            Committed = info.At,
+            View = View.None with { FrameSize = info.FrameSize },
+        }));
+        file.MakeSingle();
+        BackupSeal.Put(file.Path);
+        return info;
+    }
+
+    /// <summary>Reads all of a backup.</summary>
+    /// <exception cref="BadBackupException">It is damaged, not whole, of a newer form, or no backup.</exception>
+    public static BackupInfo Verify(string path)
+    {
+        if (!File.Exists(path))
+            throw new BadBackupException(
+                Directory.Exists(path) ? $"{path} is a directory, not a backup file" : $"{path}: no such file");
+        try
+        {
+            // Nor is a pipe, which somebody would have to write to before it could be opened.
+            if (new FileInfo(path).Length == 0) throw new FormatException("it is empty");
+            using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
+            if (JournalFile.Scalar(connection, "PRAGMA application_id") is not (long)CheckpointFile.ApplicationId)
+                throw new BadBackupException($"{path} is not a RecoverKV backup");
+            if (CheckpointReader.IncomingOf(connection) is not null || CheckpointHead.Read(connection) is not { } head)
+                throw new BadBackupException($"{path} is incomplete: the backup did not finish");
+            if (head.Replica is not (Replica or Unsealed))
+                throw new BadBackupException(
+                    $"{path} is the checkpoint of {head.Replica}, not a backup; create one with `recoverkv backup`");
+            if (JournalFile.Scalar(connection, "PRAGMA quick_check(1)") as string is var check and not "ok")
+                throw new BadBackupException($"{path} is damaged: {check?.ReplaceLineEndings(" ")}");
+            if (head.Totals.Differs(CheckpointReader.Sum(connection)) is { } wrong)
+                throw new BadBackupException($"{path} is damaged: its contents do not match its header ({wrong})");
+            if (head.Replica != Unsealed && !BackupSeal.IsWhole(path))
+                throw new BadBackupException($"{path} is damaged: checksum mismatch");
+            return new BackupInfo(head.Cluster, head.Base.Applied, head.Totals, head.Base.View.FrameSize);
+        }
+        catch (Exception e) when (e is SqliteException or FormatException or InvalidCastException
+            or IOException or UnauthorizedAccessException)
+        {
+            throw new BadBackupException(
+                e is OtherFormException
+                    ? $"{path} was written by an incompatible version of RecoverKV: {e.Message}"
+                    : $"{path} is damaged or is not a backup: {e.OneLine()}",
+                e);
+        }
+    }
+
+    /// <summary>Makes the data folders of a new store of a backup, one for each node; they appear when all of them are
+    /// whole.</summary>
+    /// <param name="path">The backup.</param>
+    /// <param name="folder">Gets a folder for each node, of its name.</param>
+    /// <param name="nodes">The nodes, in the order of the configuration that they will have.</param>
+    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
+    /// <returns>The backup, and the id of the new store.</returns>
+    /// <exception cref="BadBackupException">It cannot be used, or one of the folders has data.</exception>
+    public static (BackupInfo Backup, Guid Cluster) Restore(
+        string path, string folder, IReadOnlyList<string> nodes, long bump = 0)
+    {
+        var backup = Verify(path);
+        var info = backup.Bumped(bump);
+        CheckTargets(folder, nodes);
+        var cluster = Guid.NewGuid();
+        MemberId[] members = [.. nodes.Select(n => new MemberId(new NodeId(n), Guid.NewGuid()))];
+        var view = new View
+        {
+            Epoch = First,
+            Sequencer = members[0].Node,
+            Members = members,
+            InSync = [.. members.Select(m => m.Node)],
+            FirstUid = info.At.Next,
+            History = [new Tenure(First, info.At.Next)],
+            TrimmedAt = First,
+            Cluster = cluster,
+            Lease = TimeSpan.FromSeconds(1),
+            FrameSize = info.FrameSize,
+        };
+        var made = new List<(string From, string To)>();
+        var first = DurableFiles.FirstMissing(folder);
+        try
+        {
+            foreach (var member in members)
+            {
+                var target = Path.Combine(folder, member.Node.Name);
+                var temporary = Directory.Exists(target) ? Path.Combine(target, Unfinished) : $"{target}.{Unfinished}";
+                if (Directory.Exists(temporary)) Directory.Delete(temporary, recursive: true);
+                made.Add((temporary, target));
+                Restore(path, temporary, member, view, info);
+            }
+
+            // A node may have been started there meanwhile.
+            CheckTargets(folder, nodes);
+            foreach (var (from, to) in made) PutInPlace(from, to);
+            DurableFiles.FlushFolder(folder);
+            return (backup, cluster);
+        }
+        catch
+        {
+            foreach (var (from, _) in made.Where(m => Directory.Exists(m.From)))
+                Directory.Delete(from, recursive: true);
+            DurableFiles.DeleteEmpty(folder, first);
+            throw;
+        }
+    }
+
+    // A folder that is there already may be a volume of its own, or a link to one: it stays. The identity, which
+    // vouches for the rest, comes last.
+    private static void PutInPlace(string from, string to)
+    {
+        if (!Directory.Exists(to))
+        {
+            Directory.Move(from, to);
+            return;
+        }
+
+        foreach (var file in Directory.GetFiles(from).OrderBy(f => Path.GetFileName(f) == DataFolder.IdentityName))
+            File.Move(file, Path.Combine(to, Path.GetFileName(file)), overwrite: false);
+        Directory.Delete(from);
+        DurableFiles.FlushFolder(to);
+    }
+
+    /// <summary>Whether the folders of a new store can be made there.</summary>
+    /// <exception cref="BadBackupException">One of them has data.</exception>
+    public static void CheckTargets(string folder, IReadOnlyList<string> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            var target = Path.Combine(folder, node);
+            if (!Directory.Exists(target) && new FileInfo(target).LinkTarget is { } other)
+                throw new BadBackupException($"{target} is a symbolic link to {other}, which is not a directory");
+            if (File.Exists(target) || Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target)
+                .Any(e => Path.GetFileName(e) is not (Unfinished or LostAndFound)))
+                throw new BadBackupException(
+                    $"{target} already contains data; a new cluster needs new or empty data directories");
+        }
+    }
+
+    private static void Restore(string path, string folder, MemberId member, View view, BackupInfo info)
+    {
+        DurableFiles.CreateFolder(folder);
+        var (id, store, journal) = (
+            DataFolder.PersistenceIdOf(member), Path.Combine(folder, CheckpointFile.Name),
+            Path.Combine(folder, JournalFile.Name));
+        // As a new file: the backup may be read-only.
+        using (var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read))
+        using (var to = new FileStream(store, FileMode.CreateNew, FileAccess.Write, FileShare.None))
+        {
+            from.CopyTo(to);
+            // Without the seal.
+            to.SetLength(to.Length / CheckpointFile.PageBytes * CheckpointFile.PageBytes);
+        }
+
+        // Promise and view of all nodes, as if they had made the store together.
+        var promised = new Promised(First, view.Sequencer);
+        Fact[] facts = [promised, new ViewAccepted(view, [], info.At)];
+        using (var file = CheckpointFile.Open(store))
+        {
+            file.Begin(all: false);
+            file.Write(new StatePart { HistoryFrom = info.Totals.FirstChange });
+            file.Finish(Head(id, view.Cluster, info.Totals, new LogBase(
+                info.At, facts.Length, facts.Length + 1, info.At, [], promised, view,
+                info.At, info.At, info.At, info.At)));
+        }
+
+        var writer = Guid.NewGuid().ToString();
+        JournalFile.Create(journal);
+        using (var table = new JournalTable(JournalFile.ConnectForWriting(journal, Durability.Full, "")))
+        {
+            table.Append([.. facts.Select((fact, i) => new Persistent(fact, i + 1, id, "", false, null, writer))]);
+            // Without its checkpoint it is of no use.
+            table.MayForget(id, facts.Length, info.At.Value);
+        }
+
+        using (var count = new JournalCount(JournalCount.PathOf(journal))) count.Write(id, facts.Length);
+        DurableFiles.Write(Path.Combine(folder, DataFolder.IdentityName), new Identity(member, view.Cluster).Text);
+    }
+
+    private static CheckpointHead Head(string replica, Guid cluster, StateTotals totals, LogBase from) => new(
+        replica, cluster, totals, from);
+}

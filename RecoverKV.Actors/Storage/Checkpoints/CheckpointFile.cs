@@ -1,0 +1,360 @@
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
+using SQLitePCL;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>
+/// R10: a replica's checkpoint, in SQLite: its keys, its sessions, and where the log goes on. One transaction changes
+/// it from one uid to another, so that whenever a process dies it is of one uid. Each row has a checksum, and all keys
+/// together have the state's digest. Not thread-safe.
+/// </summary>
+internal sealed class CheckpointFile : IDisposable
+{
+    /// <summary>Its name in the data folder.</summary>
+    public const string Name = "store.db";
+
+    /// <summary>R10: what follows its name in that of a peer's state that is not all there.</summary>
+    public const string Incoming = ".incoming";
+
+    /// <summary>R10: what follows its name in that of one that is made anew, as it is damaged.</summary>
+    public const string Anew = ".anew";
+
+    // What follows its name while it is made.
+    private const string New = ".new";
+
+    /// <summary>The version of the form that is written.</summary>
+    public const int Format = 4;
+
+    /// <summary>The first one whose rows have many keys each, and not one.</summary>
+    public const int FirstWithBlocks = 3;
+
+    /// <summary>The oldest one that is read, and taken over by the next checkpoint: it has neither leases nor history.
+    /// </summary>
+    public const int OldestFormat = 1;
+
+    /// <summary>By which SQLite's own tools know it.</summary>
+    public const int ApplicationId = 0x524B5631; // RKV1
+
+    /// <summary>How large its pages are.</summary>
+    internal const int PageBytes = PageUse.PageBytes;
+
+    private readonly SqliteConnection _connection;
+    private readonly sqlite3_stmt _session, _end;
+    private KeyBlocks? _keys;
+    private sqlite3_stmt? _lease, _endLease, _history, _forget;
+
+    // Changes below it are of no use.
+    private long _historyFrom;
+
+    // So many are copied at once.
+    private const int SomeKeys = 4096;
+
+    private const long CacheBytes = 4 * 1024 * 1024;
+
+    private readonly CheckpointWal _log;
+    private readonly string _folder;
+
+    private CheckpointFile(SqliteConnection connection, string path)
+    {
+        (_connection, _log) = (connection, new CheckpointWal(connection, path));
+        (Path, _folder) = (path, System.IO.Path.GetDirectoryName(path)!);
+        _session = Prepare("INSERT OR REPLACE INTO sessions VALUES (?, ?, ?, ?, ?)");
+        _end = Prepare("DELETE FROM sessions WHERE id = ?");
+    }
+
+    // Not before the file has this form.
+    private KeyBlocks Keys => _keys ??= new KeyBlocks(_connection);
+
+    /// <summary>Where it is.</summary>
+    public string Path { get; }
+
+    /// <summary>Opens the file for writing, or makes it.</summary>
+    /// <exception cref="SqliteException">That cannot be.</exception>
+    public static CheckpointFile Open(string path)
+    {
+        if (!File.Exists(path)) Create(path);
+        var connection = CheckpointReader.Connect(path, SqliteOpenMode.ReadWrite);
+        try
+        {
+            JournalFile.Execute(connection, "PRAGMA journal_mode = WAL");
+            // What SQLite syncs at once is synced here in steps, at the same points.
+            JournalFile.Execute(connection, "PRAGMA synchronous = OFF; PRAGMA wal_autocheckpoint = 0");
+            JournalFile.Execute(
+                connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA cache_size = -{CacheBytes / 1024}"));
+            return new CheckpointFile(connection, path);
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    // Under its name it is whole.
+    private static void Create(string path)
+    {
+        var temporary = path + New;
+        JournalFile.Delete(temporary);
+        using (var connection = CheckpointReader.Connect(temporary, SqliteOpenMode.ReadWriteCreate))
+            JournalFile.Execute(connection, CheckpointSchema.New);
+        FileSync.Flush(temporary);
+        // SQLite would take the log of another file, which somebody has deleted alone, for this one's.
+        JournalFile.Delete(path);
+        DurableFiles.Move(temporary, path);
+    }
+
+    /// <summary>Deletes a file with all that there may be beside it. It must not be open.</summary>
+    public static void Delete(string path)
+    {
+        JournalFile.Delete(path);
+        DeleteUnfinished(path);
+    }
+
+    /// <summary>Deletes what a process that was killed has left of a file that it was about to make.</summary>
+    public static void DeleteUnfinished(string path) => JournalFile.Delete(path + New);
+
+    /// <summary>Whether another process has a file open, or is about to make it.</summary>
+    public static bool IsInUse(string path) => IsLocked(path) || IsLocked(path + New);
+
+    private static bool IsLocked(string path)
+    {
+        if (!File.Exists(path)) return false;
+        try
+        {
+            using var connection = CheckpointReader.Connect(path, SqliteOpenMode.ReadWrite);
+            JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master");
+            return false;
+        }
+        catch (SqliteException e)
+        {
+            return e.SqliteErrorCode == raw.SQLITE_BUSY;
+        }
+    }
+
+    /// <summary>Begins to change it.</summary>
+    /// <param name="all">Whether nothing of what it has counts any more.</param>
+    public void Begin(bool all)
+    {
+        _log.Begin();
+        BeginChanges(keepsKeys: !all);
+        if (all)
+            JournalFile.Execute(
+                _connection, "DELETE FROM blocks; DELETE FROM sessions; DELETE FROM leases; DELETE FROM history");
+    }
+
+    private void BeginChanges(bool keepsKeys = true)
+    {
+        JournalFile.Execute(_connection, "BEGIN IMMEDIATE");
+        var form = FormatOf(_connection);
+        if (form == 1) JournalFile.Execute(_connection, CheckpointSchema.Second);
+        if (form < FirstWithBlocks) ConvertToBlocks(keepsKeys);
+        if (form < CheckpointSchema.FirstWithLeaseAges) JournalFile.Execute(_connection, CheckpointSchema.LeaseAges);
+    }
+
+    private void ConvertToBlocks(bool keepsKeys)
+    {
+        JournalFile.Execute(_connection, $"DROP VIEW texts; {CheckpointSchema.Blocks}");
+        if (keepsKeys)
+        {
+            foreach (var keys in CheckpointRows.Keys(_connection, null).Chunk(SomeKeys))
+                Keys.Write([.. keys], areGone: false);
+        }
+
+        JournalFile.Execute(_connection, $"DROP TABLE records; {CheckpointSchema.Views}");
+    }
+
+    /// <summary>The version of a file's form.</summary>
+    internal static long FormatOf(SqliteConnection connection) =>
+        (long)JournalFile.Scalar(connection, "PRAGMA user_version")!;
+
+    /// <summary>Writes a part of the changes.</summary>
+    public void Write(StatePart part)
+    {
+        _historyFrom = part.HistoryFrom;
+        MakeRoom(PageUse.MaxTimes * part.Bytes);
+        Put(part);
+        _log.Run();
+    }
+
+    private void Put(StatePart part)
+    {
+        part.Deleted.Sort((one, other) => one.AsSpan().SequenceCompareTo(other));
+        foreach (var deleted in part.Deleted.Chunk(SomeKeys))
+        {
+            Keys.Write([.. deleted.Select(k => new KeyRecord(k, default, default))], areGone: true);
+            _log.Run();
+        }
+
+        Keys.Write(part.Keys, areGone: false);
+        foreach (var id in part.EndedLeases)
+        {
+            raw.sqlite3_bind_int64(_endLease ??= Prepare("DELETE FROM leases WHERE id = ?"), 1, id);
+            CheckpointRows.Run(_connection, _endLease);
+        }
+
+        foreach (var lease in part.Leases) Put(lease);
+        foreach (var row in part.History) Put(row);
+        foreach (var id in part.Ended)
+        {
+            raw.sqlite3_bind_int64(_end, 1, id);
+            CheckpointRows.Run(_connection, _end);
+        }
+
+        foreach (var session in part.Sessions) Put(session);
+    }
+
+    // Old history goes as its pages are needed. All of it first would make a list of free pages that does not stay in
+    // SQLite's cache; and where it writes a page of its log twice, it writes all behind it anew.
+    private void MakeRoom(long bytes)
+    {
+        _forget ??= Prepare(
+            "DELETE FROM history WHERE first = (SELECT first FROM history ORDER BY first LIMIT 1) AND last < ?");
+        while ((long)JournalFile.Scalar(_connection, "PRAGMA freelist_count")! * PageBytes < bytes)
+        {
+            raw.sqlite3_bind_int64(_forget, 1, _historyFrom);
+            CheckpointRows.Run(_connection, _forget);
+            if (raw.sqlite3_changes(_connection.Handle) == 0) return;
+        }
+    }
+
+    /// <summary>All changes are written: from now on it is of another uid, on the disk.</summary>
+    /// <param name="head">What it says of itself then.</param>
+    /// <param name="hurries">See <see cref="CheckpointWal.Sync"/>.</param>
+    public void Finish(CheckpointHead head, bool hurries = false)
+    {
+        JournalFile.Execute(_connection, string.Create(
+            CultureInfo.InvariantCulture, $"DELETE FROM history WHERE last < {_historyFrom}"));
+        head.Write(_connection);
+        CheckRoom();
+        // From here on it counts for a process that is killed; and once its log is on the disk also where power fails.
+        // Only then may it move into the file; and only when the file is on the disk, too, may the next one begin the
+        // log anew.
+        JournalFile.Execute(_connection, "COMMIT");
+        DurableFiles.FlushFolder(_folder);
+        _log.Sync(hurries);
+        // What it keeps in memory is of no use until the next one.
+        _keys?.Dispose();
+        _keys = null;
+        JournalFile.Execute(_connection, "PRAGMA shrink_memory");
+    }
+
+    // A log that cannot be moved into the file would keep the room that is lacking; one that is undone gives it back.
+    private void CheckRoom()
+    {
+        var pages = (long)JournalFile.Scalar(_connection, "PRAGMA page_count")!;
+        var grows = pages * (long)JournalFile.Scalar(_connection, "PRAGMA page_size")! - new FileInfo(Path).Length;
+        // Some of it may still be in SQLite's cache, and goes into the log first.
+        if (grows + Math.Min(grows, CacheBytes) > new DriveInfo(_folder).AvailableFreeSpace)
+            throw new SqliteException("database or disk is full", raw.SQLITE_FULL);
+    }
+
+    /// <summary>R10: writes a part of a peer's state, which counts for this process, and for the next. Of a session
+    /// there may be a part already.</summary>
+    /// <exception cref="FormatException">It is a part of another state.</exception>
+    public void Take(Uid at, StatePart part)
+    {
+        BeginChanges();
+        var of = CheckpointReader.IncomingOf(_connection);
+        if (of is null)
+            JournalFile.Execute(_connection, string.Create(
+                CultureInfo.InvariantCulture,
+                $"CREATE TABLE incoming (uid INTEGER NOT NULL, keys INTEGER NOT NULL); "
+                + $"INSERT INTO incoming VALUES ({at.Value}, 0)"));
+        else if (of != at) throw new FormatException($"the file is receiving the state at uid {of}, not at uid {at}");
+        for (var i = 0; i < part.Sessions.Count; i++)
+        {
+            if (CheckpointRows.Session(_connection, part.Sessions[i].Id) is { } begun)
+                part.Sessions[i] = begun.With(part.Sessions[i]);
+        }
+
+        Put(part);
+        JournalFile.Execute(_connection, string.Create(
+            CultureInfo.InvariantCulture, $"UPDATE incoming SET keys = keys + {part.Keys.Count}"));
+        JournalFile.Execute(_connection, "COMMIT");
+        // Its log would have all of it else; what a power loss makes of it is found when all is there. Left in memory,
+        // it would keep the journals waiting for it when somebody has the whole disk synced.
+        _log.MoveUnsynced();
+    }
+
+    /// <inheritdoc cref="CheckpointWal.Sync"/>
+    public void Sync() => _log.Sync();
+
+    /// <summary>R10: all keys and sessions that it has.</summary>
+    /// <exception cref="FormatException">A record is damaged.</exception>
+    public StateTotals Sum() => CheckpointReader.Sum(_connection);
+
+    /// <summary>R10: a peer's state is all there: from now on it is the replica's own checkpoint.</summary>
+    public void FinishIncoming(CheckpointHead head)
+    {
+        Begin(all: false);
+        JournalFile.Execute(_connection, "DROP TABLE incoming");
+        Finish(head);
+    }
+
+    /// <summary>It needs no file beside it any more, and can be read where nothing may be written.</summary>
+    public void MakeSingle()
+    {
+        JournalFile.Execute(_connection, "PRAGMA synchronous = FULL");
+        JournalFile.Execute(_connection, "PRAGMA journal_mode = DELETE");
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        foreach (var statement in new[] { _session, _end, _lease, _endLease, _history, _forget })
+            statement?.Dispose();
+        _keys?.Dispose();
+        try
+        {
+            // What was not finished is undone; and what closing moves into the file is synced by SQLite.
+            if (raw.sqlite3_get_autocommit(_connection.Handle) == 0) JournalFile.Execute(_connection, "ROLLBACK");
+            JournalFile.Execute(_connection, "PRAGMA synchronous = FULL");
+        }
+        catch (SqliteException)
+        {
+            // A disk that fails; the log stays, and is read at the next start.
+        }
+
+        _connection.Dispose();
+        _log.Dispose();
+    }
+
+    private void Put(LeaseRecord lease)
+    {
+        _lease ??= Prepare("INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?)");
+        raw.sqlite3_bind_int64(_lease, 1, lease.Id);
+        raw.sqlite3_bind_int64(_lease, 2, lease.Granted);
+        raw.sqlite3_bind_int64(_lease, 3, lease.TimeToLive);
+        raw.sqlite3_bind_int64(_lease, 4, (long)LeaseTable.ChecksumOf(lease));
+        raw.sqlite3_bind_int64(_lease, 5, lease.CountedFrom);
+        CheckpointRows.Run(_connection, _lease);
+    }
+
+    private void Put(in HistoryRow row)
+    {
+        _history ??= Prepare("INSERT OR REPLACE INTO history VALUES (?, ?, ?, ?)");
+        raw.sqlite3_bind_int64(_history, 1, row.First);
+        raw.sqlite3_bind_int64(_history, 2, row.Last);
+        CheckpointRows.BindBytes(_history, 3, row.Bytes.Span);
+        raw.sqlite3_bind_int64(_history, 4, (long)row.Checksum);
+        CheckpointRows.Run(_connection, _history);
+    }
+
+    private void Put(SessionRecord session)
+    {
+        var answers = SessionCodec.Encode(session.Answers);
+        raw.sqlite3_bind_int64(_session, 1, session.Id);
+        raw.sqlite3_bind_int64(_session, 2, session.LowWater);
+        raw.sqlite3_bind_int64(_session, 3, session.Used);
+        CheckpointRows.BindBytes(_session, 4, answers);
+        raw.sqlite3_bind_int64(
+            _session, 5, (long)SessionCodec.Checksum(session.Id, session.LowWater, session.Used, answers));
+        CheckpointRows.Run(_connection, _session);
+    }
+
+    private sqlite3_stmt Prepare(string sql) => CheckpointRows.Prepare(_connection, sql);
+}

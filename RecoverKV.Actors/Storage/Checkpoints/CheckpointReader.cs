@@ -1,0 +1,246 @@
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>R10: reads checkpoints (<see cref="CheckpointFile"/>). Thread-safe: each call has a connection of its own,
+/// and sees the file at one uid.</summary>
+internal static class CheckpointReader
+{
+    // What a record takes in a message besides its bytes, at most.
+    private const int RecordOverhead = 80;
+
+    /// <summary>Reads the whole file into an empty state; null if it has no checkpoint yet.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="state">The state.</param>
+    /// <param name="leavesLog">Whether a long log of the file is left to
+    /// <see cref="CheckpointWriter.MoveLog"/>.</param>
+    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    public static CheckpointHead? Load(string path, KeyValueState state, bool leavesLog = false)
+    {
+        using var connection = OpenForReading(path);
+        if (CheckpointHead.Read(connection) is not { } head) return null;
+        Load(connection, head, CheckpointRows.History(connection), state);
+        if (leavesLog) CheckpointWal.Leave(connection, path);
+        return head;
+    }
+
+    /// <summary>R11: reads all but history into an empty state, as if that had been given up; null if the file has no
+    /// checkpoint yet. For a rescue only: a replica would differ from its peers.</summary>
+    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    public static CheckpointHead? LoadWithoutHistory(string path, KeyValueState state)
+    {
+        using var connection = OpenForReading(path);
+        if (CheckpointHead.Read(connection) is not { Totals: var totals } head) return null;
+        // Below 0: the log has still to say where history begins.
+        var compacted = totals.Compacted < 0 ? -totals.Revision : totals.Revision;
+        var left = totals with { Compacted = compacted, FirstChange = totals.LastChange + 1 };
+        Load(connection, head with { Totals = left }, [], state);
+        return head;
+    }
+
+    private static void Load(
+        SqliteConnection connection, CheckpointHead head, IEnumerable<HistoryRow> history, KeyValueState state)
+    {
+        foreach (var lease in CheckpointRows.Leases(connection)) state.Restore(lease);
+        CheckpointRows.ForEachKey(connection, state.Restore);
+        state.Restore(history, head.Totals);
+        foreach (var session in CheckpointRows.Sessions(connection).OrderBy(s => s.Used).ToList())
+            state.Sessions.Restore(session);
+        state.Restored(head.Base.Applied, head.Totals);
+    }
+
+    /// <summary>What a checkpoint says of itself; null if the file has none yet.</summary>
+    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    public static CheckpointHead? Head(string path)
+    {
+        using var connection = OpenForReading(path);
+        return CheckpointHead.Read(connection);
+    }
+
+    /// <summary>The part of a checkpoint behind a cursor, for a peer or a backup, and its uid; null if the checkpoint
+    /// is of another uid.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="at">The uid that it must be of; null for any.</param>
+    /// <param name="after">Where the part before ended; null for the first.</param>
+    /// <param name="maxBytes">About the most bytes, unless a single record has more.</param>
+    /// <exception cref="FormatException">It is damaged.</exception>
+    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    public static (Uid At, StateChunk Chunk)? Part(string path, Uid? at, StateCursor? after, long maxBytes)
+    {
+        using var connection = OpenForReading(path);
+        using var transaction = connection.BeginTransaction(deferred: true);
+        if (CheckpointHead.Read(connection) is not { } head || at is not null && head.Base.Applied != at) return null;
+        var (part, cursor) = (new StatePart(), after ?? new StateCursor(StateKind.Keys, default));
+        var isLast = Fill(connection, part, after is not null, ref cursor, maxBytes);
+        return (head.Base.Applied, new StateChunk(part, isLast ? null : cursor, head.Totals));
+    }
+
+    // Kind after kind, until the part is full; whether all are in it then. What is too large for a part of its own is
+    // alone in one.
+    private static bool Fill(
+        SqliteConnection connection, StatePart part, bool goesOn, ref StateCursor cursor, long left)
+    {
+        bool IsFull(long bytes)
+        {
+            left -= bytes + RecordOverhead;
+            return left < 0 && part.Keys.Count + part.Leases.Count + part.History.Count + part.Sessions.Count > 0;
+        }
+
+        if (cursor.Kind == StateKind.Keys)
+        {
+            foreach (var record in CheckpointRows.Keys(connection, goesOn ? cursor.Key : null))
+            {
+                // The last key comes a second time, as the cursor.
+                if (IsFull(2 * record.Key.Length + record.Value.Length)) return false;
+                part.Keys.Add(record);
+                cursor = new StateCursor(StateKind.Keys, record.Key);
+            }
+        }
+
+        if (cursor.Kind <= StateKind.Leases)
+        {
+            foreach (var lease in CheckpointRows.Leases(
+                connection, cursor.Kind == StateKind.Leases ? cursor.Number : null))
+            {
+                if (IsFull(0)) return false;
+                part.Leases.Add(lease);
+                cursor = new StateCursor(StateKind.Leases, default, lease.Id);
+            }
+        }
+
+        if (cursor.Kind <= StateKind.History)
+        {
+            var from = cursor.Kind == StateKind.History ? cursor.Number + 1 : 0;
+            foreach (var whole in CheckpointRows.History(connection, from))
+            {
+                for (var next = Math.Max(from, whole.First); next <= whole.Last;)
+                {
+                    var row = whole.Cut(next, left - RecordOverhead);
+                    if (IsFull(row.Bytes.Length)) return false;
+                    part.History.Add(row);
+                    cursor = new StateCursor(StateKind.History, default, row.Last);
+                    next = row.Last + 1;
+                }
+            }
+        }
+
+        return FillSessions(connection, part, ref cursor, left);
+    }
+
+    private static bool FillSessions(SqliteConnection connection, StatePart part, ref StateCursor cursor, long left)
+    {
+        var (begun, answered) = cursor.Kind == StateKind.Sessions ? (cursor.Number, cursor.Answers) : (0, 0);
+        foreach (var session in CheckpointRows.Sessions(connection, begun))
+        {
+            var from = session.Id == begun ? answered : 0;
+            if (session.Id == begun && from == session.Answers.Length) continue;
+            if (left < 0 && part.Bytes > 0) return false;
+            var to = from;
+            left -= RecordOverhead;
+            while (to < session.Answers.Length && (left > 0 || to == from))
+                left -= SessionTable.Size(session.Answers[to++]);
+            part.Sessions.Add(session with { Answers = session.Answers[from..to] });
+            cursor = new StateCursor(StateKind.Sessions, default, session.Id, to);
+            if (to < session.Answers.Length) return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>What a peer's state that is not all there has by now; null if there is none.</summary>
+    public static TakenState? Progress(string path)
+    {
+        if (!File.Exists(path)) return null;
+        using var connection = OpenForReading(path);
+        // One of another form is taken anew.
+        if (CheckpointFile.FormatOf(connection) != CheckpointFile.Format || IncomingOf(connection) is not { } at)
+            return null;
+        if (JournalFile.Scalar(connection, "SELECT keys FROM incoming") is not long keys) throw Torn();
+        var bytes = JournalFile.Files(path).Sum(f => new FileInfo(f).Length);
+        return CursorOf(connection) is { } cursor ? new TakenState(at, cursor, keys, bytes) : null;
+    }
+
+    private static FormatException Torn() => new("its tables are inconsistent");
+
+    private static StateCursor? CursorOf(SqliteConnection connection)
+    {
+        if (JournalFile.Scalar(connection, "SELECT MAX(id) FROM sessions") is long session)
+            return new StateCursor(
+                StateKind.Sessions, default, session,
+                (CheckpointRows.Session(connection, session) ?? throw Torn()).Answers.Length);
+        if (JournalFile.Scalar(connection, "SELECT MAX(last) FROM history") is long change)
+            return new StateCursor(StateKind.History, default, change);
+        if (JournalFile.Scalar(connection, "SELECT MAX(id) FROM leases") is long lease)
+            return new StateCursor(StateKind.Leases, default, lease);
+        return CheckpointRows.LastKey(connection) is { } key ? new StateCursor(StateKind.Keys, key) : null;
+    }
+
+    /// <summary>The uid of the state that a file takes from a peer; null if it is none.</summary>
+    internal static Uid? IncomingOf(SqliteConnection connection) =>
+        JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name = 'incoming'") is 1L
+        && JournalFile.Scalar(connection, "SELECT uid FROM incoming") is long uid ? new Uid(uid) : null;
+
+    /// <summary>All that there is together; the revisions are in none of it.</summary>
+    /// <exception cref="FormatException">A record is damaged, or changes of history are missing.</exception>
+    internal static StateTotals Sum(SqliteConnection connection)
+    {
+        var (keys, digest, sessions, bytes, leases) = (0L, 0UL, 0L, 0L, 0L);
+        CheckpointRows.ForEachKey(connection, (_, _, _, ofKey) =>
+        {
+            keys++;
+            digest += ofKey;
+        });
+        foreach (var lease in CheckpointRows.Leases(connection))
+        {
+            leases++;
+            digest += LeaseTable.DigestOf(lease);
+        }
+
+        var (first, last) = (1L, 0L);
+        foreach (var row in CheckpointRows.History(connection))
+        {
+            if (last == 0) first = row.First;
+            else if (row.First != last + 1) throw new FormatException(
+                $"the key history is missing changes after change {last}");
+            last = row.Last;
+        }
+
+        foreach (var session in CheckpointRows.Sessions(connection))
+        {
+            sessions++;
+            foreach (var answer in session.Answers) bytes += SessionTable.Size(answer);
+        }
+
+        return new StateTotals(0, keys, digest, sessions, bytes, 0, leases, first, last);
+    }
+
+    internal static SqliteConnection Connect(string path, SqliteOpenMode mode) =>
+        JournalFile.Connect(path, mode, pooling: false);
+
+    internal static SqliteConnection OpenForReading(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWrite)
+    {
+        var connection = Connect(path, mode);
+        try
+        {
+            if (JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master") is 0L)
+                throw new FormatException("it is empty");
+            if (CheckpointFile.FormatOf(connection) is var form
+                and (< CheckpointFile.OldestFormat or > CheckpointFile.Format))
+                throw new OtherFormException(
+                    $"it has format version {form}, but this version of RecoverKV reads "
+                    + $"{CheckpointFile.OldestFormat} to {CheckpointFile.Format}");
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+}

@@ -1,0 +1,226 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
+using SQLitePCL;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>R10: the rows of a checkpoint (<see cref="CheckpointFile"/>), each compared with its checksum. Thread-safe,
+/// as long as a connection is used by one thread at a time.</summary>
+internal static class CheckpointRows
+{
+    private const string Blocks = "SELECT start, records, checksum FROM blocks";
+
+    internal delegate void KeyAction(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest);
+
+    /// <summary>Each key in its order, without copies.</summary>
+    /// <exception cref="FormatException">One is damaged.</exception>
+    internal static void ForEachKey(SqliteConnection connection, KeyAction action)
+    {
+        if (CheckpointFile.FormatOf(connection) < CheckpointFile.FirstWithBlocks)
+        {
+            foreach (var record in Keys(connection, null))
+                action(record.Key.Span, record.Value.Span, record.Fields, KeySpace.DigestOf(record));
+            return;
+        }
+
+        using var statement = Prepare(connection, Blocks + " ORDER BY start");
+        while (NextRow(connection, statement))
+        {
+            var block = Block(statement);
+            while (block.Next())
+            {
+                var fields = block.Fields;
+                action(block.Key, block.Value, fields, KeySpace.DigestOf(block.Key, block.Value, fields));
+            }
+        }
+    }
+
+    /// <summary>The keys behind one, in their order; all if that is null.</summary>
+    /// <exception cref="FormatException">One is damaged.</exception>
+    internal static IEnumerable<KeyRecord> Keys(SqliteConnection connection, ReadOnlyMemory<byte>? after)
+    {
+        if (CheckpointFile.FormatOf(connection) < CheckpointFile.FirstWithBlocks) return RowKeys(connection, after);
+        return after is { } key
+            ? BlockKeys(connection, key).SkipWhile(r => r.Key.Span.SequenceCompareTo(key.Span) <= 0)
+            : BlockKeys(connection, default);
+    }
+
+    // From the row on to which a key belongs.
+    private static IEnumerable<KeyRecord> BlockKeys(SqliteConnection connection, ReadOnlyMemory<byte> key)
+    {
+        using var statement = Prepare(
+            connection, Blocks + " WHERE start >= (SELECT MAX(start) FROM blocks WHERE start <= ?) ORDER BY start");
+        BindBytes(statement, 1, key.Span);
+        while (NextRow(connection, statement))
+            foreach (var record in Block(statement).ToRecords())
+                yield return record;
+    }
+
+    // As the forms before had them: each in a row of its own.
+    private static IEnumerable<KeyRecord> RowKeys(SqliteConnection connection, ReadOnlyMemory<byte>? after)
+    {
+        using var statement = Prepare(
+            connection, "SELECT key, value, uid, created, modified, version, lease, checksum FROM records"
+            + (after is null ? "" : " WHERE key > ?") + " ORDER BY key");
+        if (after is { } key) BindBytes(statement, 1, key.Span);
+        while (NextRow(connection, statement))
+        {
+            var fields = new RecordFields(
+                Number(statement, 2), Number(statement, 3), Number(statement, 4), Number(statement, 5),
+                Number(statement, 6));
+            var record = new KeyRecord(Blob(statement, 0).ToArray(), Blob(statement, 1).ToArray(), fields);
+            if (KeySpace.DigestOf(record) != (ulong)Number(statement, 7))
+                throw new FormatException($"the record of uid {fields.Uid} is damaged");
+            yield return record;
+        }
+    }
+
+    /// <summary>The keys of a row whose first columns are its start, they, and their checksum; valid until the next
+    /// step.</summary>
+    /// <exception cref="FormatException">It is damaged.</exception>
+    internal static KeyBlock Block(sqlite3_stmt statement)
+    {
+        var records = Blob(statement, 1);
+        return KeyBlock.Checksum(Blob(statement, 0), records) == (ulong)Number(statement, 2)
+            ? new KeyBlock(records)
+            : throw new FormatException("a key block is damaged");
+    }
+
+    /// <summary>The last key; null if there is none.</summary>
+    internal static byte[]? LastKey(SqliteConnection connection)
+    {
+        using var statement = Prepare(connection, Blocks + " ORDER BY start DESC LIMIT 1");
+        if (!NextRow(connection, statement)) return null;
+        var block = Block(statement);
+        while (block.Next()) { }
+        return block.Key.IsEmpty ? null : block.Key.ToArray();
+    }
+
+    /// <summary>The leases behind an id, by their ids; all if that is null.</summary>
+    /// <exception cref="FormatException">One is damaged.</exception>
+    internal static IEnumerable<LeaseRecord> Leases(SqliteConnection connection, long? after = null)
+    {
+        var format = CheckpointFile.FormatOf(connection);
+        if (format == 1) yield break;
+        var countedFrom = format < CheckpointSchema.FirstWithLeaseAges ? "0" : "counted_from";
+        using var statement = Prepare(
+            connection, $"SELECT id, granted, time_to_live, checksum, {countedFrom} FROM leases"
+                + (after is null ? "" : " WHERE id > ?") + " ORDER BY id");
+        if (after is { } last) raw.sqlite3_bind_int64(statement, 1, last);
+        while (NextRow(connection, statement))
+        {
+            var lease = new LeaseRecord(
+                Number(statement, 0), Number(statement, 1), Number(statement, 2), Number(statement, 4));
+            // Also one that comes twice, of a tree that is damaged.
+            if (lease.Id <= after || LeaseTable.ChecksumOf(lease) != (ulong)Number(statement, 3))
+                throw new FormatException($"lease {lease.Id} is damaged");
+            after = lease.Id;
+            yield return lease;
+        }
+    }
+
+    /// <summary>The changes of history from a number on: the first row may begin before it.</summary>
+    /// <exception cref="FormatException">A row is damaged.</exception>
+    internal static IEnumerable<HistoryRow> History(SqliteConnection connection, long from = 0)
+    {
+        if (CheckpointFile.FormatOf(connection) == 1) yield break;
+        using var statement = Prepare(
+            connection, "SELECT first, last, changes, checksum FROM history WHERE last >= ?1 AND first >= IFNULL("
+            + "(SELECT MAX(first) FROM history WHERE first <= ?1), 0) ORDER BY first");
+        raw.sqlite3_bind_int64(statement, 1, from);
+        while (NextRow(connection, statement))
+        {
+            var row = new HistoryRow(
+                Number(statement, 0), Number(statement, 1), Blob(statement, 2).ToArray());
+            if (row.Checksum != (ulong)Number(statement, 3))
+                throw new FormatException($"the key history is damaged at change {row.First}");
+            yield return row;
+        }
+    }
+
+    /// <summary>The sessions from an id on, by their ids.</summary>
+    /// <exception cref="FormatException">One is damaged.</exception>
+    internal static IEnumerable<SessionRecord> Sessions(SqliteConnection connection, long from = 0)
+    {
+        using var statement = Prepare(
+            connection, "SELECT id, low_water, used, answers, checksum FROM sessions WHERE id >= ? ORDER BY id");
+        raw.sqlite3_bind_int64(statement, 1, from);
+        long? before = null;
+        while (NextRow(connection, statement))
+        {
+            var answers = Blob(statement, 3).ToArray();
+            var (id, lowWater, used) = (Number(statement, 0), Number(statement, 1), Number(statement, 2));
+            if (id <= before || SessionCodec.Checksum(id, lowWater, used, answers) != (ulong)Number(statement, 4))
+                throw new FormatException($"session {id} is damaged");
+            before = id;
+            yield return new SessionRecord(
+                id, lowWater, used, OtherFormException.UnlessKnown(() => SessionCodec.Decode(answers)));
+        }
+    }
+
+    /// <summary>One session; null if it is not there.</summary>
+    internal static SessionRecord? Session(SqliteConnection connection, long id) =>
+        Sessions(connection, id).FirstOrDefault() is { } session && session.Id == id ? session : null;
+
+    internal static long Number(sqlite3_stmt statement, int column) => Number(statement.DangerousGetHandle(), column);
+
+    // Valid until the next step.
+    internal static ReadOnlySpan<byte> Blob(sqlite3_stmt statement, int column)
+    {
+        var row = statement.DangerousGetHandle();
+        var bytes = Blob(row, column);
+        return bytes == 0 ? default : MemoryMarshal.CreateReadOnlySpan(
+            ref Unsafe.AddByteOffset(ref Unsafe.NullRef<byte>(), bytes), Length(row, column));
+    }
+
+    // Called for millions of rows: without what the package does around each call.
+    [SuppressGCTransition]
+    [DllImport("e_sqlite3", EntryPoint = "sqlite3_column_blob")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern nint Blob(nint statement, int column);
+
+    [SuppressGCTransition]
+    [DllImport("e_sqlite3", EntryPoint = "sqlite3_column_bytes")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Length(nint statement, int column);
+
+    [SuppressGCTransition]
+    [DllImport("e_sqlite3", EntryPoint = "sqlite3_column_int64")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern long Number(nint statement, int column);
+
+    internal static bool NextRow(SqliteConnection connection, sqlite3_stmt statement)
+    {
+        var result = raw.sqlite3_step(statement);
+        if (result is not (raw.SQLITE_ROW or raw.SQLITE_DONE)) throw Failure(connection, result);
+        return result == raw.SQLITE_ROW;
+    }
+
+    /// <summary>Of no bytes at all SQLite would make a null.</summary>
+    internal static void BindBytes(sqlite3_stmt statement, int index, ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.IsEmpty) raw.sqlite3_bind_zeroblob(statement, index, 0);
+        else raw.sqlite3_bind_blob(statement, index, bytes);
+    }
+
+    internal static sqlite3_stmt Prepare(SqliteConnection connection, string sql)
+    {
+        var result = raw.sqlite3_prepare_v2(connection.Handle, sql, out var statement);
+        return result == raw.SQLITE_OK ? statement : throw Failure(connection, result);
+    }
+
+    /// <summary>Runs a statement that has no rows.</summary>
+    internal static void Run(SqliteConnection connection, sqlite3_stmt statement)
+    {
+        var result = raw.sqlite3_step(statement);
+        raw.sqlite3_reset(statement);
+        if (result != raw.SQLITE_DONE) throw Failure(connection, result);
+    }
+
+    private static SqliteException Failure(SqliteConnection connection, int result) =>
+        new(raw.sqlite3_errmsg(connection.Handle).utf8_to_string(), result & 0xFF, result);
+}

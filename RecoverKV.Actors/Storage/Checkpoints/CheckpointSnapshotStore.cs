@@ -1,0 +1,198 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Event;
+using Akka.Persistence;
+using Akka.Persistence.Snapshot;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>Tells a node's snapshot store what it needs to know.</summary>
+/// <param name="journal">The SQLite file of the journal.</param>
+/// <param name="newState">Makes an empty state.</param>
+internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newState) : Setup
+{
+    /// <summary>The SQLite file of the journal.</summary>
+    public string Journal => journal;
+
+    /// <summary>The checkpoint beside it.</summary>
+    public string Store => Path.Combine(Path.GetDirectoryName(journal)!, CheckpointFile.Name);
+
+    // Of no use to a second replica: the first one may have changed the file.
+    private Task<LoadedCheckpoint>? _ahead;
+
+    /// <summary>An empty state.</summary>
+    public KeyValueState NewState() => newState();
+
+    /// <summary>Begins to read the checkpoint, if there is one, for the first who asks for it: an actor system takes
+    /// half a second to start.</summary>
+    public void LoadAhead()
+    {
+        if (File.Exists(Store)) _ahead = OwnThread.Run(LoadNow);
+    }
+
+    /// <summary>The checkpoint. Thread-safe.</summary>
+    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    public LoadedCheckpoint Load() =>
+        Interlocked.Exchange(ref _ahead, null) is { } ahead ? ahead.GetAwaiter().GetResult() : LoadNow();
+
+    private LoadedCheckpoint LoadNow()
+    {
+        var begun = Stopwatch.GetTimestamp();
+        if (JournalFile.WrongHeader(Store) is { } wrong) throw new FormatException(wrong);
+        var state = NewState();
+        var head = CheckpointReader.Load(Store, state, leavesLog: true);
+        return new LoadedCheckpoint(head, state, Stopwatch.GetElapsedTime(begun));
+    }
+}
+
+/// <summary>R10: what was read of a checkpoint's file.</summary>
+/// <param name="Head">What it says of itself; null if it has no checkpoint yet.</param>
+/// <param name="State">The state.</param>
+/// <param name="Took">How long it took.</param>
+internal sealed record LoadedCheckpoint(CheckpointHead? Head, KeyValueState State, TimeSpan Took);
+
+/// <summary>R10: a replica as its checkpoint has it.</summary>
+/// <param name="Base">Where the log goes on.</param>
+/// <param name="State">The state there.</param>
+/// <param name="JournalEnd">The last fact that the journal had when the checkpoint was about to be read.</param>
+/// <param name="Incoming">What there is of a peer's state.</param>
+internal sealed record RestoredReplica(
+    LogBase Base, KeyValueState State, long JournalEnd, TakenState? Incoming)
+{
+    /// <summary>How many keys the checkpoint has; the state goes on from there.</summary>
+    public long Keys { get; } = State.Count;
+}
+
+/// <summary>
+/// R10: what Akka.Persistence takes for snapshots: the checkpoint of the replica, from which the journal is replayed.
+/// Checkpoints are written by <see cref="CheckpointWriter"/>, beside Akka. One that cannot be read is set aside: as
+/// long as the journal has all facts, it is replayed from the first one.
+/// </summary>
+internal sealed class CheckpointSnapshotStore : SnapshotStore
+{
+    /// <summary>What follows the name of a checkpoint that was set aside.</summary>
+    public const string Damaged = ".damaged";
+
+    private readonly CheckpointSetup _setup = Context.System.Settings.Setup.Get<CheckpointSetup>().Value;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    /// <inheritdoc/>
+    protected override Task<SelectedSnapshot?> LoadAsync(
+        string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
+        Task.FromResult(Load(persistenceId));
+
+    /// <inheritdoc/>
+    protected override Task SaveAsync(
+        SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken) =>
+        throw new NotSupportedException("Checkpoints are not written through Akka.Persistence.");
+
+    /// <inheritdoc/>
+    protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
+
+    /// <inheritdoc/>
+    protected override Task DeleteAsync(
+        string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
+
+    private SelectedSnapshot? Load(string persistenceId)
+    {
+        var ((before, to), end) = JournalEnds(persistenceId);
+        var isNeeded = before > 1 || to > 0;
+        if (!File.Exists(_setup.Store))
+            return isNeeded ? throw Lacking(before, "it is missing", null) : Without(persistenceId, end);
+        if (Read(persistenceId, isNeeded ? before : 0) is not { Head: { } head } loaded)
+            return isNeeded ? throw Lacking(before, "it contains no checkpoint", null) : Without(persistenceId, end);
+        // Nothing is damaged: its own one is somewhere.
+        if (head.Replica != persistenceId)
+            throw new NodeFailedException(
+                $"{_setup.Store} is the checkpoint of {head.Replica}, not of {persistenceId}, whose journal begins at "
+                + $"event {before}. Restore this node's own checkpoint. {JournalFile.HowToStartOver(_setup.Store)}");
+        if (head.Base.FirstFact < before || head.Base.Applied.Value < to)
+            throw Lacking(before, $"it is an older copy, at uid {head.Base.Applied}", null);
+        _log.Info(
+            "Checkpoint of {0} keys at uid {1} read in {2} ms; replaying the journal from event {3}", head.Totals.Keys,
+            head.Base.Applied, (long)loaded.Took.TotalMilliseconds, head.Base.ReplayFrom);
+        return new SelectedSnapshot(
+            new SnapshotMetadata(persistenceId, head.Base.ReplayFrom - 1, File.GetLastWriteTimeUtc(_setup.Store)),
+            new RestoredReplica(head.Base, loaded.State, end, Incoming()));
+    }
+
+    // Of a replica that takes the state of a peer, and has no other.
+    private SelectedSnapshot? Without(string persistenceId, long end) => Incoming() is { } incoming
+        ? new SelectedSnapshot(
+            new SnapshotMetadata(persistenceId, 0, File.GetLastWriteTimeUtc(_setup.Journal)),
+            new RestoredReplica(LogBase.None, _setup.NewState(), end, incoming))
+        : null;
+
+    // What cannot be read is taken anew.
+    private TakenState? Incoming()
+    {
+        var path = _setup.Store + CheckpointFile.Incoming;
+        try
+        {
+            return CheckpointReader.Progress(path);
+        }
+        catch (Exception e) when (e is SqliteException or FormatException or InvalidCastException or IOException)
+        {
+            _log.Warning("{0} cannot be used: {1}", path, e.OneLine());
+            return null;
+        }
+    }
+
+    // Without it nobody knows what the replica had.
+    private DamagedFolderException Lacking(long before, string how, Exception? cause) => JournalFile.Damaged(
+        _setup.Store, $"{how}; the journal begins at event {before} and needs its checkpoint", cause);
+
+    private LoadedCheckpoint? Read(string persistenceId, long neededBefore)
+    {
+        try
+        {
+            var loaded = _setup.Load();
+            return neededBefore == 0 && loaded.Head is { } head && head.Replica != persistenceId
+                ? throw new FormatException($"it belongs to {head.Replica}")
+                : loaded;
+        }
+        catch (Exception e) when (JournalFile.IsPassing(e) || e is OutOfMemoryException or SyncFailedException)
+        {
+            throw new NodeFailedException(
+                $"{_setup.Store} cannot be read: {JournalFile.InWords(e, CheckpointFile.Name)}", e);
+        }
+#pragma warning disable CA1031 // Whatever it is that cannot be read, or followed: the journal has everything.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            if (neededBefore > 0 && JournalFile.IsOfTheDisk(e)) throw Lacking(neededBefore, e.Message, e);
+            if (neededBefore > 0 || e is OtherFormException)
+                throw new NodeFailedException(
+                    $"{_setup.Store} cannot be read: {JournalFile.Unread(_setup.Store, e)}", e);
+            _log.Warning(
+                "{0} cannot be used: {1}. Quarantining it as {2}{3} and replaying the whole journal", _setup.Store,
+                e.OneLine(), CheckpointFile.Name, Damaged);
+            SetAside();
+            return null;
+        }
+    }
+
+    private void SetAside()
+    {
+        foreach (var file in JournalFile.Files(_setup.Store))
+        {
+            if (file == _setup.Store) DurableFiles.Move(file, _setup.Store + Damaged);
+            else File.Delete(file);
+        }
+    }
+
+    private ((long Before, long To) Forgotten, long Last) JournalEnds(string persistenceId)
+    {
+        using var table = new JournalTable(JournalFile.Connect(_setup.Journal));
+        return (table.Forgotten(persistenceId), table.Highest(persistenceId));
+    }
+}

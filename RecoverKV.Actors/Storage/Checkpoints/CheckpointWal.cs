@@ -1,0 +1,148 @@
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>R10: the write-ahead log of a <see cref="CheckpointFile"/>: brings it to the disk, moves it into the file,
+/// and gives its room back, each in small steps. Not thread-safe.</summary>
+/// <param name="connection">The one that writes, and syncs nothing by itself; it is closed before this is.</param>
+/// <param name="path">The file.</param>
+internal sealed class CheckpointWal(SqliteConnection connection, string path) : IDisposable
+{
+    private readonly PacedSync _log = new(path + "-wal"), _file = new(path);
+
+    // Whether all of it is in the file.
+    private bool _isMoved = LengthOf(path) == 0;
+
+    /// <summary>How long that of a file is; 0 if there is none.</summary>
+    public static long LengthOf(string path) => new FileInfo(path + "-wal") is { Exists: true } log ? log.Length : 0;
+
+    /// <summary>Makes the checkpoint that a start has read durable, because its writer may have ended before the sync.
+    /// A long log stays as it is when this connection is closed, which would otherwise copy all of it at once.
+    /// </summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public static void Leave(SqliteConnection reader, string path)
+    {
+        DurableFiles.FlushFolder(Path.GetDirectoryName(path)!);
+        var length = LengthOf(path);
+        if (length == 0) return;
+        if (length > PacedSync.ShortBytes) SkipCopyOnClose(reader);
+        using var log = new CheckpointWal(reader, path);
+        log.Guard(() => log._log.Finish(rests: false));
+    }
+
+    private static void SkipCopyOnClose(SqliteConnection connection) =>
+        raw.sqlite3_db_config(connection.Handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
+
+    // After a failed sync, pages of the log or of the file may never reach the disk. Whoever opens the file next must
+    // validate the log, sync all of it, and copy all of it again.
+    private void Guard(Action sync)
+    {
+        try
+        {
+            sync();
+        }
+        catch (SyncFailedException)
+        {
+            SkipCopyOnClose(connection);
+            WalIndex.ResetCopiedFrames(connection);
+            RewriteLog();
+            throw;
+        }
+    }
+
+    private void RewriteLog()
+    {
+        try
+        {
+            _log.Rewrite();
+        }
+        catch (IOException)
+        {
+            // The caller reports the first failure, and the file is replaced by the next checkpoint.
+        }
+    }
+
+    /// <summary>A transaction is about to begin.</summary>
+    public void Begin()
+    {
+        // There may be room by now, or nobody reads it any more.
+        if (!_isMoved) Sync();
+        _log.Begin();
+        _ = Written(resets: true);
+    }
+
+    /// <summary>Brings most of what the transaction has written so far to the disk.</summary>
+    public void Run() => Guard(() => _log.Run(end: Written(resets: false)));
+
+    // Bytes of the pages that SQLite has put into the log.
+    private long Written(bool resets)
+    {
+        raw.sqlite3_db_status(connection.Handle, raw.SQLITE_DBSTATUS_CACHE_WRITE, out var pages, out _, resets ? 1 : 0);
+        return (long)pages * CheckpointFile.PageBytes;
+    }
+
+    /// <summary>Moves it into the file, and most of that to the disk, without care for a loss of power.</summary>
+    public void MoveUnsynced()
+    {
+        Move();
+        Guard(() => _file.Run());
+    }
+
+    /// <summary>All that was written is on the disk. Where that is full it stays in the log of the file, until there is
+    /// room.</summary>
+    /// <param name="hurries">Whether the next transaction follows soon: then there are no rests, and the log keeps its
+    /// room for it.</param>
+    /// <exception cref="SyncFailedException">The disk failed. The connection must be closed.</exception>
+    public void Sync(bool hurries = false) => Guard(() => SyncAndMove(hurries));
+
+    private void SyncAndMove(bool hurries)
+    {
+        _log.Finish(rests: !hurries);
+        try
+        {
+            _isMoved = Move() is not null;
+            _file.Finish(rests: !hurries);
+            if (_isMoved) Empty(keepsRoom: hurries);
+        }
+        catch (SqliteException e) when (JournalFile.IsPassing(e))
+        {
+            _isMoved = false;
+        }
+    }
+
+    // The next start would read all of it, to find nothing of use. Whoever reads the file now keeps it as it is.
+    private void Empty(bool keepsRoom)
+    {
+        if (_log.Length > PacedSync.ShortBytes)
+        {
+            // A write that changes nothing begins the log anew. Only once that is on the disk may the rest be cut, or
+            // written over: the first transactions of a log without its last ones would take the file back in time.
+            JournalFile.Execute(connection, $"PRAGMA application_id = {CheckpointFile.ApplicationId}");
+            _log.Finish();
+            var isBegunAnew = Move() == 1;
+            if (isBegunAnew && keepsRoom) return;
+            if (isBegunAnew) _log.Shorten();
+        }
+
+        _isMoved = Move("TRUNCATE") is not null;
+    }
+
+    // How many pages it has, if all are in the file now: not while somebody reads what that was before.
+    private long? Move(string mode = "PASSIVE")
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = $"PRAGMA wal_checkpoint({mode})";
+        using var reader = command.ExecuteReader();
+        return reader.Read() && reader.GetInt64(0) == 0 && reader.GetInt64(1) == reader.GetInt64(2)
+            ? reader.GetInt64(1)
+            : null;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _log.Dispose();
+        _file.Dispose();
+    }
+}

@@ -1,0 +1,210 @@
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.State;
+using SQLitePCL;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>
+/// R10: writes the keys of a checkpoint. They stand in their order, as many in a row as a page of the file takes: what
+/// SQLite does for a row takes far longer than what there is to do for a key, and checkpoints have their changes mostly
+/// in order, so that many of them are of one row. Not thread-safe.
+/// </summary>
+/// <remarks>Invariants: the keys of a row are at or above its <c>start</c>, and below that of the next one; that of the
+/// first row is empty.</remarks>
+/// <param name="connection">The file.</param>
+internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
+{
+    // What a row needs of its page beside its start and its records: with more it would have a second page.
+    private const int Overhead = 64;
+
+    // What has less is joined with the next row, unless that is a single long record.
+    private const int MinBytes = CheckpointFile.PageBytes / 4;
+
+    private readonly sqlite3_stmt _find = CheckpointRows.Prepare(
+        connection, "SELECT start, records, checksum, id FROM blocks WHERE start <= ? ORDER BY start DESC LIMIT 1");
+    private readonly sqlite3_stmt _findNext = CheckpointRows.Prepare(
+        connection, "SELECT start FROM blocks WHERE start > ? ORDER BY start LIMIT 1");
+    private readonly sqlite3_stmt _measure = CheckpointRows.Prepare(
+        connection, "SELECT length(records) FROM blocks WHERE start = ?");
+    private readonly sqlite3_stmt _add = CheckpointRows.Prepare(
+        connection, "INSERT INTO blocks (start, records, checksum) VALUES (?, ?, ?)");
+    private readonly sqlite3_stmt _change = CheckpointRows.Prepare(
+        connection, "UPDATE blocks SET records = ?, checksum = ? WHERE id = ?");
+    private readonly sqlite3_stmt _remove = CheckpointRows.Prepare(connection, "DELETE FROM blocks WHERE id = ?");
+
+    // The records of a row as they are to be, one behind the other, and where each begins.
+    private readonly List<int> _starts = [];
+    private byte[] _bytes = new byte[16 * CheckpointFile.PageBytes];
+    private int _length;
+
+    // What changes, and the first that is not done.
+    private List<KeyRecord> _changes = [];
+    private bool _areGone;
+    private int _next;
+
+    /// <summary>Puts keys, or takes them out.</summary>
+    /// <param name="keys">The keys, each of them once; they are put in order.</param>
+    /// <param name="areGone">Whether they were deleted.</param>
+    /// <exception cref="FormatException">A row is damaged.</exception>
+    /// <exception cref="SqliteException">The file cannot be read, or written.</exception>
+    public void Write(List<KeyRecord> keys, bool areGone)
+    {
+        Sort(keys);
+        (_changes, _areGone, _next) = (keys, areGone, 0);
+        while (_next < keys.Count)
+        {
+            _length = 0;
+            _starts.Clear();
+            var (id, start, end) = Merge(keys[_next].Key.Span);
+            while (_length < MinBytes && end is not null && IsOfOnePage(end))
+            {
+                (var joined, _, end) = Merge(end);
+                Remove(joined!.Value);
+            }
+
+            if (_length == 0 && start.Length > 0) Remove(id!.Value);
+            else Store(id, start);
+        }
+    }
+
+    // Mostly they are in order.
+    private static void Sort(List<KeyRecord> keys)
+    {
+        static int Compare(KeyRecord one, KeyRecord other) => one.Key.Span.SequenceCompareTo(other.Key.Span);
+        for (var i = 1; i < keys.Count; i++)
+        {
+            if (Compare(keys[i - 1], keys[i]) < 0) continue;
+            keys.Sort(Compare);
+            return;
+        }
+    }
+
+    // Takes the records of the row to which a key belongs, with all changes of it.
+    private (long? Id, byte[] Start, byte[]? End) Merge(ReadOnlySpan<byte> key)
+    {
+        CheckpointRows.BindBytes(_find, 1, key);
+        try
+        {
+            if (!CheckpointRows.NextRow(connection, _find))
+            {
+                TakeChanges(default);
+                return (null, [], null);
+            }
+
+            var block = CheckpointRows.Block(_find);
+            var start = CheckpointRows.Blob(_find, 0).ToArray();
+            var end = EndOf(start);
+            while (block.Next())
+            {
+                TakeChanges(block.Key);
+                if (_next < _changes.Count && _changes[_next].Key.Span.SequenceEqual(block.Key)) TakeChange();
+                else Take(block.Record);
+            }
+
+            TakeChanges(end);
+            return (CheckpointRows.Number(_find, 3), start, end);
+        }
+        finally
+        {
+            raw.sqlite3_reset(_find);
+        }
+    }
+
+    // Where the next row starts; null behind the last one.
+    private byte[]? EndOf(byte[] start)
+    {
+        CheckpointRows.BindBytes(_findNext, 1, start);
+        var end = CheckpointRows.NextRow(connection, _findNext) ? CheckpointRows.Blob(_findNext, 0).ToArray() : null;
+        raw.sqlite3_reset(_findNext);
+        return end;
+    }
+
+    private bool IsOfOnePage(byte[] start)
+    {
+        CheckpointRows.BindBytes(_measure, 1, start);
+        var isOfOnePage = CheckpointRows.NextRow(connection, _measure)
+            && CheckpointRows.Number(_measure, 0) <= CheckpointFile.PageBytes;
+        raw.sqlite3_reset(_measure);
+        return isOfOnePage;
+    }
+
+    // Those below a key; all that are left if there is none.
+    private void TakeChanges(ReadOnlySpan<byte> end)
+    {
+        while (_next < _changes.Count && (end.IsEmpty || _changes[_next].Key.Span.SequenceCompareTo(end) < 0))
+            TakeChange();
+    }
+
+    private void TakeChange()
+    {
+        var record = _changes[_next++];
+        if (_areGone) return;
+        Reach(KeyBlock.MaxNumbers + record.Key.Length + record.Value.Length);
+        _length += KeyBlock.Write(_bytes.AsSpan(_length), record);
+    }
+
+    private void Take(ReadOnlySpan<byte> record)
+    {
+        Reach(record.Length);
+        record.CopyTo(_bytes.AsSpan(_length));
+        _length += record.Length;
+    }
+
+    private void Reach(int more)
+    {
+        _starts.Add(_length);
+        if (_length + more > _bytes.Length) Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, _length + more));
+    }
+
+    // In the row that was there, and as many behind it as are needed, of about equal length.
+    private void Store(long? id, byte[] start)
+    {
+        var most = MaxBytes(start);
+        var wanted = _length / Math.Max(1, (_length + most - 1) / most);
+        var at = 0;
+        do
+        {
+            var from = at < _starts.Count ? _starts[at] : 0;
+            if (at > 0) start = KeyOrder.Separator(KeyAt(at - 1), KeyAt(at));
+            most = MaxBytes(start);
+            for (at++; at < _starts.Count && _starts[at] - from < wanted && EndAt(at) - from <= most;) at++;
+            Store(id, start, _bytes.AsSpan(from, EndAt(at - 1) - from));
+            id = null;
+        }
+        while (at < _starts.Count);
+    }
+
+    // So many bytes of records fit into a page; with a long start there is a second one in any case.
+    private static int MaxBytes(byte[] start) => Math.Max(MinBytes, CheckpointFile.PageBytes - Overhead - start.Length);
+
+    private int EndAt(int record) => record + 1 < _starts.Count ? _starts[record + 1] : _length;
+
+    private ReadOnlySpan<byte> KeyAt(int record)
+    {
+        var block = new KeyBlock(_bytes.AsSpan(_starts[record], EndAt(record) - _starts[record]));
+        block.Next();
+        return block.Key;
+    }
+
+    private void Store(long? id, byte[] start, ReadOnlySpan<byte> records)
+    {
+        var (statement, column) = id is null ? (_add, 2) : (_change, 1);
+        if (id is null) CheckpointRows.BindBytes(statement, 1, start);
+        else raw.sqlite3_bind_int64(statement, 3, id.Value);
+        CheckpointRows.BindBytes(statement, column, records);
+        raw.sqlite3_bind_int64(statement, column + 1, (long)KeyBlock.Checksum(start, records));
+        CheckpointRows.Run(connection, statement);
+    }
+
+    private void Remove(long id)
+    {
+        raw.sqlite3_bind_int64(_remove, 1, id);
+        CheckpointRows.Run(connection, _remove);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        foreach (var statement in new[] { _find, _findNext, _measure, _add, _change, _remove }) statement.Dispose();
+    }
+}

@@ -1,0 +1,420 @@
+using System.Diagnostics;
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Protocol;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>
+/// A node's data folder: <c>identity</c>, <c>journal.db</c>, <c>journal.count</c> (<see cref="JournalCount"/>), once
+/// there is a checkpoint <c>store.db</c>, and the <c>lock</c> that keeps it to one process. A journal without its
+/// identity, or an identity without its journal, is never trusted: the one would be another replica's, the other the
+/// loss of promises and entries under an old name (R11).
+/// </summary>
+/// <remarks>
+/// The journal is created first and the identity, which vouches for it, last; a retirement first renames the identity
+/// and moves it last. So each file tells how far an interrupted change had come, and <see cref="Open"/> finishes it.
+/// Not thread-safe.
+/// </remarks>
+public sealed class DataFolder : IDisposable
+{
+    private const string HealFromName = "heal-from";
+    internal const string IdentityName = "identity";
+    private const string Retired = "retired-";
+    private const string Damaged = "damaged-";
+    private const string ReplicaPrefix = "replica-";
+
+    // What was set aside, for whoever wants to look at it: never all of it, as a disk that loses its data again and
+    // again would fill itself.
+    private const int RetiredToKeep = 3;
+
+    // So many are no chance: somebody should look at the disk, and at them.
+    private const int MaxDamaged = 3;
+    private FolderLock _lock;
+    private readonly NodeId _node;
+    private readonly Lock _using = new();
+    private bool _isClosed;
+    private Guid _cluster;
+
+    private DataFolder(string path, NodeId node, FolderLock taken)
+    {
+        SilentSince = Stopwatch.GetElapsedTime(0);
+        Path = path;
+        _node = node;
+        _lock = taken;
+    }
+
+    /// <summary>Full path.</summary>
+    public string Path { get; }
+
+    /// <summary>Full path of the journal.</summary>
+    public string Journal => In(JournalFile.Name);
+
+    /// <summary>Full path of the checkpoint; there may be none.</summary>
+    public string Store => In(CheckpointFile.Name);
+
+    /// <summary>The replica whose folder it is.</summary>
+    public MemberId Member { get; private set; }
+
+    /// <summary>R12: the store that the replica belongs to; empty before its first view. On disk when the setter
+    /// returns.
+    /// </summary>
+    public Guid Cluster
+    {
+        get => _cluster;
+        set
+        {
+            DurableFiles.Write(IdentityFile, new Identity(Member, value).Text);
+            _cluster = value;
+        }
+    }
+
+    /// <summary>What was set aside at this start, and why; null if nothing was.</summary>
+    public string? Notice { get; private set; }
+
+    /// <summary>Whether this start made it: the replica holds nothing and has promised nothing.</summary>
+    public bool IsNew { get; private set; }
+
+    /// <summary>The name of the replica in the journal.</summary>
+    public string PersistenceId => PersistenceIdOf(Member);
+
+    /// <summary>R11: the number of a fact that the journal has had, or 0: a journal that ends before it has lost its
+    /// tail.</summary>
+    public long DurableFacts { get; private set; }
+
+    /// <summary>R1: from then on no earlier run of the replica has said anything, by the machine's monotonic clock. At
+    /// first since the folder was opened: no other process has it since.</summary>
+    internal TimeSpan SilentSince { get; set; }
+
+    /// <summary>R11: whether this replica succeeds another one that had lost its data: so there was a store.</summary>
+    public bool IsSuccessor => RetiredFolders().Any() || DamagedFolders().Length > 0;
+
+    /// <summary>For tests: the peers that this node may fill its gaps from, until that is lifted, over restarts too;
+    /// null for all.</summary>
+    public NodeId[]? HealFrom
+    {
+        get => File.Exists(HealFromFile) ? [.. File.ReadAllLines(HealFromFile).Select(n => new NodeId(n))] : null;
+        set
+        {
+            if (value is null) File.Delete(HealFromFile);
+            else DurableFiles.Write(HealFromFile, string.Join('\n', value));
+        }
+    }
+
+    /// <summary>Lifts <see cref="HealFrom"/> of a folder that no node has open.</summary>
+    public static void LiftHealFrom(string folder) => File.Delete(System.IO.Path.Combine(folder, HealFromName));
+
+    // Builds before journal.count made this file before the first fact.
+    private string UsedFile => In("used");
+
+    private string CountFile => In(JournalCount.Name);
+
+    private string HealFromFile => In(HealFromName);
+
+    private string IdentityFile => In(IdentityName);
+
+    private string DamagedIdentityFile => In(IdentityName + CheckpointSnapshotStore.Damaged);
+
+    private string RetiringFile => In("retiring");
+
+    private string AsideFile => In("aside");
+
+    /// <summary>Opens the folder of a node, or makes it.</summary>
+    /// <param name="path">The folder.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="setDamagedAside">R11: whether what is damaged goes aside, and the node starts over.</param>
+    /// <exception cref="NodeFailedException">It is in use, damaged, of another node, or cannot be written.</exception>
+    public static DataFolder Open(string path, NodeId node, bool setDamagedAside = false)
+    {
+        path = System.IO.Path.GetFullPath(path);
+        try
+        {
+            if (File.Exists(path))
+                throw new NodeFailedException(
+                    $"The data directory {path} is a file. Set recoverkv.data to a directory.");
+            DurableFiles.CreateFolder(path);
+            string[] files =
+                [System.IO.Path.Combine(path, JournalFile.Name), System.IO.Path.Combine(path, CheckpointFile.Name)];
+            if (files.FirstOrDefault(f => new FileInfo(f).LinkTarget is not null) is { } link)
+                throw new NodeFailedException(
+                    $"{link} is a symbolic link, which would separate the file from the files that belong with it; "
+                    + "link the whole data directory instead");
+            if (files.Append(System.IO.Path.Combine(path, IdentityName)).FirstOrDefault(Directory.Exists) is { } other)
+                throw new NodeFailedException(
+                    $"{other} is a directory, but the node needs this name for a file; move the directory away");
+            DiskQuota.GiveBack(path);
+            var taken = FolderLock.Take(path);
+            try
+            {
+                var folder = new DataFolder(path, node, taken);
+                folder.FinishRetirement();
+                try
+                {
+                    folder.OpenOrCreate();
+                }
+                catch (DamagedFolderException damage) when (setDamagedAside)
+                {
+                    folder.Notice = folder.SetAside(damage);
+                    if (folder.Notice is null) throw;
+                }
+
+                return folder;
+            }
+            catch
+            {
+                taken.Dispose();
+                throw;
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
+        {
+            var message = $"Cannot use the data directory {path}: {e.OneLine()}";
+            throw DurableFiles.IsFull(e) || JournalFile.IsPassing(e)
+                ? new StorageUnavailableException(message, e)
+                : new NodeFailedException(message, e);
+        }
+    }
+
+    /// <summary>R11: moves everything aside, into a folder <c>retired-N</c>, and starts over under a new incarnation.
+    /// As others have all that is committed then, only the newest few of such folders are kept. The journal must not be
+    /// in use.</summary>
+    public void Retire()
+    {
+        DurableFiles.CreateFolder(Path);
+        // Who looks for what is deleted would have it for a moment.
+        lock (_using) _lock = _lock.Renew();
+        JournalFile.Close(Journal);
+        BeginRetirement();
+        FinishRetirement();
+        foreach (var (_, old) in RetiredFolders().OrderByDescending(r => r.Number).Skip(RetiredToKeep))
+            Directory.Delete(old, recursive: true);
+        Create();
+    }
+
+    /// <summary>R11: what is damaged goes aside, into a folder <c>damaged-DATE</c>, and this node starts over under a
+    /// new incarnation. None of them is deleted, as nobody knows whether the others have all that it had. The journal
+    /// must not be in use.</summary>
+    /// <returns>What to tell the operator; null if there are too many of them, so that somebody has to look.</returns>
+    internal string? SetAside(DamagedFolderException damage)
+    {
+        if (DamagedFolders().Length >= MaxDamaged) return null;
+        var name = Damaged + DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmssfff'Z'", CultureInfo.InvariantCulture);
+        JournalFile.Close(Journal);
+        // A start that finds the change interrupted knows by it where the rest belongs.
+        DurableFiles.Write(AsideFile, name);
+        BeginRetirement();
+        FinishRetirement();
+        Create();
+        return $"{damage.Damage}. The contents of {Path} were quarantined in {In(name)}, and the node is starting over "
+            + "from its peers";
+    }
+
+    /// <summary>R11: what this replica needs and somebody has deleted since it was opened: a file, or the whole folder,
+    /// where another one stands now; null if nothing. What is written then still goes somewhere, but nobody will ever
+    /// find it.</summary>
+    /// <exception cref="IOException">Nobody can tell for now.</exception>
+    /// <exception cref="UnauthorizedAccessException">Nor here.</exception>
+    internal string? Deleted() =>
+        IsDeleted(Journal) ? Journal
+        : IsDeleted(IdentityFile) ? IdentityFile
+        : !_lock.IsInPlace ? Path
+        : null;
+
+    /// <summary>Whether there is no such file. (Whether it exists would be false also where that cannot be
+    /// seen.)</summary>
+    /// <exception cref="IOException">Nobody can tell for now.</exception>
+    /// <exception cref="UnauthorizedAccessException">Nor here.</exception>
+    internal static bool IsDeleted(string file)
+    {
+        try
+        {
+            File.GetAttributes(file);
+            return false;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return true;
+        }
+    }
+
+    /// <summary>Lets go of the folder. The journal must not be in use.</summary>
+    public void Dispose()
+    {
+        lock (_using) _isClosed = true;
+        JournalFile.Close(Journal);
+        _lock.Dispose();
+    }
+
+    /// <summary>Does something with the folder if it is still this node's, which does not let go of it meanwhile.
+    /// Thread-safe.</summary>
+    internal T? Use<T>(Func<T> what)
+    {
+        lock (_using) return _isClosed ? default : what();
+    }
+
+    /// <summary>The name of a replica in its journal.</summary>
+    internal static string PersistenceIdOf(MemberId member) => $"{ReplicaPrefix}{member.Node}-{member.Incarnation:D}";
+
+    /// <summary>Whose name it is in a journal; null if it is nobody's.</summary>
+    internal static MemberId? MemberOf(string persistenceId)
+    {
+        const int incarnation = 36;
+        if (persistenceId.Length <= ReplicaPrefix.Length + incarnation + 1) return null;
+        return persistenceId.StartsWith(ReplicaPrefix, StringComparison.Ordinal)
+            && Guid.TryParseExact(persistenceId[^incarnation..], "D", out var made)
+                ? new MemberId(new NodeId(persistenceId[ReplicaPrefix.Length..^(incarnation + 1)]), made)
+                : null;
+    }
+
+    private void OpenOrCreate()
+    {
+        var hasJournal = JournalFile.Files(Journal).Any();
+        if (IsDeleted(IdentityFile))
+        {
+            if (hasJournal) RemoveUnfinished();
+            else if (File.Exists(Store))
+                throw new NodeFailedException(
+                    $"{Store} exists, but {IdentityFile} and the journal are missing. To start over from the other "
+                    + "nodes, delete it. If they have no data either, `recoverkv rescue` creates a new cluster from "
+                    + "it");
+            Create();
+            return;
+        }
+
+        var text = File.ReadAllText(IdentityFile);
+        if (Identity.IsNewer(text))
+            throw new NodeFailedException(
+                $"{IdentityFile} was written by a newer version of RecoverKV. {JournalFile.HowToStartOver(Journal)}");
+        Become(Identity.Parse(text) ?? throw WithoutIdentity("is damaged"));
+        if (!File.Exists(Journal))
+            throw new DamagedFolderException(
+                $"{Journal} is missing, although node {_node} had a journal",
+                JournalFile.HowToStartOver(Journal), null);
+        DurableFacts = JournalCount.Read(CountFile, PersistenceId) ?? (File.Exists(UsedFile) ? 1 : 0);
+        JournalFile.Check(Journal, PersistenceId);
+        // The previous run may have ended before it synced the names, and SQLite ignores a failed sync of a directory.
+        DurableFiles.FlushFolder(Path);
+    }
+
+    private void Become(Identity identity)
+    {
+        if (identity.Member.Node != _node)
+            throw new NodeFailedException(
+                $"The data directory {Path} belongs to node {identity.Member.Node}, not to {_node}. Each node needs "
+                + "its own data directory.");
+        (Member, _cluster) = (identity.Member, identity.Cluster);
+    }
+
+    /// <summary>R11: it is damage, for which the folder may go aside, only where the journal says that the folder is
+    /// this node's.</summary>
+    private NodeFailedException WithoutIdentity(string how)
+    {
+        var (damage, help) = ($"{IdentityFile} {how}", JournalFile.HowToStartOver(Journal));
+        if (LostIdentity.Find(Journal, Store) is not { } found)
+            return new NodeFailedException(
+                $"{damage}, so it is unknown which node the data directory belongs to. {help}");
+        Become(found);
+        return new DamagedFolderException(damage, help, null);
+    }
+
+    /// <summary>A journal without an identity is what a crash in <see cref="Create"/> leaves, if it is empty and
+    /// has no checkpoint beside it.</summary>
+    private void RemoveUnfinished()
+    {
+        if (File.Exists(In(Backup.Unfinished, IdentityName)))
+            throw new NodeFailedException(
+                $"{IdentityFile} is missing because a restore or rescue into {Path} did not finish; empty the "
+                + "directory and try again");
+        if (File.Exists(Store) || !HasEmptyJournal()) throw WithoutIdentity("is missing");
+        JournalFile.Delete(Journal);
+    }
+
+    private bool HasEmptyJournal()
+    {
+        try
+        {
+            return File.Exists(Journal) && JournalFile.IsEmpty(Journal);
+        }
+        catch (DamagedFolderException)
+        {
+            return false;
+        }
+    }
+
+    private void Create()
+    {
+        Member = new MemberId(_node, Guid.NewGuid());
+        IsNew = true;
+        DurableFacts = 0;
+        // A replica that starts over knows its store, and makes no new one with others that lost theirs (R12).
+        if (_cluster == Guid.Empty && LastAside() is { } last
+            && File.Exists(System.IO.Path.Combine(last, IdentityName)))
+            _cluster = Storage.Identity.Parse(File.ReadAllText(System.IO.Path.Combine(last, IdentityName)))?.Cluster
+                ?? Guid.Empty;
+        File.Delete(UsedFile);
+        JournalFile.Create(Journal);
+        JournalCount.Create(CountFile, PersistenceId);
+        DurableFiles.Write(IdentityFile, new Identity(Member, _cluster).Text);
+    }
+
+    private void BeginRetirement()
+    {
+        // What goes aside says whose it was, and of which store: a start behind a crash has nothing else to go by.
+        if (File.Exists(IdentityFile) && Identity.Parse(File.ReadAllText(IdentityFile)) is null)
+            DurableFiles.Move(IdentityFile, DamagedIdentityFile);
+        // It may be what somebody has deleted.
+        if (File.Exists(IdentityFile)) DurableFiles.Move(IdentityFile, RetiringFile);
+        else DurableFiles.Write(RetiringFile, new Identity(Member, _cluster).Text);
+    }
+
+    private void FinishRetirement()
+    {
+        if (!File.Exists(RetiringFile))
+        {
+            // It had not begun, or has ended.
+            File.Delete(AsideFile);
+            return;
+        }
+
+        if (File.Exists(AsideFile))
+        {
+            MoveTo(In(File.ReadAllText(AsideFile)));
+            File.Delete(AsideFile);
+            return;
+        }
+
+        var number = RetiredFolders().Select(r => r.Number).DefaultIfEmpty(1).Max();
+        if (File.Exists(In($"{Retired}{number}", IdentityName))) number++;
+        MoveTo(In($"{Retired}{number}"));
+    }
+
+    private void MoveTo(string folder)
+    {
+        DurableFiles.CreateFolder(folder);
+        CheckpointFile.Delete(Store + CheckpointFile.Incoming);
+        CheckpointFile.Delete(Store + CheckpointFile.Anew);
+        foreach (var file in JournalFile.Files(Journal)
+            .Concat(JournalFile.Files(Store)).Concat([CountFile, DamagedIdentityFile]).Where(File.Exists).ToList())
+            DurableFiles.Move(file, System.IO.Path.Combine(folder, System.IO.Path.GetFileName(file)));
+        DurableFiles.Move(RetiringFile, System.IO.Path.Combine(folder, IdentityName));
+    }
+
+    // The oldest one first.
+    private string[] DamagedFolders() =>
+        [.. Directory.EnumerateDirectories(Path, $"{Damaged}*").Order(StringComparer.Ordinal)];
+
+    private string? LastAside() => RetiredFolders().OrderBy(r => r.Number).Select(r => r.Path).Concat(DamagedFolders())
+        .OrderBy(Directory.GetCreationTimeUtc).LastOrDefault();
+
+    private IEnumerable<(int Number, string Path)> RetiredFolders()
+    {
+        foreach (var folder in Directory.EnumerateDirectories(Path, $"{Retired}*"))
+        {
+            if (int.TryParse(
+                System.IO.Path.GetFileName(folder)[Retired.Length..], CultureInfo.InvariantCulture, out var number))
+                yield return (number, folder);
+        }
+    }
+
+    private string In(params string[] names) => System.IO.Path.Combine([Path, .. names]);
+}

@@ -1,0 +1,124 @@
+using System.Globalization;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>
+/// Whether a node's disk has room for more data. What the next checkpoint may take is kept free, for it is what lets
+/// the journal forget; and a file keeps some more, which is given back when the volume is full nevertheless: so
+/// promises, views and deletions can still be written. One call at a time.
+/// </summary>
+/// <param name="folder">The data folder.</param>
+/// <param name="quota">How many bytes it may have; null: as many as its volume has.</param>
+/// <param name="sharers">How many nodes probably write to the volume.</param>
+internal sealed class DiskQuota(string folder, long? quota, int sharers)
+{
+    /// <summary>The file that keeps room.</summary>
+    internal const string ReserveName = "reserve";
+
+    private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024;
+
+    // Whoever else is on the machine has another volume then.
+    private readonly int _sharers = IsVolume(folder) ? 1 : sharers;
+    private readonly string _reserve = Path.Combine(folder, ReserveName);
+    private string? _full;
+
+    /// <summary>How large the file of a checkpoint may become with the room that there was at the last look.</summary>
+    public long MaxBytes { get; private set; } = long.MaxValue;
+
+    /// <summary>At most a part of the room is for what can be forgotten.</summary>
+    public static long ShareOf(string folder, long? quota) =>
+        Math.Min(quota ?? long.MaxValue, new DriveInfo(folder).TotalSize) / 8;
+
+    /// <summary>Why there is no room, in a few words; null if there is.</summary>
+    /// <param name="most">About the most that a checkpoint's file has.</param>
+    /// <exception cref="IOException">The volume cannot be looked at.</exception>
+    public string? Look(long most)
+    {
+        var volume = new DriveInfo(folder);
+        var reserve = Math.Clamp(Math.Min(quota ?? long.MaxValue, volume.TotalSize) / 64, MinReserve, MaxReserve);
+        var free = KeepReserve(reserve, volume.AvailableFreeSpace);
+        var (used, file, log) = Used();
+        // It may write all into its log, beside the file, which then grows.
+        var needed = reserve + Math.Max(0, most - log) + Math.Max(0, most - file);
+        // It is left only well above, so that it does not come and go.
+        if (_full is not null) needed += reserve;
+        var left = (quota ?? long.MaxValue) - used;
+        // What is added goes into the log, the file, and the journal.
+        MaxBytes = most + (Math.Min(left, free / _sharers) - needed) / 3;
+        var full = left < needed ? Words(left, "recoverkv.quota.disk", needed)
+            : free < _sharers * needed ? Words(free, "the volume", _sharers * needed)
+            : null;
+        return _full = full;
+    }
+
+    private static bool IsVolume(string folder)
+    {
+        var path = new DirectoryInfo(folder).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? folder;
+        return DriveInfo.GetDrives().Any(d => d.Name == path);
+    }
+
+    /// <summary>Before anything is written: if the volume is full, the file that keeps room goes.</summary>
+    internal static void GiveBack(string folder)
+    {
+        var reserve = new FileInfo(Path.Combine(folder, ReserveName));
+        if (reserve.Exists && new DriveInfo(folder).AvailableFreeSpace < reserve.Length / 2) reserve.Delete();
+    }
+
+    private long KeepReserve(long size, long free)
+    {
+        var file = new FileInfo(_reserve);
+        if (file.Exists && (free < file.Length / 2 || file.Length != size))
+        {
+            free += file.Length;
+            file.Delete();
+        }
+        else if (!file.Exists && free > 4 * size)
+        {
+            try
+            {
+                using var made = new FileStream(
+                    _reserve,
+                    new FileStreamOptions
+                    {
+                        Mode = FileMode.CreateNew,
+                        Access = FileAccess.Write,
+                        PreallocationSize = size
+                    });
+                made.SetLength(size);
+                free -= size;
+            }
+            catch (IOException)
+            {
+                // Somebody else was faster.
+                File.Delete(_reserve);
+            }
+        }
+
+        return free;
+    }
+
+    // Also what was set aside.
+    private (long All, long File, long Log) Used()
+    {
+        long all = 0, store = 0, log = 0;
+        var options = new EnumerationOptions { RecurseSubdirectories = true };
+        foreach (var file in new DirectoryInfo(folder).EnumerateFiles("*", options))
+        {
+            if (file.FullName == _reserve) continue;
+            // A file may go while one looks.
+            var length = file.Exists ? file.Length : 0;
+            all += length;
+            if (file.DirectoryName != folder) continue;
+            if (file.Name == CheckpointFile.Name) store = length;
+            else if (file.Name == CheckpointFile.Name + "-wal") log = length;
+        }
+
+        return (all, store, log);
+    }
+
+    private static string Words(long left, string of, long needed) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{Mebi(left)} MiB of {of} are left, and checkpoints may need {Mebi(needed)} MiB");
+
+    private static long Mebi(long bytes) => Math.Max(0, bytes) >> 20;
+}

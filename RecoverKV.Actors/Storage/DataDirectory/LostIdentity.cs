@@ -1,0 +1,57 @@
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Protocol;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>R11: whose a folder is whose identity file is missing or damaged, as its other files tell.</summary>
+internal static class LostIdentity
+{
+    /// <summary>The replica that the journal names, with its store if that is beyond doubt; null if it names
+    /// none.</summary>
+    /// <param name="journal">The journal; there may be none.</param>
+    /// <param name="store">The checkpoint beside it; there may be none.</param>
+    /// <exception cref="NodeFailedException">The journal cannot be read for now.</exception>
+    public static Identity? Find(string journal, string store)
+    {
+        if (!File.Exists(journal) || JournalFile.WrongHeader(journal) is not null) return null;
+        try
+        {
+            return JournalFile.Read(journal, connection =>
+                JournalFile.Scalar(connection, "SELECT MIN(persistence_id) FROM journal") is string id
+                && id.Equals(JournalFile.Scalar(connection, "SELECT MAX(persistence_id) FROM journal"))
+                && DataFolder.MemberOf(id) is { } member
+                    ? new Identity(member, ClusterIn(connection, id) ?? ClusterIn(store, id))
+                    : null);
+        }
+        catch (DamagedFolderException)
+        {
+            return null;
+        }
+    }
+
+    // R12: that of the last view, as an earlier one may have had an id of which nothing came. Null if it has no view.
+    private static Guid? ClusterIn(SqliteConnection journal, string id)
+    {
+        Guid? cluster = null;
+        foreach (var row in RescueJournal.Read(journal, id))
+        {
+            if (row.Fact is null) return Guid.Empty;
+            if (row.Fact is ViewAccepted accepted) cluster = accepted.View.Cluster;
+        }
+
+        return cluster;
+    }
+
+    private static Guid ClusterIn(string store, string id)
+    {
+        if (!File.Exists(store) || JournalFile.WrongHeader(store) is not null) return Guid.Empty;
+        try
+        {
+            return CheckpointReader.Head(store) is { } head && head.Replica == id ? head.Cluster : Guid.Empty;
+        }
+        catch (Exception e) when (RescueJournal.IsUnreadable(e))
+        {
+            return Guid.Empty;
+        }
+    }
+}

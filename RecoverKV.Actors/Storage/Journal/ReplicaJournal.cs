@@ -1,0 +1,341 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Persistence;
+using Akka.Persistence.Sql.Journal;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>Tells a node's journal actor its file.</summary>
+/// <param name="path">The SQLite file.</param>
+/// <param name="durability">What a commit waits for.</param>
+/// <param name="pragmas">Further PRAGMAs of the connection, for specs.</param>
+/// <param name="logRoom">Bytes that its write-ahead log may take.</param>
+internal sealed class ReplicaJournalSetup(string path, Durability durability, string pragmas, long logRoom) : Setup
+{
+    /// <summary>Opens the journal for writing.</summary>
+    /// <param name="hadIoError">Whether an earlier connection had an I/O error.</param>
+    /// <param name="report">Receives the errors of copying the write-ahead log.</param>
+    public JournalTable OpenTable(bool hadIoError, Action<SqliteException> report)
+    {
+        var connection = Connect();
+        var log = new WriteAheadLog(connection, Connect, logRoom, report);
+        if (hadIoError) log.Distrust();
+        return new JournalTable(connection, log, new JournalCount(JournalCount.PathOf(path)));
+    }
+
+    /// <summary>The SQLite file.</summary>
+    public string Path => path;
+
+    private SqliteConnection Connect() => JournalFile.ConnectForWriting(path, durability, pragmas);
+}
+
+/// <summary>
+/// The journal plugin of Akka.Persistence.Sql with a shorter way for events. The plugin takes an event over a stream, a
+/// task and three actors to the disk and back, and replays through a compiled query and another stream; here the
+/// journal's own actor inserts all events of a request by one prepared statement in one transaction, reads them
+/// row by row, and answers the replica directly. The table is the plugin's: either can read what the other wrote.
+/// </summary>
+/// <remarks>
+/// The actor's thread waits for the disk, so it needs a dispatcher of its own. Requests are done one after the other: a
+/// replay never misses a write that is still under way. A replica has one write under way at a time; what it
+/// persists meanwhile makes the next one, so that a slower disk has fewer and larger transactions. What a full disk
+/// does not take, or a lock that somebody else has, waits here and is tried again: to stop the replica would help
+/// nobody.
+/// </remarks>
+internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
+{
+    // Replayed events that the replica has not applied yet: bounds the memory of a replay, as each may have
+    // batch.bytes. And about so many requests in them, as the collector moves each one that it meets.
+    private const int EventsAhead = 24, RequestsAhead = 2048;
+    private readonly ReplicaJournalSetup _setup = Context.System.Settings.Setup.Get<ReplicaJournalSetup>().Value;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
+    private readonly Strand _strand = Strands.Of(Context.System);
+    private readonly ActorRefWithCell _self = (ActorRefWithCell)Context.Self;
+    private readonly ILoggingAdapter _logger = Context.GetLogger();
+    private JournalTable? _table;
+    private bool _pluginStarted;
+    private bool _hadIoError;
+
+    // The write that is tried again and again.
+    private WriteMessages? _held;
+    private bool _replayHeld;
+    private ICancelable? _later;
+
+    /// <summary>R10: facts below a number may go, as a checkpoint is on the disk that has all entries up to a uid.
+    /// About so many bytes are written until the next one.</summary>
+    public sealed record Forget(string PersistenceId, long Before, long To, long Next);
+
+    // What is to go; in steps, so that no write waits for long.
+    private Forget? _forget;
+    private bool _isForgetRecorded;
+    private bool _forgetFailed;
+    private ICancelable? _nextStep;
+
+    // Bytes since the last step. Steps by the clock alone have a top speed, and writes may be faster.
+    private long _outrun;
+    private const double MinForgetPause = 10, MaxForgetPause = 1000;
+
+    private sealed class ForgetStep
+    {
+        public static readonly ForgetStep Instance = new();
+    }
+
+    private sealed class Retry
+    {
+        public static readonly Retry Instance = new();
+    }
+
+    /// <inheritdoc/>
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        switch (message)
+        {
+            case WriteMessages request:
+                Write(request);
+                return true;
+            case Retry:
+                if (_held is { } held) Write(held);
+                return true;
+            case Forget forget:
+                var isRunning = _forget is not null;
+                (_forget, _isForgetRecorded) = (forget, false);
+                if (!isRunning) ForgetSome();
+                return true;
+            case ForgetStep:
+                ForgetSome();
+                return true;
+            case ReplayMessages request:
+                ReplayTo(request);
+                return true;
+            case IJournalMessage when !_pluginStarted:
+                _pluginStarted = true;
+                base.PreStart();
+                Self.Forward(message);
+                return true;
+            default:
+                return base.AroundReceive(receive, message);
+        }
+    }
+
+    /// <summary>Nothing yet: what the plugin has of its own, Akka.Streams and LinqToDB, takes longer to start than a
+    /// short journal to replay, and starts with the first request that is not done here.</summary>
+    protected override void PreStart()
+    {
+    }
+
+    /// <inheritdoc/>
+    protected override void PostStop()
+    {
+        _later?.Cancel();
+        _nextStep?.Cancel();
+        Close();
+        base.PostStop();
+    }
+
+    private void Write(WriteMessages request)
+    {
+        var bytes = 0L;
+        var failure = Try(table => bytes = table.Append(Events(request)));
+        if (failure is not null && IsRetried(failure))
+        {
+            if (_held is null)
+            {
+                _logger.Warning(
+                    "Cannot write to {0}: {1}. Pending writes will be retried", _setup.Path,
+                    JournalFile.InWords(failure));
+                request.PersistentActor.Tell(new JournalTrouble(JournalFile.InWords(failure)), Self);
+            }
+
+            _held = request;
+            Later(Retry.Instance, Self);
+            return;
+        }
+
+        if (_held is not null)
+        {
+            if (failure is null) _logger.Warning("{0} is accepting writes again", _setup.Path);
+            request.PersistentActor.Tell(new JournalTrouble(null), Self);
+            _held = null;
+        }
+
+        // What the replica does then is done by this thread, up to its next write, if the strand is idle: nobody has to
+        // be woken.
+        _strand.ExecuteHere(new JournalAnswer(request, failure), () => _self.Underlying.HasMessages);
+        // Nobody waits for it: the events are answered.
+        _table?.MoveLog();
+        if (_forget is not null && (_outrun += bytes) >= JournalTable.ForgottenBytes) ForgetSome();
+    }
+
+    private void ReplayTo(ReplayMessages request)
+    {
+        // The replica that waited for it is no more.
+        _held = null;
+        var (highest, sent) = (0L, 0L);
+        var failure = Try(table => highest = Replay(table, request, ref sent));
+        if (failure is not null && sent == 0 && IsRetried(failure))
+        {
+            if (!_replayHeld)
+                _logger.Warning(
+                    "Cannot read {0} (will retry): {1}", _setup.Path, JournalFile.InWords(failure));
+            _replayHeld = true;
+            Later(request, Sender);
+            return;
+        }
+
+        _replayHeld = false;
+        request.PersistentActor.Tell(
+            failure is null ? new RecoverySuccess(highest) : new ReplayMessagesFailure(failure), ActorRefs.NoSender);
+    }
+
+    // On a full disk it is what makes room, and so tried again; another failure ends it until the next checkpoint.
+    private void ForgetSome()
+    {
+        if (_forget is not { } forget) return;
+        _nextStep?.Cancel();
+        // Twice what was written, so that it catches up.
+        var bytes = Math.Max(JournalTable.ForgottenBytes, 2 * _outrun);
+        _outrun = 0;
+        var begun = Stopwatch.GetTimestamp();
+        var isMore = false;
+        var failure = Try(table =>
+        {
+            // Once, before the first fact goes.
+            if (!_isForgetRecorded) table.MayForget(forget.PersistenceId, forget.Before, forget.To);
+            _isForgetRecorded = true;
+            isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
+        });
+        if (failure is not null && !_forgetFailed)
+            _logger.Warning(
+                "Cannot truncate {0} at the moment: {1}", _setup.Path, JournalFile.InWords(failure));
+        _forgetFailed = failure is not null;
+        if (failure is not null && JournalFile.IsPassing(failure))
+        {
+            // Its log is used from the begin again then, and needs no room.
+            _table?.MoveWholeLog();
+            _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(Pause, Self, ForgetStep.Instance, Self);
+            return;
+        }
+
+        if (!isMore)
+        {
+            _forget = null;
+            _table?.MoveLog();
+            return;
+        }
+
+        // By the clock a fifth of the time at most; a disk that hung says nothing of the next step.
+        var pause = 4 * Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
+        _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(
+            TimeSpan.FromMilliseconds(Math.Clamp(pause, MinForgetPause, MaxForgetPause)), Self, ForgetStep.Instance,
+            Self);
+        _table?.MoveLog();
+    }
+
+    private void Later(object message, IActorRef sender) =>
+        _later = Context.System.Scheduler.ScheduleTellOnceCancelable(Pause, Self, message, sender);
+
+    private Exception? Try(Action<JournalTable> action)
+    {
+        try
+        {
+            _table ??= _setup.OpenTable(_hadIoError, ReportFailedCopy);
+            _table.Recover();
+            action(_table);
+            return null;
+        }
+        catch (WalNotCopiedException e)
+        {
+            return e;
+        }
+        catch (SqliteException e) when (JournalFile.IsPassing(e))
+        {
+            // SQLite opens for reading what may not be written, and leaves it at that.
+            if (JournalFile.IsReadOnly(e)) Close();
+            return e;
+        }
+#pragma warning disable CA1031 // Whatever it was: nothing was written or not all read, and the replica must hear of it.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            // What the failed connection thinks is in the file may be wrong: the next one reads it again.
+            _hadIoError |= JournalFile.IsIoError(e);
+            Close();
+            return e;
+        }
+    }
+
+    private static bool IsRetried(Exception failure) =>
+        failure is WalNotCopiedException || JournalFile.IsPassing(failure);
+
+    private void ReportFailedCopy(SqliteException failure) => _logger.Warning(
+        "Cannot copy the write-ahead log into {0} (will retry): {1}", _setup.Path, failure.OneLine());
+
+    private void Close()
+    {
+        _table?.Dispose();
+        _table = null;
+    }
+
+    private static IPersistentRepresentation[] Events(WriteMessages request) =>
+        [.. request.Messages.OfType<AtomicWrite>().SelectMany(w => (IEnumerable<IPersistentRepresentation>)w.Payload)];
+
+    // Every event, but none of a writer that was already succeeded by another: two replicas would be at work.
+    private static long Replay(JournalTable table, ReplayMessages request, ref long sent)
+    {
+        var (replica, id) = (request.PersistentActor, request.PersistenceId);
+        var highest = table.Highest(id);
+        var last = Math.Min(request.ToSequenceNr, highest);
+        var earlier = new HashSet<string>();
+        var writer = "";
+        var left = request.Max;
+        // Behind a checkpoint the first one must be there. (Without one the replica counts them.)
+        var before = request.FromSequenceNr - 1;
+        foreach (var row in left == 0 ? [] : table.Read(id, request.FromSequenceNr, last))
+        {
+            if (row.Writer != writer)
+            {
+                if (!Guid.TryParse(row.Writer, out _) || row.Writer.Zip(writer).Count(c => c.Item1 != c.Item2) == 1)
+                    throw new FormatException(
+                        $"the writer id of event {row.Number} or of the preceding event is damaged");
+                earlier.Add(writer);
+                writer = row.Writer;
+                if (earlier.Contains(writer))
+                    throw new InvariantViolationException(
+                        $"event {row.Number} was written by an earlier run of the replica than the preceding event");
+            }
+
+            if (before > 0 && row.Number != before + 1)
+                throw new FormatException(
+                    $"event {row.Number} follows event {before}; the events in between are missing");
+            before = row.Number;
+            sent++;
+            WaitForRoom(replica, row.Fact);
+            replica.Tell(
+                new ReplayedMessage(new Persistent(row.Fact, row.Number, id, "", false, null, writer)),
+                ActorRefs.NoSender);
+            if (--left == 0) return highest;
+        }
+
+        // An index that is damaged can hide some.
+        if (left > 0 && before < last)
+            throw new FormatException($"event {last} exists, but no event after {before} can be found");
+        return highest;
+    }
+
+    private static void WaitForRoom(IActorRef replica, Fact next)
+    {
+        if (replica is not ActorRefWithCell local) return;
+        var requests = (next as EntriesAppended)?.Batch.Requests.Count ?? 0;
+        var ahead = Math.Clamp(RequestsAhead / (requests + 1), 1, EventsAhead);
+        var wait = new SpinWait();
+        while (local.Underlying.NumberOfMessages > ahead && !local.IsTerminated) wait.SpinOnce();
+    }
+}

@@ -1,0 +1,139 @@
+using Microsoft.Data.Sqlite;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>
+/// Moves what a journal's write-ahead log has grown by into the file, beside the writes. SQLite by itself does so as
+/// part of a commit, which then takes some twenty times as long, and every write of the cluster waits for it. Used by
+/// the writer's thread only.
+/// </summary>
+/// <remarks>
+/// While writes go on, a move beside them never reaches the end of the log, which would grow for ever. So the
+/// rest, little by then, is moved by the writer between two writes; the next one finds nothing left to move and begins
+/// the log anew. SQLite keeps what is moved, and when, safe against a crash.
+/// </remarks>
+/// <param name="writer">The connection that writes, and never moves the log by itself.</param>
+/// <param name="connect">Makes another one to the same file.</param>
+/// <param name="room">Bytes that it may take, if that is less than <see cref="MaxBytes"/>: the file keeps its length,
+/// which counts against the quota.</param>
+/// <param name="report">Called, on any thread, for the first of a series of failed copies.</param>
+internal sealed class WriteAheadLog(
+    SqliteConnection writer, Func<SqliteConnection> connect, long room, Action<SqliteException>? report = null)
+    : IDisposable
+{
+    /// <summary>About so many bytes of the log are moved at a time.</summary>
+    internal const long Interval = 8 * 1024 * 1024;
+
+    /// <summary>A log that grew to this while it was being moved is moved by the writer, however much is left: the disk
+    /// cannot do both at this rate. So it is longer by one transaction at most, unless a reader holds it.</summary>
+    internal const long MaxBytes = 8 * Interval;
+
+    private const long Rest = Interval / 8;
+
+    // What a transaction logs beyond its events: pages of the index, of the table's last row, and of the header.
+    private const long Overhead = 5 * 4096;
+
+    private SqliteConnection? _beside;
+    private Task? _moving;
+    private long _logged;
+    private long _loggedSince;
+    private bool _isNew = true;
+    private bool _isFailing;
+
+    // Whether an I/O error may have lost pages of the log or of the file.
+    private volatile bool _isSuspect;
+
+    /// <summary>Tells it that an earlier connection to the journal had an I/O error.</summary>
+    public void Distrust() => _isSuspect = true;
+
+    /// <summary>
+    /// Must be called before each use of the journal. At the first call and after an I/O error, it copies the whole log
+    /// into the file and syncs that, so that the next write starts a new log. A sync alone would not do: it skips the
+    /// pages that an earlier sync has failed to write, also one of an earlier process.
+    /// </summary>
+    /// <exception cref="WalNotCopiedException">The journal must not be used yet.</exception>
+    public void Recover()
+    {
+        if (!_isNew && !_isSuspect) return;
+        _moving?.Wait();
+        try
+        {
+            if (_isSuspect) WalIndex.ResetCopiedFrames(writer);
+            var isBlocked = Copy(writer, "RESTART");
+            if (isBlocked && _isSuspect) throw new WalNotCopiedException("it is in use");
+        }
+        catch (SqliteException e) when (_isSuspect || JournalFile.IsIoError(e) || JournalFile.IsPassing(e))
+        {
+            // Unless there was an I/O error, a full or read-only disk does not keep a node from starting.
+            if (_isSuspect) throw new WalNotCopiedException(e.OneLine(), e);
+        }
+
+        (_isNew, _isSuspect, _isFailing) = (false, false, false);
+        (_moving, _loggedSince, _logged) = (null, 0, 0);
+    }
+
+    /// <summary>The writer committed a transaction with events of so many bytes.</summary>
+    public void Logged(long bytes) => _logged += bytes + Overhead;
+
+    /// <summary>Moves the log if it is time; waits for the disk only if little is left, or too much.</summary>
+    public void Run()
+    {
+        // Whatever the move beside the writes is at: it may take any time.
+        var isTooLong = _loggedSince + _logged >= Math.Min(MaxBytes, room);
+        if (!isTooLong && (_moving is null ? _logged < Interval : !_moving.IsCompleted)) return;
+        if (isTooLong || _moving is not null && _logged <= Rest)
+        {
+            RunWhole();
+            return;
+        }
+
+        _moving = OwnThread.Run(() => Move(() => _beside ??= connect()));
+        (_loggedSince, _logged) = (_loggedSince + _logged, 0);
+    }
+
+    /// <summary>Moves all of it.</summary>
+    public void RunWhole()
+    {
+        _moving?.Wait();
+        Move(() => writer);
+        (_moving, _loggedSince, _logged) = (null, 0, 0);
+    }
+
+    /// <summary>Lets go of the file.</summary>
+    public void Dispose()
+    {
+        _moving?.Wait();
+        _beside?.Dispose();
+    }
+
+    private void Move(Func<SqliteConnection> connection)
+    {
+        try
+        {
+            Copy(connection(), "PASSIVE");
+            _isFailing = false;
+        }
+        catch (SqliteException e)
+        {
+            // Nothing is lost, because the log still has every page.
+            if (!_isFailing) report?.Invoke(e);
+            _isFailing = true;
+        }
+    }
+
+    // Returns whether another connection has kept it from finishing.
+    private bool Copy(SqliteConnection connection, string mode)
+    {
+        try
+        {
+            return JournalFile.Scalar(connection, $"PRAGMA wal_checkpoint({mode})") is not 0L;
+        }
+        catch (SqliteException e) when (JournalFile.IsIoError(e))
+        {
+            _isSuspect = true;
+            // At once, because closing the journal also copies the log, and then deletes it.
+            WalIndex.ResetCopiedFrames(connection);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Storage;
+
+/// <summary>What was rescued.</summary>
+/// <param name="From">The folder that it is made of.</param>
+/// <param name="Backup">What that had.</param>
+/// <param name="Cluster">The id of the new store.</param>
+internal sealed record Rescued(string From, BackupInfo Backup, Guid Cluster);
+
+/// <summary>
+/// R11: where no majority is left that could heal the others, an operator makes a new store of the best folder that is
+/// left. Which one that is follows from what an election does (R2): by the newest view that any of them has accepted,
+/// each drops what is no part of its log, and the one with the most uids without a gap is the donor, whose entries all
+/// count, known to be committed or not.
+/// </summary>
+internal static class Rescue
+{
+    private const string Working = "rescue.partial";
+    private const int PartRecords = 512;
+    private const int PartBytes = 256 * 1024;
+
+    /// <summary>Makes the data folders of a new store, one for each node; they appear when all of them are whole.
+    /// Nothing else stays, and nothing in the folders that it is made of is changed.</summary>
+    /// <param name="target">Gets a folder for each node, of its name.</param>
+    /// <param name="paths">Data folders that no node uses.</param>
+    /// <param name="nodes">The nodes of the new store.</param>
+    /// <param name="tell">Takes lines for the operator: what each folder has, which is best, what may be
+    /// missing.</param>
+    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
+    /// <exception cref="BadBackupException">It cannot be done.</exception>
+    /// <exception cref="NodeFailedException">A node uses one of the folders.</exception>
+    public static Rescued Run(
+        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> tell, long bump = 0)
+    {
+        if (RescueFolder.IsDataFolder(target))
+            throw new BadBackupException($"{target} already contains data: it is the data directory of a node");
+        Backup.CheckTargets(target, nodes);
+        var folders = new List<RescueFolder>();
+        var first = DurableFiles.FirstMissing(target);
+        try
+        {
+            foreach (var path in paths) folders.Add(RescueFolder.Open(path));
+            return Run(target, folders, nodes, tell, bump);
+        }
+        finally
+        {
+            foreach (var folder in folders) folder.Dispose();
+            var working = Path.Combine(target, Working);
+            if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
+            DurableFiles.DeleteEmpty(target, first);
+        }
+    }
+
+    private static Rescued Run(
+        string target, List<RescueFolder> folders, IReadOnlyList<string> nodes, Action<string> tell, long bump)
+    {
+        // One replica at a time is in memory, and on the disk a second time: so each is read again when it is needed.
+        var working = Path.Combine(target, Working);
+        // One that was ended has left a part, perhaps of another state.
+        if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
+        var copy = Path.Combine(working, "copy");
+        var found = folders.Select(folder => folder.Read(copy, null).Found).ToArray();
+        SeeThatTheyAreOfOneStore(found);
+        var (witness, newest) = found.Select(f => (f.Path, f.View)).MaxBy(f => f.View.Epoch);
+        for (var i = 0; i < found.Length; i++)
+        {
+            if (found[i].Replayed < newest.Epoch) found[i] = folders[i].Read(copy, newest).Found;
+            tell(found[i].ToString());
+            if (found[i].IsOfOtherHistory || found[i].View.Epoch == newest.Epoch && found[i].View.DiffersFrom(newest))
+                throw new BadBackupException(
+                    $"{found[i].Path} and {witness} have different writes for the same epoch: a majority of the data "
+                    + "directories was once replaced by older copies; decide which of the two to keep, and leave the "
+                    + "other out");
+        }
+
+        var best = found.MaxBy(f => f.Usable)!;
+        if (best.Usable == Uid.Zero)
+            throw new BadBackupException("none of the data directories contains a usable write");
+        tell($"the best data directory is {best.Path}: it has all uids up to {best.Usable}");
+        foreach (var line in RescueLosses.Lines(found, best, newest)) tell(line);
+
+        var file = Path.Combine(working, "rescued.rkv");
+        var core = folders[Array.IndexOf(found, best)].Read(copy, newest).Core!;
+        Write(file, core, newest with { Cluster = best.Cluster });
+        var (info, cluster) = Backup.Restore(file, target, nodes, bump);
+        return new Rescued(best.Path, info, cluster);
+    }
+
+    private static void SeeThatTheyAreOfOneStore(RescuedReplica[] found)
+    {
+        var stores = found.Where(f => f.Cluster != Guid.Empty).DistinctBy(f => f.Cluster).ToArray();
+        if (stores.Length > 1)
+            throw new BadBackupException(
+                $"{stores[0].Path} belongs to cluster {stores[0].Cluster:D}, but {stores[1].Path} belongs to cluster "
+                + $"{stores[1].Cluster:D}; all data directories must be from the same cluster");
+    }
+
+    private static void Write(string path, ReplicaCore core, View view)
+    {
+        var state = core.State;
+        state.ForgetCapture();
+        var capture = state.Capture();
+        using var file = CheckpointFile.Open(path);
+        file.Take(core.Applied, new StatePart());
+        while (capture.Next(PartRecords, PartBytes) is { } part) file.Take(core.Applied, part);
+        var totals = capture.Totals;
+        // R13: a watch may begin where history does. If not even the last revision has its changes, that is an empty
+        // one behind it.
+        if (totals is { Changes: 0, Compacted: > 1 })
+            totals = totals with { Revision = totals.Revision + 1, Compacted = totals.Revision + 1 };
+        Backup.Finish(file, new BackupInfo(view.Cluster, core.Applied, totals, view.FrameSize));
+    }
+}

@@ -1,0 +1,6 @@
+namespace RecoverKV.Client.Contracts;
+
+/// <summary>A version of a key.</summary>
+/// <param name="Value">The value.</param>
+/// <param name="Uid">The uid of the write that stored the value: its position in the order of all writes.</param>
+public sealed record Version(ReadOnlyMemory<byte> Value, long Uid);

@@ -1,0 +1,110 @@
+using System.ComponentModel;
+
+namespace RecoverKV.Client.Contracts;
+
+/// <summary>Any message between a client and a gateway. The set is closed: see <c>ClientCodec</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public interface IClientMessage;
+
+/// <summary>Asks a gateway for its <see cref="ClusterView"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ClusterViewRequest(long Id) : IClientMessage;
+
+/// <summary>A node as clients reach it.</summary>
+/// <param name="Node">The node id.</param>
+/// <param name="Host">Host of its configured address.</param>
+/// <param name="Port">Port of its configured address.</param>
+/// <param name="InSync">Whether the view counts it as in-sync: worth asking for linearizable reads.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record NodeAddress(string Node, string Host, int Port, bool InSync);
+
+/// <summary>Who leads and who is where, as the answering node knows it. A greater epoch is newer.</summary>
+/// <param name="Id">The id of the request, 0 when it accompanies another answer.</param>
+/// <param name="Epoch">The epoch of the accepted view, 0 before the first.</param>
+/// <param name="Sequencer">The node id of the sequencer, null if none is known to lead now.</param>
+/// <param name="Nodes">Every configured node.</param>
+/// <param name="MaxKeyBytes">The longest key that the nodes take.</param>
+/// <param name="MaxValueBytes">The longest value that the nodes take.</param>
+/// <param name="Cluster">The id of the node's cluster. It is empty before the first view, and in clusters created by a
+/// release without cluster ids.</param>
+/// <param name="MaxWriteBytes">The longest write in its wire form, all operations together; 0 from builds that did not
+/// say it, where it is <see cref="ClientLimits.WriteBytes"/>.</param>
+/// <param name="FrameBytes">The largest frame that the nodes take: a message and what is around it
+/// (<see cref="ClientLimits.FrameOverhead"/>); 0 from builds that did not say it, where it is
+/// <see cref="ClientLimits.FrameBytes"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ClusterView(
+    long Id, long Epoch, string? Sequencer, IReadOnlyList<NodeAddress> Nodes, int MaxKeyBytes, int MaxValueBytes,
+    Guid Cluster = default, int MaxWriteBytes = 0, int FrameBytes = 0) : IClientMessage;
+
+/// <summary>Asks a node for its <see cref="NodeStatus"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record NodeStatusRequest(long Id) : IClientMessage;
+
+/// <summary>
+/// Stops the node that receives it. For tests: refused unless <c>recoverkv.chaos = on</c> there, or the secret is
+/// right.
+/// </summary>
+/// <param name="Id">Chosen by the client.</param>
+/// <param name="Clean">True: it leaves in good order. False: the process ends at once, as by kill -9,
+/// unanswered.</param>
+/// <param name="Secret">The <c>recoverkv.chaos-secret</c> of the node; null: none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record StopNode(long Id, bool Clean, string? Secret = null) : IClientMessage;
+
+/// <summary>
+/// Cuts the node that receives it from other nodes. For tests: refused unless <c>recoverkv.chaos = on</c> there, or the
+/// secret is right.
+/// </summary>
+/// <param name="Id">Chosen by the client.</param>
+/// <param name="Cut">True to cut, false to restore every link.</param>
+/// <param name="Reachable">The node ids that it may still talk to.</param>
+/// <param name="HealingOnly">
+/// True: only the healing of gaps is limited to the reachable nodes. False: every message between nodes is.
+/// </param>
+/// <param name="Secret">The <c>recoverkv.chaos-secret</c> of the node; null: none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record PartitionNode(
+    long Id, bool Cut, IReadOnlyList<string> Reachable, bool HealingOnly, string? Secret = null) : IClientMessage;
+
+/// <summary>Asks a node for a checkpoint of its current state. Answered when it is on the disk.</summary>
+/// <param name="Id">Chosen by the client; the answer carries it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record CheckpointNode(long Id) : IClientMessage;
+
+/// <summary>Asks a node for a part of its checkpoint, for a backup.</summary>
+/// <param name="Id">Chosen by the client; the answer carries it.</param>
+/// <param name="At">The uid of the checkpoint; -1 for the one that there is.</param>
+/// <param name="After">Where the part before ended, as its answer says; empty for the first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After) : IClientMessage;
+
+/// <summary>The answer to <see cref="BackupRequest"/>.</summary>
+/// <param name="Id">The id of the request.</param>
+/// <param name="At">The uid of the checkpoint; -1 if there is none, or another one by now.</param>
+/// <param name="Part">The part, in the form in which nodes send it to each other; it says itself where the next one
+/// begins.</param>
+/// <param name="Cluster">Whose it is.</param>
+/// <param name="FrameSize">The largest message of that store, in bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0)
+    : IClientMessage;
+
+/// <summary>The answer to <see cref="StopNode"/>, <see cref="PartitionNode"/> and
+/// <see cref="CheckpointNode"/>.</summary>
+/// <param name="Id">The id of the request.</param>
+/// <param name="Done">Whether it was done, or is under way.</param>
+/// <param name="Text">Why not, or what was done, in one line.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage;
+
+/// <summary>
+/// What <c>ClientCodec</c> makes of a message whose manifest this version does not know, so that the receiver can say
+/// so instead of losing it silently.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record UnknownMessage(string Manifest) : IClientMessage;
+
+/// <summary>The answer of a gateway to an <see cref="UnknownMessage"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record Unsupported(string Manifest) : IClientMessage;

@@ -1,0 +1,241 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Host.Loading;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>backup FILE [--node NODE]</c>, <c>verify FILE</c> and <c>restore FILE DIR [--nodes NAMES]
+/// [--bump-revision N]</c></summary>
+internal static class BackupCommands
+{
+    private const string LocalNodes = "node1,node2,node3";
+    private const string Partial = ".partial";
+    private const int GuidLength = 32;
+    private static readonly TimeSpan Abandoned = TimeSpan.FromDays(1);
+
+    public static Command CreateBackup(CommandContext context)
+    {
+        var file = FileArgument("The backup file to create. It must not exist.");
+        var node = new Option<string?>("--node")
+        {
+            Description =
+                "The node to take the backup from. Default: an ALIVE node, preferably not the sequencer (leader).",
+            HelpName = "NODE",
+        };
+        var command = context.NewCommand(
+            "backup", "Save a consistent backup of a running cluster",
+            async (parsed, client, cancellation) =>
+            {
+                var name = Path.GetFullPath(parsed.GetRequiredValue(file));
+                if (File.Exists(name) || Directory.Exists(name))
+                    throw new UsageException($"{name} already exists; choose another name or remove it");
+                // Another one may be under way to the same place.
+                var partial = $"{name}.{Guid.NewGuid():N}{Partial}";
+                try
+                {
+                    RemoveAbandoned(name);
+                    var info = await InterruptSource.RunAsync(
+                        "the backup failed",
+                        ended => TakeAsync(context.Terminal, client, parsed.GetValue(node), partial, ended),
+                        cancellation);
+                    File.Move(partial, name, overwrite: false);
+                    DurableFiles.FlushFolder(Path.GetDirectoryName(name)!);
+                    JsonOutput.Print(
+                        context.Terminal, parsed, $"{name}: {Describe(info)}, {new FileInfo(name).Length} bytes",
+                        json => WriteFile(json, name, info));
+                    return ExitCode.Done;
+                }
+                catch (Exception e) when (e is BadBackupException or IOException or UnauthorizedAccessException
+                    or SqliteException or FormatException)
+                {
+                    var why = JournalFile.IsPassing(e) ? JournalFile.InWords(e, partial) : e.Message;
+                    throw new CommandFailedException($"the backup failed: {why}");
+                }
+                finally
+                {
+                    CheckpointFile.Delete(partial);
+                }
+            },
+            timeout: 30);
+        command.Add(file);
+        command.Add(node);
+        command.Add(JsonOutput.NewOption());
+        return command;
+    }
+
+    public static Command CreateVerify(Terminal terminal)
+    {
+        var file = FileArgument("The backup file.");
+        var command = new Command(
+            "verify", "Check the integrity of a backup file") { file, JsonOutput.NewOption() };
+        command.SetAction(parsed => Run(() =>
+        {
+            var name = parsed.GetRequiredValue(file);
+            var info = Backup.Verify(name);
+            JsonOutput.Print(terminal, parsed, $"{name}: {Describe(info)}", json => WriteFile(json, name, info));
+        }));
+        return command;
+    }
+
+    public static Command CreateRestore(Terminal terminal)
+    {
+        var file = FileArgument("The backup file.");
+        var folder = Arguments.NeverEmpty(new Argument<string>("DIR")
+        {
+            Description = "The directory in which to create one data directory per node, named after the node.",
+        });
+        var nodes = NodesOption();
+        var bumpRevision = new BumpRevisionOption();
+        var command = new Command(
+            "restore", "Create the data directories of a new cluster from a backup")
+        {
+            file, folder, nodes, bumpRevision.Option,
+        };
+        command.SetAction(parsed => Run(() =>
+        {
+            var names = NodesOf(parsed, nodes);
+            var bump = bumpRevision.ValueOf(parsed);
+            var target = Path.GetFullPath(parsed.GetRequiredValue(folder));
+            var (info, cluster) = Backup.Restore(parsed.GetRequiredValue(file), target, names, bump);
+            BumpRevisionOption.Report(terminal, info, bump);
+            if (JsonOutput.IsRequested(parsed))
+            {
+                JsonOutput.Write(terminal, json => WriteNewCluster(json, target, info, cluster, names));
+                return;
+            }
+
+            terminal.Out.WriteLine($"{target}: {Describe(info)}");
+            terminal.Out.WriteLine($"restored as a new store, {cluster:D}, of {string.Join(", ", names)}");
+        }));
+        command.Add(JsonOutput.NewOption());
+        return command;
+    }
+
+    /// <summary>The nodes of a new store.</summary>
+    public static Option<string> NodesOption() => new("--nodes")
+    {
+        Description =
+            "The comma-separated IDs of all nodes of the new cluster, as they will appear in recoverkv.members.",
+        HelpName = "NAMES",
+        DefaultValueFactory = _ => LocalNodes,
+    };
+
+    /// <summary>What the option says.</summary>
+    /// <exception cref="UsageException">They are no nodes.</exception>
+    public static string[] NodesOf(ParseResult parsed, Option<string> option)
+    {
+        var names = parsed.GetRequiredValue(option).Split(',');
+        if (names.FirstOrDefault(n => !Actors.Configuration.Member.IsNodeId(n)) is { } bad)
+            throw new UsageException(
+                $"--nodes: \"{bad}\" is not a valid node ID; use up to 32 letters, digits, - and _");
+        if (names.Length > 9 || names.Distinct().Count() < names.Length)
+            throw new UsageException("--nodes: expected 1 to 9 distinct node IDs");
+        return names;
+    }
+
+    // What is left of backups that were killed: nobody has it open. To another place one may be about to get its name,
+    // and is open no more.
+    private static void RemoveAbandoned(string name)
+    {
+        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(name)!, $"*{Partial}*"))
+        {
+            var partial = file[..(file.LastIndexOf(Partial, StringComparison.Ordinal) + Partial.Length)];
+            var (whole, id) = (Path.ChangeExtension(partial, null), Path.GetExtension(partial[..^Partial.Length]));
+            if (id.Length < 2 || !id.Skip(1).All(char.IsAsciiHexDigit)) continue;
+            var isAbandoned = whole[..^id.Length] == name || id.Length == GuidLength + 1 && IsOld(file);
+            if (!isAbandoned || CheckpointFile.IsInUse(partial)) continue;
+            try
+            {
+                CheckpointFile.Delete(partial);
+            }
+            catch (UnauthorizedAccessException)
+            {
+                // Somebody else's, in a folder of many.
+            }
+        }
+    }
+
+    private static bool IsOld(string file) =>
+        new FileInfo(file) is { Exists: true } left && left.LastWriteTimeUtc < DateTime.UtcNow - Abandoned;
+
+    private static Argument<string> FileArgument(string description) =>
+        Arguments.NeverEmpty(new Argument<string>("FILE") { Description = description });
+
+    /// <summary>Runs what fails with one line.</summary>
+    public static void Run(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception e) when (e is BadBackupException or IOException or UnauthorizedAccessException
+            or SqliteException)
+        {
+            throw new CommandFailedException(e.Message);
+        }
+    }
+
+    /// <summary>A backup in one line.</summary>
+    public static string Describe(BackupInfo info) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{info.Totals.Keys} keys of store {info.Cluster:D} at uid {info.At}, "
+        + $"revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}");
+
+    /// <summary>Writes the JSON fields of a cluster that was created from a backup.</summary>
+    public static void WriteNewCluster(
+        Utf8JsonWriter json, string directory, BackupInfo source, Guid cluster, IEnumerable<string> nodes)
+    {
+        json.WriteString("directory", directory);
+        json.WriteString("store", cluster);
+        json.WriteStrings("nodes", nodes);
+        json.WriteStartObject("source");
+        WriteContents(json, source);
+        json.WriteEndObject();
+    }
+
+    private static void WriteFile(Utf8JsonWriter json, string file, BackupInfo info)
+    {
+        json.WriteString("file", file);
+        json.WriteNumber("bytes", new FileInfo(file).Length);
+        WriteContents(json, info);
+    }
+
+    private static void WriteContents(Utf8JsonWriter json, BackupInfo info)
+    {
+        json.WriteString("store", info.Cluster);
+        json.WriteNumber("keys", info.Totals.Keys);
+        json.WritePosition(info.At.Value, info.Totals.Revision);
+        json.WriteString("digest", info.Totals.Digest.ToString("x16", CultureInfo.InvariantCulture));
+    }
+
+    private static async Task<BackupInfo> TakeAsync(
+        Terminal terminal, RecoverKvClient client, string? node, string path, CancellationToken cancellation)
+    {
+        using var file = CheckpointFile.Open(path);
+        await using var parts = StateParts.ReadAsync(client, node, cancellation).GetAsyncEnumerator(cancellation);
+        // How many keys there are is known with the first part, for which the node has to write its checkpoint.
+        var hasPart = await LoadProgress.ShowAsync(
+            terminal, null, () => 0, () => 0, () => parts.MoveNextAsync().AsTask());
+        long keys = 0;
+        var total = hasPart ? parts.Current.Chunk.Totals.Keys : 0;
+        return await LoadProgress.ShowAsync(terminal, Math.Max(total, 1), () => keys, () => keys, async () =>
+        {
+            for (; hasPart; hasPart = await parts.MoveNextAsync())
+            {
+                var (part, chunk) = parts.Current;
+                file.Take(new Uid(part.At), chunk.Part);
+                keys += chunk.Part.Keys.Count;
+                if (chunk.Next is null)
+                    return Backup.Finish(
+                        file, new BackupInfo(part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize));
+            }
+
+            throw new BadBackupException("the node did not send the last part of the backup");
+        });
+    }
+}

@@ -1,0 +1,63 @@
+using System.CommandLine;
+using RecoverKV.Client;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>delete KEY [--prefix] [--hex|--base64]</c></summary>
+internal static class DeleteCommand
+{
+    public static Command Create(CommandContext context)
+    {
+        KeyArguments words = null!;
+        var prefix = Arguments.Flag(
+            "--prefix", "Atomically delete all keys that start with KEY, and print their number.");
+        var command = context.NewCommand("delete", "Delete a key, or all keys with a prefix", parsed =>
+        {
+            var key = words.KeyOf(parsed);
+            return async (client, cancellation) =>
+            {
+                var isDone = parsed.GetValue(prefix)
+                    ? await DeletePrefixAsync(context.Terminal, parsed, client, key, cancellation)
+                    : await DeleteAsync(context.Terminal, parsed, client, key, words.FormOf(parsed), cancellation);
+                if (isDone) return ExitCode.Done;
+                context.Terminal.Error.WriteLine($"recoverkv: absent: {words.Name(parsed)}");
+                return ExitCode.Negative;
+            };
+        });
+        command.Aliases.Add("del");
+        words = KeyArguments.Key(command);
+        command.Add(prefix);
+        command.Add(JsonOutput.NewOption());
+        return command;
+    }
+
+    private static async Task<bool> DeleteAsync(
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, Key key, ByteForm form,
+        CancellationToken cancellation)
+    {
+        var result = await client.DeleteAsync(key, returnPrevious: true, cancellation);
+        if (!result.PreviousOmitted && result.Previous is not [{ }, ..]) return false;
+        if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(terminal, result, form, isDelete: true);
+        else VersionOutput.WriteWritten(terminal, result, form);
+        return true;
+    }
+
+    private static async Task<bool> DeletePrefixAsync(
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, Key prefix, CancellationToken cancellation)
+    {
+        var result = await client.Transaction().Then(Operation.Delete(KeyRange.Prefix(prefix)))
+            .CommitAsync(cancellation);
+        long? count = result.IsOmitted ? null : result.Outcomes[0].Count;
+        if (count == 0) return false;
+        if (count is null)
+            terminal.Error.WriteLine(
+                "recoverkv: the keys were deleted, but their number is unknown because the original response was lost");
+        JsonOutput.Print(terminal, parsed, count is null ? null : $"deleted {count}", json =>
+        {
+            if (count is { } known) json.WriteNumber("deleted", known);
+            json.WritePosition(result.Uid, result.Revision);
+            if (result.IsOmitted) json.WriteBoolean("omitted", true);
+        });
+        return true;
+    }
+}

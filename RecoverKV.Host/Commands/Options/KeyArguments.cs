@@ -1,0 +1,107 @@
+using System.CommandLine;
+using RecoverKV.Client;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary>How a command takes a key, and a value, from its words, and a value from a file or the standard input as
+/// well.</summary>
+internal sealed class KeyArguments
+{
+    /// <summary>No value is larger; the store's own limit is below it, and is told by the store.</summary>
+    private const int MaxBytes = 64 * 1024 * 1024;
+
+    private readonly Argument<string> _key;
+    private readonly ByteFormOptions _form;
+    private readonly Argument<string>? _value;
+    private readonly Option<string>? _file;
+
+    private KeyArguments(Command command, bool hasValue, bool mayBeEmpty = false)
+    {
+        _key = Arguments.Key(mayBeEmpty);
+        command.Add(_key);
+        if (hasValue)
+        {
+            _value = new Argument<string>("VALUE")
+            {
+                Description =
+                    "The value; may be empty. Use - to read it from standard input, or -- - for a literal dash.",
+                Arity = ArgumentArity.ZeroOrOne,
+            };
+            _file = Arguments.NeverEmpty(new Option<string>("--file")
+            {
+                Description = "Read the value from this file.",
+                HelpName = "FILE",
+            });
+            command.Add(_value);
+            command.Add(_file);
+            command.Validators.Add(result =>
+            {
+                if (result.GetResult(_value)?.Tokens.Count is 1 == result.GetResult(_file) is { Implicit: false })
+                    result.AddError($"{command.Name}: specify exactly one of VALUE and --file FILE");
+            });
+        }
+
+        _form = hasValue
+            ? new ByteFormOptions(command, "KEY, VALUE and printed values")
+            : new ByteFormOptions(command, "KEY and printed values");
+    }
+
+    /// <summary>Adds KEY and its form to a command.</summary>
+    public static KeyArguments Key(Command command, bool mayBeEmpty = false) =>
+        new(command, hasValue: false, mayBeEmpty);
+
+    /// <summary>Adds KEY, VALUE, <c>--file</c> and their form to a command.</summary>
+    public static KeyArguments KeyAndValue(Command command) => new(command, hasValue: true);
+
+    /// <summary>The form of keys and values.</summary>
+    public ByteForm FormOf(ParseResult parsed) => _form.Read(parsed);
+
+    /// <summary>The key as it was given, to be named in a line.</summary>
+    public string Name(ParseResult parsed) => Failures.OneLine(parsed.GetRequiredValue(_key));
+
+    /// <summary>The key.</summary>
+    /// <exception cref="UsageException">It has another form.</exception>
+    public Key KeyOf(ParseResult parsed) => new(FormOf(parsed).Read("KEY", parsed.GetRequiredValue(_key)));
+
+    /// <summary>The value, which is read now if it is not in the words.</summary>
+    /// <param name="parsed">The call.</param>
+    /// <param name="input">The standard input; null: something else reads it.</param>
+    /// <exception cref="UsageException">It has another form, a file cannot be read, or it is too much.</exception>
+    public ReadOnlyMemory<byte> ValueOf(ParseResult parsed, Stream? input)
+    {
+        if (parsed.GetResult(_file!) is { Implicit: false } file) return Read(file.GetValueOrDefault<string>()!);
+        var token = parsed.GetResult(_value!)!.Tokens[0];
+        if (token.Value != "-" || Arguments.IsBehindDashes(parsed, token))
+            return FormOf(parsed).Read("VALUE", token.Value);
+        return input is null
+            ? throw new UsageException("cannot read a value from standard input inside the shell; use --file")
+            : Read(input, "the standard input");
+    }
+
+    private static byte[] Read(string file)
+    {
+        try
+        {
+            using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            return Read(stream, file);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UsageException($"cannot read {file}: {e.Message}");
+        }
+    }
+
+    private static byte[] Read(Stream input, string name)
+    {
+        using var all = new MemoryStream();
+        var buffer = new byte[64 * 1024];
+        for (int read; (read = input.Read(buffer, 0, buffer.Length)) > 0;)
+        {
+            if (all.Length + read > MaxBytes)
+                throw new UsageException($"{name} is too large for a value: it has more than {MaxBytes} bytes");
+            all.Write(buffer, 0, read);
+        }
+
+        return all.ToArray();
+    }
+}

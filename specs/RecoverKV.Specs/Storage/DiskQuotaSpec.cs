@@ -1,0 +1,106 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Contracts;
+using static RecoverKV.Specs.Protocol.Given;
+
+namespace RecoverKV.Specs.Storage;
+
+/// <summary>Whether a disk has room for more data: what a checkpoint may take is kept free.</summary>
+public sealed class DiskQuotaSpec : IDisposable
+{
+    private const long MiB = 1024 * 1024;
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    private void File(string name, long size)
+    {
+        using var file = System.IO.File.Create(Path.Combine(_folder.Path, name));
+        file.SetLength(size);
+    }
+
+    [Fact]
+    public void All_files_of_the_folder_count_against_its_quota_and_the_room_that_a_checkpoint_may_take()
+    {
+        // Its reserve is 1 MiB.
+        var room = new DiskQuota(_folder.Path, 64 * MiB, 1);
+        Assert.Null(room.Look(0));
+        File("journal.db", 40 * MiB);
+        Directory.CreateDirectory(Path.Combine(_folder.Path, "retired-1"));
+        File("retired-1/journal.db", 22 * MiB);
+        Assert.Null(room.Look(0));
+        // A checkpoint may take the size of its file twice: in its log, and there.
+        Assert.Equal("2 MiB of recoverkv.quota.disk are left, and checkpoints may need 3 MiB", room.Look(MiB));
+        // What the file has already it does not take once more; but all of it may change.
+        System.IO.File.Delete(Path.Combine(_folder.Path, "retired-1", "journal.db"));
+        File("store.db", 11 * MiB);
+        Assert.Null(room.Look(10 * MiB));
+        Assert.NotNull(room.Look(12 * MiB));
+    }
+
+    /// <summary>Beside many short ones, long values were taken to be as short as all are on average.</summary>
+    [Theory]
+    [InlineData(100, 100)]
+    [InlineData(900, 900)]
+    [InlineData(2100, 10)]
+    [InlineData(5000, 100)]
+    [InlineData(20_000, 1)]
+    [InlineData(3000, 3000)]
+    [InlineData(4100, 4100)]
+    [InlineData(8100, 8100)]
+    [InlineData(8200, 8200)]
+    public void What_is_kept_free_is_enough_for_the_file_that_a_checkpoint_makes(int longer, int shorter)
+    {
+        var (state, random) = (new KeyValueState(), new Random(1));
+        state.Apply(U(1), WriteRequestCodec.Create(0, 1, 0, []));
+        var store = Path.Combine(_folder.Path, CheckpointFile.Name);
+        for (var round = 1; round <= 4; round++)
+        {
+            for (var i = 1; i <= 500; i++)
+                state.Apply(state.Applied.Next, Write(
+                    1, round * 1000 + i, Put($"{random.Next()}", new string('v', i % 10 == 0 ? longer : shorter))));
+            using var file = CheckpointFile.Open(store);
+            var capture = state.Capture();
+            file.Begin(capture.IsAll);
+            while (capture.Next(100, 100_000) is { } part) file.Write(part);
+            file.Finish(new CheckpointHead(
+                "replica-n1", Guid.Empty, capture.Totals, LogBase.None with { Applied = capture.Uid }));
+        }
+
+        var (expected, has) = (state.FileBytes, new FileInfo(store).Length);
+        Assert.InRange(has, expected / 3, expected + 16 * CheckpointFile.PageBytes);
+    }
+
+    [Fact]
+    public void It_is_full_until_there_is_clearly_more_room()
+    {
+        var room = new DiskQuota(_folder.Path, 64 * MiB, 1);
+        File("journal.db", 64 * MiB - 900_000);
+        Assert.StartsWith("0 MiB of recoverkv.quota.disk are left", room.Look(0), StringComparison.Ordinal);
+        File("journal.db", 64 * MiB - 1_500_000);
+        Assert.StartsWith("1 MiB of recoverkv.quota.disk are left", room.Look(0), StringComparison.Ordinal);
+        File("journal.db", 62 * MiB);
+        Assert.Null(room.Look(0));
+    }
+
+    [Fact]
+    public void A_file_keeps_room_on_the_volume()
+    {
+        var room = new DiskQuota(_folder.Path, 64 * MiB, 1);
+        room.Look(0);
+        var reserve = new FileInfo(Path.Combine(_folder.Path, DiskQuota.ReserveName));
+        Assert.Equal(MiB, reserve.Length);
+        // The volume of this test is not full.
+        DiskQuota.GiveBack(_folder.Path);
+        reserve.Refresh();
+        Assert.True(reserve.Exists);
+        // It is none of the data.
+        File("journal.db", 63 * MiB);
+        Assert.Null(room.Look(0));
+    }
+
+    [Fact]
+    public void What_can_be_forgotten_has_an_eighth_of_the_room() =>
+        Assert.Equal(8 * MiB, DiskQuota.ShareOf(_folder.Path, 64 * MiB));
+}
