@@ -36,6 +36,13 @@ public sealed class Lease : IAsyncDisposable
     /// <summary>Like <see cref="Lost"/>, for the client's own waits.</summary>
     internal CancellationToken Ended => _kept.Token;
 
+    /// <inheritdoc cref="LeaseKeeper.IsValid"/>
+    internal bool IsValid => _client.LeaseKeeper.IsValid(_kept);
+
+    /// <summary>Changes the time between renewals, which is a third of the time to live by default.</summary>
+    internal void RenewEvery(TimeSpan interval) =>
+        _client.LeaseKeeper.RenewEvery(_kept, Operation.MillisecondsOf(interval));
+
     /// <summary>What it was for has ended before it: it cannot be relied on any more.</summary>
     internal void Lose() => _client.Lose(_kept);
 

@@ -99,6 +99,8 @@ public sealed partial class RecoverKvClient
             }
         });
 
+    internal LeaseKeeper LeaseKeeper => _core.Leases;
+
     private LeaseQuestions LeaseQuestions => new(Map, _core.PendingRequests, _clock, _options.Deadline);
 
     /// <summary>Nobody relies on a lease any more; it ends by itself.</summary>

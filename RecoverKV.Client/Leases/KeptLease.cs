@@ -25,13 +25,16 @@ internal sealed class KeptLease(long id, long granted, long timeToLive, long sin
     /// <summary>When it is to be kept alive again; the end of time if it is not.</summary>
     internal long NextAt { get; set; }
 
+    /// <summary>The time between two renewals, in milliseconds.</summary>
+    internal long Interval { get; set; } = timeToLive / 3;
+
     /// <summary>From then on the nodes may have ended it. Clocks run within 10% of each other's rate.</summary>
     internal long EndsAt => _since + TimeToLive - TimeToLive / 10;
 
     internal void KeptAlive(long askedAt)
     {
         _since = Math.Max(_since, askedAt);
-        if (NextAt != long.MaxValue) NextAt = _since + TimeToLive / 3;
+        if (NextAt != long.MaxValue) NextAt = _since + Interval;
     }
 
     /// <summary>

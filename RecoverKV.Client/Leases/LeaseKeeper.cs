@@ -37,6 +37,23 @@ internal sealed class LeaseKeeper(
         return lease;
     }
 
+    /// <summary>Changes the time between the renewals of a lease, in milliseconds.</summary>
+    internal void RenewEvery(KeptLease lease, long interval)
+    {
+        lock (_gate)
+        {
+            lease.Interval = interval;
+            lease.KeptAlive(askedAt: 0);
+        }
+    }
+
+    /// <summary>Whether a lease can be relied on now. After a pause of the process, this does not wait for the next
+    /// sweep.</summary>
+    internal bool IsValid(KeptLease lease)
+    {
+        lock (_gate) return !lease.IsCancellationRequested && clock() < lease.EndsAt;
+    }
+
     /// <summary>A lease is not relied on any more.</summary>
     internal void Release(KeptLease lease)
     {

@@ -37,6 +37,8 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IReadOnlyList<TestNode> Nodes { get; }
 
+    public string[] Endpoints => [.. Nodes.Select(n => n.Endpoint)];
+
     /// <summary>Null: its connections are not encrypted.</summary>
     public TestTls? Tls { get; }
 

@@ -18,6 +18,9 @@ internal sealed class TestNode(string name, int port, string data, Config config
 
     public int Port => port;
 
+    /// <summary>The contact point for clients.</summary>
+    public string Endpoint => $"{Host}:{port}";
+
     public string Data => data;
 
     public bool IsRunning => _running is not null;

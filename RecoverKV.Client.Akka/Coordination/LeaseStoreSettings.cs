@@ -1,0 +1,68 @@
+using Akka.Configuration;
+using Akka.Coordination;
+using RecoverKV.Client.Connection;
+
+namespace RecoverKV.Client.Akka.Coordination;
+
+/// <summary>The validated settings that <see cref="RecoverKvLease"/> adds to those of Akka.Coordination.</summary>
+internal sealed record LeaseStoreSettings(
+    IReadOnlyList<string> Endpoints, RecoverKvClientOptions Options, string Key, bool ExpireOnRelease)
+{
+    /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
+    internal static LeaseStoreSettings Read(LeaseSettings settings)
+    {
+        var config = settings.LeaseConfig.WithFallback(
+            RecoverKvLease.DefaultConfig.GetConfig(RecoverKvLease.ConfigPath));
+        var timeouts = settings.TimeoutSettings;
+        CheckDuration("heartbeat-timeout", timeouts.HeartbeatTimeout);
+        CheckDuration("heartbeat-interval", timeouts.HeartbeatInterval);
+        CheckDuration("lease-operation-timeout", timeouts.OperationTimeout);
+
+        // The client gives up just before the operation does, because its error names the cause.
+        var deadline = timeouts.OperationTimeout * 0.9;
+        var options = new RecoverKvClientOptions { Deadline = deadline, ConnectTimeout = deadline, Tls = TlsOf(config) };
+        if (!config.GetValue("endpoints").IsArray() || config.GetStringList("endpoints") is not [_, ..] endpoints)
+            throw Invalid("endpoints", "expected a list of one or more nodes, such as [\"127.0.0.1:4051\"].");
+        Check("endpoints", () => ContactPoint.ParseAll(endpoints));
+        Check("tls", options.Validate);
+        var expireOnRelease = config.GetString("expire-on-release") switch
+        {
+            "on" or "true" or "yes" => true,
+            "off" or "false" or "no" => false,
+            var other => throw Invalid("expire-on-release", $"expected on or off, got \"{other}\"."),
+        };
+        return new([.. endpoints], options, config.GetString("key-prefix") + settings.LeaseName, expireOnRelease);
+    }
+
+    private static TlsOptions? TlsOf(Config config)
+    {
+        var (authority, certificate, key) = (PathOf("authority"), PathOf("certificate"), PathOf("key"));
+        if (authority is not null) return new TlsOptions { Authority = authority, Certificate = certificate, Key = key };
+        return certificate is null && key is null
+            ? null
+            : throw Invalid("tls.authority", "expected the path of the CA's file, because a client certificate is set.");
+
+        string? PathOf(string name) => config.GetString($"tls.{name}") is { Length: > 0 } path ? path : null;
+    }
+
+    private static void CheckDuration(string setting, TimeSpan value)
+    {
+        if (value < TimeSpan.FromMilliseconds(1) || value > TimeSpan.FromDays(1))
+            throw Invalid(setting, $"expected a duration from 1 ms to 1 day, got {value}.");
+    }
+
+    private static void Check(string setting, Action check)
+    {
+        try
+        {
+            check();
+        }
+        catch (ArgumentException e)
+        {
+            throw Invalid(setting, e.Message);
+        }
+    }
+
+    private static ConfigurationException Invalid(string setting, string problem) =>
+        new($"Invalid setting \"{setting}\" of the RecoverKV lease: {problem}");
+}
