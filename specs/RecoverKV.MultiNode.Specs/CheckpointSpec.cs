@@ -12,7 +12,7 @@ using RecoverKV.Specs;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R10: nodes begin with a checkpoint and replay the end of their journal.</summary>
-public sealed class CheckpointSpec
+public sealed class CheckpointSpec : MultiNodeSpec
 {
     private static async Task<AdminReply> CheckpointAsync(TestCluster cluster, TestNode node)
     {
@@ -22,12 +22,12 @@ public sealed class CheckpointSpec
     }
 
     // Its memory of the log is empty, so that all that is in the checkpoint is not replayed.
-    private static Task<TestCluster> StartAsync() => TestCluster.StartAsync(3, "recoverkv.log-memory = 0B");
+    private Task<TestCluster> StartAsync() => StartClusterAsync(3, "recoverkv.log-memory = 0B");
 
     [Fact]
     public async Task All_nodes_come_back_from_their_checkpoints_with_all_that_was_written()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 2000);
         await cluster.AssertAllEqualAsync();
         foreach (var node in cluster.Nodes)
@@ -46,7 +46,7 @@ public sealed class CheckpointSpec
     [Fact]
     public async Task Who_has_begun_to_read_a_checkpoint_may_have_a_newer_one_and_nobody_else()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 300, valueLength: 1000);
         var node = cluster.Nodes[1];
         var name = node.Name;
@@ -62,7 +62,7 @@ public sealed class CheckpointSpec
     [Fact]
     public async Task A_checkpoint_that_a_reader_finds_damaged_is_made_anew_while_the_node_runs()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 300);
         var node = cluster.Nodes[1];
         await using var client = await RecoverKvClient.ConnectAsync([$"{node.Host}:{node.Port}"]);
@@ -88,7 +88,7 @@ public sealed class CheckpointSpec
     {
         const int Many = 1500;
         // In quiet times a tenth of these is enough.
-        await using var cluster = await TestCluster.StartAsync(3, $"recoverkv.checkpoint.writes = {5 * Many}");
+        var cluster = await StartClusterAsync(3, $"recoverkv.checkpoint.writes = {5 * Many}");
         await Load.WriteAsync(cluster, "before", Many);
         await cluster.AssertAllEqualAsync();
         foreach (var node in cluster.Nodes) await CheckpointAsync(cluster, node);
@@ -111,7 +111,7 @@ public sealed class CheckpointSpec
     [Fact]
     public async Task A_node_with_a_checkpoint_serves_gaps_from_the_journal_before_it()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 1500);
         var sequencer = await cluster.SequencerAsync();
         var down = cluster.Nodes.First(n => n != sequencer);
@@ -132,7 +132,7 @@ public sealed class CheckpointSpec
     [Fact]
     public async Task A_checkpoint_that_is_damaged_is_set_aside_and_the_journal_replayed()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 500);
         await cluster.AssertAllEqualAsync();
         var node = cluster.Nodes[0];
@@ -157,7 +157,7 @@ public sealed class CheckpointSpec
     [Fact]
     public async Task A_checkpoint_of_another_node_or_store_is_set_aside_if_the_journal_has_everything()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         using var copies = new TemporaryFolder();
         var node = cluster.Nodes[0];
         var store = Path.Combine(node.Data, CheckpointFile.Name);
@@ -180,7 +180,7 @@ public sealed class CheckpointSpec
     [Fact]
     public async Task A_checkpoint_of_another_node_or_store_is_refused_if_the_journal_needs_its_own()
     {
-        await using var cluster = await TestCluster.StartAsync(3, TransferSpec.Forgetful);
+        var cluster = await StartClusterAsync(3, TransferSpec.Forgetful);
         using var copies = new TemporaryFolder();
         var node = cluster.Nodes[0];
         var store = Path.Combine(node.Data, CheckpointFile.Name);
@@ -241,7 +241,7 @@ public sealed class CheckpointSpec
     [Fact]
     public async Task A_journal_that_lost_what_the_checkpoint_has_seen_is_not_trusted()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 200);
         await cluster.AssertAllEqualAsync();
         var sequencer = await cluster.SequencerAsync();

@@ -3,12 +3,12 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>Nodes that end without a word.</summary>
-public sealed class CrashSpec
+public sealed class CrashSpec : MultiNodeSpec
 {
     [Fact]
     public async Task All_nodes_end_at_once_and_every_acknowledged_write_is_there_afterwards()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await using var load = Load.Start(cluster, writers: 32);
         for (var round = 0; round < 2; round++)
         {
@@ -25,7 +25,7 @@ public sealed class CrashSpec
     [Fact]
     public async Task Two_of_three_are_enough_to_start_again()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await Load.WriteAsync(cluster, "before", 100);
         await Task.WhenAll(cluster.Nodes.Select(n => n.CrashAsync()));
         foreach (var node in cluster.Nodes.Take(2)) await cluster.StartAsync(node);
@@ -40,7 +40,7 @@ public sealed class CrashSpec
     [Fact]
     public async Task Sequencer_after_sequencer_ends_under_load()
     {
-        await using var cluster = await TestCluster.StartAsync(5);
+        var cluster = await StartClusterAsync(5);
         await using var load = Load.Start(cluster);
         for (var round = 0; round < 3; round++)
         {

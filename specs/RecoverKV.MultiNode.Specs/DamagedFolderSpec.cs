@@ -6,11 +6,11 @@ namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R11: a node whose disk gives back other bytes than were written sets its folder aside, and comes back by
 /// itself.</summary>
-public sealed class DamagedFolderSpec
+public sealed class DamagedFolderSpec : MultiNodeSpec
 {
-    private static async Task<(TestCluster Cluster, TestNode Node)> StartAsync(string settings = "")
+    private async Task<(TestCluster Cluster, TestNode Node)> StartAsync(string settings = "")
     {
-        var cluster = await TestCluster.StartAsync(3, settings);
+        var cluster = await StartClusterAsync(3, settings);
         await Load.WriteAsync(cluster, "before", 500);
         var sequencer = await cluster.SequencerAsync();
         return (cluster, cluster.Nodes.First(n => n != sequencer));
@@ -44,7 +44,6 @@ public sealed class DamagedFolderSpec
     public async Task A_journal_that_is_damaged_is_found_at_the_start(string how)
     {
         var (cluster, node) = await StartAsync();
-        await using var _ = cluster;
         await node.CrashAsync();
         var journal = Path.Combine(node.Data, JournalFile.Name);
         foreach (var log in Directory.GetFiles(node.Data, JournalFile.Name + "-*")) File.Delete(log);
@@ -61,7 +60,6 @@ public sealed class DamagedFolderSpec
     public async Task An_event_that_is_damaged_is_found_by_the_replay()
     {
         var (cluster, node) = await StartAsync();
-        await using var _ = cluster;
         await node.CrashAsync();
         Journals.Blank(Path.Combine(node.Data, JournalFile.Name), upTo: 5);
         await node.StartAsync();
@@ -77,7 +75,6 @@ public sealed class DamagedFolderSpec
     public async Task A_checkpoint_without_which_the_journal_is_of_no_use_is_found_by_the_replay(bool damaged)
     {
         var (cluster, node) = await StartAsync(TransferSpec.Forgetful);
-        await using var _ = cluster;
         await TransferSpec.ForgetAsync(cluster, node);
         await node.CrashAsync();
         var store = Path.Combine(node.Data, CheckpointFile.Name);
@@ -94,7 +91,6 @@ public sealed class DamagedFolderSpec
     public async Task A_disk_that_does_so_again_and_again_is_not_trusted_any_more()
     {
         var (cluster, node) = await StartAsync();
-        await using var _ = cluster;
         var journal = Path.Combine(node.Data, JournalFile.Name);
         for (var time = 1; time <= 3; time++)
         {
@@ -118,7 +114,6 @@ public sealed class DamagedFolderSpec
     public async Task What_a_newer_build_has_written_is_no_damage()
     {
         var (cluster, node) = await StartAsync();
-        await using var _ = cluster;
         await node.CrashAsync();
         Journals.Rename(Path.Combine(node.Data, JournalFile.Name), number: 3, manifest: "Z");
         await node.StartAsync();

@@ -6,13 +6,11 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>Three healthy nodes: what clients may expect of each of them.</summary>
-public sealed class FormationSpec : IAsyncLifetime
+public sealed class FormationSpec : MultiNodeSpec
 {
     private TestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(3);
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public override async Task InitializeAsync() => _cluster = await StartClusterAsync(3);
 
     [Fact]
     public async Task Every_node_leads_to_the_sequencer_and_every_node_reads_what_was_written()

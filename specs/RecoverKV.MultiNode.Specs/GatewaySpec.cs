@@ -7,15 +7,13 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>Clients that send what a gateway does not understand.</summary>
-public sealed class GatewaySpec : IAsyncLifetime
+public sealed class GatewaySpec : MultiNodeSpec
 {
     private TestCluster _cluster = null!;
 
     private TestNode Node => _cluster.Nodes[0];
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(1);
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public override async Task InitializeAsync() => _cluster = await StartClusterAsync(1);
 
     [Fact]
     public async Task An_unknown_message_is_answered_and_the_gateway_goes_on()

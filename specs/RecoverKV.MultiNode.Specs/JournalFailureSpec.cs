@@ -7,14 +7,14 @@ namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A journal that takes no more facts: as on a full disk, or on one that does not answer.</summary>
 [Trait(Tier.Name, Tier.Slow)]
-public sealed class JournalFailureSpec
+public sealed class JournalFailureSpec : MultiNodeSpec
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task The_node_leaves_service_while_the_others_go_on_and_returns_when_it_can_write_again(bool sequencer)
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await using var load = Load.Start(cluster);
         await load.ProceedAsync(100);
         var leading = await cluster.SequencerAsync();
@@ -41,7 +41,7 @@ public sealed class JournalFailureSpec
     [InlineData(false)]
     public async Task A_node_whose_disk_hangs_does_not_hold_up_the_others(bool sequencer)
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await using var load = Load.Start(cluster);
         await load.ProceedAsync(100);
         var leading = await cluster.SequencerAsync();
@@ -67,7 +67,7 @@ public sealed class JournalFailureSpec
     public async Task While_no_disk_takes_anything_reads_go_on_and_writes_end_with_the_reason()
     {
         // A machine that is busy must not end what only disks are to end here.
-        await using var cluster = await TestCluster.StartAsync(3, """
+        var cluster = await StartClusterAsync(3, """
             recoverkv {
               lease = 10s
               silence-limit = 10s

@@ -6,14 +6,14 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R8: nodes that leave in good order, under load.</summary>
-public sealed class LeaveSpec
+public sealed class LeaveSpec : MultiNodeSpec
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task No_write_fails_when_a_node_leaves_and_returns(bool sequencer)
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await using var load = Load.Start(cluster);
         for (var round = 0; round < 2; round++)
         {
@@ -41,7 +41,7 @@ public sealed class LeaveSpec
         bool sequencer, bool atOnce)
     {
         const int Writes = 3000, Few = 100;
-        await using var cluster = await TestCluster.StartAsync(3, $"recoverkv.checkpoint.writes = {10 * Few}");
+        var cluster = await StartClusterAsync(3, $"recoverkv.checkpoint.writes = {10 * Few}");
         var session = await TestSession.OpenAsync(cluster);
         await Parallel.ForEachAsync(
             Enumerable.Range(0, Writes), new ParallelOptions { MaxDegreeOfParallelism = 64 },

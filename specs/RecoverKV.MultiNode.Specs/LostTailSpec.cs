@@ -6,12 +6,12 @@ namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R11: a journal that lost its tail while its node was down, as by a deleted write-ahead log, or by a copy of
 /// <c>journal.db</c> alone that was put back.</summary>
-public sealed class LostTailSpec
+public sealed class LostTailSpec : MultiNodeSpec
 {
     [Fact]
     public async Task A_node_that_lost_acknowledged_writes_waits_for_the_one_that_has_them()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await Load.WriteAsync(cluster, "before", 50);
         var (lost, other, away) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await away.CrashAsync();
@@ -38,7 +38,7 @@ public sealed class LostTailSpec
     [Fact]
     public async Task Where_all_lost_their_tails_nobody_serves_until_the_loss_is_accepted()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await Load.WriteAsync(cluster, "before", 50);
         // These tell that those were committed.
         await Load.WriteAsync(cluster, "after", 10);

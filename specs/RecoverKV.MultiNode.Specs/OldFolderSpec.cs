@@ -12,7 +12,7 @@ namespace RecoverKV.MultiNode.Specs;
 /// is what the build of commit 6057ef1 left of <c>up --nodes 1</c> after puts, overwrites, the deletion of "key 07",
 /// and kill -9. The .tsv beside it has each key, its uid and its value, as that build gave them.
 /// </summary>
-public sealed class OldFolderSpec
+public sealed class OldFolderSpec : MultiNodeSpec
 {
     private static readonly string Committed =
         Path.Combine(Repository.Root, "specs/RecoverKV.MultiNode.Specs/folder-before-checkpoints");
@@ -20,7 +20,7 @@ public sealed class OldFolderSpec
     [Fact]
     public async Task A_folder_of_the_build_before_checkpoints_is_taken_over_in_place()
     {
-        await using var cluster = TestCluster.Of(["node1"], TransferSpec.Forgetful);
+        var cluster = StopAfterwards(TestCluster.Of(["node1"], TransferSpec.Forgetful));
         var node = cluster.Nodes[0];
         Directory.CreateDirectory(node.Data);
         foreach (var file in Directory.GetFiles(Committed))

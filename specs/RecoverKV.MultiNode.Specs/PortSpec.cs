@@ -6,12 +6,12 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A port has one listener: two of them would share its connections.</summary>
-public sealed class PortSpec
+public sealed class PortSpec : MultiNodeSpec
 {
     [Fact]
     public async Task A_second_node_cannot_listen_at_the_port_of_the_first()
     {
-        await using var cluster = await TestCluster.StartAsync(1);
+        var cluster = await StartClusterAsync(1);
         var first = cluster.Nodes[0];
         var folder = Directory.CreateTempSubdirectory("recoverkv-spec-");
         try

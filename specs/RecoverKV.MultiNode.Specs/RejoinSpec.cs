@@ -3,7 +3,7 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R6: a node that was away asks its peers for exactly what it missed.</summary>
-public sealed class RejoinSpec
+public sealed class RejoinSpec : MultiNodeSpec
 {
     // Slow machines must not ask twice. But the chunk that an election overtakes comes again (HealingSpec), and a node
     // is taken in by one: so chunks are far smaller than what the node has already.
@@ -18,7 +18,7 @@ public sealed class RejoinSpec
     [InlineData("recoverkv.log-memory = 0B")]
     public async Task A_node_that_was_down_asks_for_the_missing_uids_only(string settings)
     {
-        await using var cluster = await TestCluster.StartAsync(3, $"{PatientFetches}\n{settings}");
+        var cluster = await StartClusterAsync(3, $"{PatientFetches}\n{settings}");
         await Load.WriteAsync(cluster, "before", 300);
         var before = (await cluster.WaitUntilHealedAsync()).Values.First().Uid;
         var sequencer = await cluster.SequencerAsync();
@@ -40,7 +40,7 @@ public sealed class RejoinSpec
     [Fact]
     public async Task A_node_that_was_cut_off_asks_for_the_missing_uids_only()
     {
-        await using var cluster = await TestCluster.StartAsync(3, PatientFetches);
+        var cluster = await StartClusterAsync(3, PatientFetches);
         await Load.WriteAsync(cluster, "before", 100);
         var before = (await cluster.WaitUntilHealedAsync()).Values.First().Uid;
         var sequencer = await cluster.SequencerAsync();
@@ -61,7 +61,7 @@ public sealed class RejoinSpec
     [Fact]
     public async Task A_node_returns_under_load()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await using var load = Load.Start(cluster);
         var sequencer = await cluster.SequencerAsync();
         foreach (var node in cluster.Nodes.Where(n => n != sequencer))

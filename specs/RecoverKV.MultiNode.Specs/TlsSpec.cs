@@ -8,12 +8,12 @@ namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>A cluster whose nodes and clients know each other by certificates.</summary>
 [Trait(Tier.Name, Tier.Slow)]
-public sealed class TlsSpec
+public sealed class TlsSpec : MultiNodeSpec
 {
     [Fact]
     public async Task Certificates_are_exchanged_under_load_and_no_call_fails()
     {
-        await using var cluster = await TestCluster.StartAsync(3, tls: true);
+        var cluster = await StartClusterAsync(3, tls: true);
         await using var load = Load.Start(cluster);
         await using var client = await RecoverKvClient.ConnectAsync(
             cluster.Nodes.Select(n => $"{n.Host}:{n.Port}"), new RecoverKvClientOptions { Tls = cluster.Tls!.Client });
@@ -40,7 +40,7 @@ public sealed class TlsSpec
     [Fact]
     public async Task Who_shows_no_certificate_or_another_authoritys_is_told_so()
     {
-        await using var cluster = await TestCluster.StartAsync(1, tls: true);
+        var cluster = await StartClusterAsync(1, tls: true);
         var folder = Directory.CreateTempSubdirectory("recoverkv-spec-");
         var stranger = new TestTls(folder.FullName, ["n1"]).Client;
         var own = cluster.Tls!.Client;

@@ -7,7 +7,7 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R10: journals forget what a checkpoint has, and a node that lacks it takes the state from a peer.</summary>
-public sealed class TransferSpec
+public sealed class TransferSpec : MultiNodeSpec
 {
     /// <summary>Nothing is kept for peers, and a state goes in many parts.</summary>
     internal const string Forgetful = """
@@ -18,7 +18,7 @@ public sealed class TransferSpec
         }
         """;
 
-    private static Task<TestCluster> StartAsync() => TestCluster.StartAsync(3, Forgetful);
+    private Task<TestCluster> StartAsync() => StartClusterAsync(3, Forgetful);
 
     /// <summary>The first fact that the journal of a node has; the node must be down.</summary>
     internal static long First(TestNode node)
@@ -50,7 +50,7 @@ public sealed class TransferSpec
     [Fact]
     public async Task A_wiped_node_takes_the_state_while_writes_go_on()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 2000);
         var sequencer = await cluster.SequencerAsync();
         var wiped = cluster.Nodes.First(n => n != sequencer);
@@ -78,7 +78,7 @@ public sealed class TransferSpec
     [Fact]
     public async Task A_node_that_was_away_takes_the_state_and_keeps_its_place()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 300);
         var sequencer = await cluster.SequencerAsync();
         var away = cluster.Nodes.First(n => n != sequencer);
@@ -99,7 +99,7 @@ public sealed class TransferSpec
     [Fact]
     public async Task Neither_the_end_of_the_taker_nor_that_of_the_giver_loses_anything()
     {
-        await using var cluster = await StartAsync();
+        var cluster = await StartAsync();
         await Load.WriteAsync(cluster, "before", 3000);
         var sequencer = await cluster.SequencerAsync();
         var wiped = cluster.Nodes.First(n => n != sequencer);

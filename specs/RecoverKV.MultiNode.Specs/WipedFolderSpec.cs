@@ -6,12 +6,12 @@ using RecoverKV.MultiNode.Specs.Harness;
 namespace RecoverKV.MultiNode.Specs;
 
 /// <summary>R11: a node that lost its data folder is another member than before.</summary>
-public sealed class WipedFolderSpec
+public sealed class WipedFolderSpec : MultiNodeSpec
 {
     [Fact]
     public async Task A_wiped_node_receives_everything_under_a_new_incarnation()
     {
-        await using var cluster = await TestCluster.StartAsync(3, RejoinSpec.PatientFetches);
+        var cluster = await StartClusterAsync(3, RejoinSpec.PatientFetches);
         await Load.WriteAsync(cluster, "before", 500);
         var wiped = cluster.Nodes[1];
         var identity = Identity(wiped);
@@ -34,7 +34,7 @@ public sealed class WipedFolderSpec
     [Fact]
     public async Task A_wiped_node_counts_for_nothing_before_a_view_takes_it_in()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await Load.WriteAsync(cluster, "before", 100);
         var sequencer = await cluster.SequencerAsync();
         var (wiped, other) = cluster.Nodes.Where(n => n != sequencer).ToArray() is [var a, var b] ? (a, b) : default;
@@ -73,7 +73,7 @@ public sealed class WipedFolderSpec
     [Fact]
     public async Task A_node_whose_journal_was_emptied_starts_over_instead_of_voting_again()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        var cluster = await StartClusterAsync(3);
         await Load.WriteAsync(cluster, "before", 100);
         var emptied = cluster.Nodes[1];
         var identity = Identity(emptied);

@@ -6,14 +6,14 @@ namespace RecoverKV.MultiNode.Specs.Partitions;
 
 /// <summary>`on-partition = available`: a node that nobody may heal answers with what it has, until somebody
 /// may.</summary>
-public sealed class AloneSpec
+public sealed class AloneSpec : MultiNodeSpec
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_node_that_may_not_heal_serves_marked_stale_reads_and_nothing_else(bool sequencer)
     {
-        await using var cluster = await TestCluster.StartAsync(
+        var cluster = await StartClusterAsync(
             3, "recoverkv.chaos = on\nrecoverkv.on-partition = available");
         var session = await TestSession.OpenAsync(cluster);
         var old = await PutAsync(session, "old", cluster.Nodes);

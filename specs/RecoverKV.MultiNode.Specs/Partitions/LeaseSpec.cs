@@ -6,7 +6,7 @@ namespace RecoverKV.MultiNode.Specs.Partitions;
 
 /// <summary>R5, R8: a member that is cut off may read for as long as its lease lasts, and so nothing may be committed
 /// without it for as long.</summary>
-public sealed class LeaseSpec
+public sealed class LeaseSpec : MultiNodeSpec
 {
     // The sequencer misses a member long before its lease has ended.
     private const string LongLease = """
@@ -17,7 +17,7 @@ public sealed class LeaseSpec
     [Fact]
     public async Task A_write_waits_for_the_lease_of_a_dropped_member_to_end()
     {
-        await using var cluster = await TestCluster.StartAsync(3, LongLease);
+        var cluster = await StartClusterAsync(3, LongLease);
         var session = await TestSession.OpenAsync(cluster);
         await session.PutAsync("before", Encoding.UTF8.GetBytes("value"));
         await cluster.WaitUntilHealedAsync();

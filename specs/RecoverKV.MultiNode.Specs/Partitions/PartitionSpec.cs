@@ -16,7 +16,7 @@ public abstract class PartitionedCluster(int nodes) : IAsyncLifetime
 }
 
 /// <summary>What must hold in any partition.</summary>
-public abstract class PartitionSpec(PartitionedCluster fixture)
+public abstract class PartitionSpec(PartitionedCluster fixture) : MultiNodeSpec
 {
     private const int Rounds = 10;
     private static int s_keys;
