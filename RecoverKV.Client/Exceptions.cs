@@ -99,6 +99,9 @@ public sealed class OutcomeUnknownException : RecoverKvException
 {
     /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public OutcomeUnknownException(string message, Exception? inner = null) : base(message, inner) { }
+
+    /// <summary>Whether the cluster has forgotten the session or the result, so that no retry can learn it.</summary>
+    internal bool IsSessionExpired { get; init; }
 }
 
 /// <summary>
@@ -110,3 +113,6 @@ public sealed class InvalidRequestException : RecoverKvException
     /// <summary>Creates the exception with a one-line message and an optional cause.</summary>
     public InvalidRequestException(string message, Exception? inner = null) : base(message, inner) { }
 }
+
+/// <summary>A read was abandoned because it would hold more bytes than its caller allows.</summary>
+internal sealed class ResponseTooLargeException(string message) : NotDoneException(message);

@@ -28,14 +28,19 @@ public sealed partial class RecoverKvClient
     /// </remarks>
     public Task<RangeResult> RangeAsync(
         RangeQuery query, ReadConsistency consistency = ReadConsistency.Linearizable,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) =>
+        RangePageAsync(query, consistency, long.MaxValue, cancellationToken);
+
+    /// <inheritdoc cref="RangeRead.ReadAsync"/>
+    internal Task<RangeResult> RangePageAsync(
+        RangeQuery query, ReadConsistency consistency, long maxBytes, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(query);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(
             (int)consistency, (int)ReadConsistency.Stale, nameof(consistency));
         return Limits.Broken(query, View) is { } broken
             ? Task.FromException<RangeResult>(broken)
-            : ClientCall.Run(() => RangeRead.ReadAsync(NewPages(), query, consistency, cancellationToken));
+            : ClientCall.Run(() => RangeRead.ReadAsync(NewPages(), query, consistency, maxBytes, cancellationToken));
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Threading;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client;
 
@@ -108,12 +109,13 @@ public sealed partial class RecoverKvClient
         });
 
     /// <summary>Numbers a command and sends it until it is answered.</summary>
-    private Task<WriteResult> DoAsync(Command command, long deadline, CancellationToken cancellation)
+    private Task<WriteResult> DoAsync(
+        Command command, long deadline, CancellationToken cancellation, CallerNumber? callerNumber = null)
     {
         var broken = CommandLimits.Broken(command, View, out var bytes);
         if (!_options.WritesReservedKeys) broken ??= ReservedPrefix.Broken(command);
         return broken is not null
             ? Task.FromException<WriteResult>(broken)
-            : ForCaller(_core.Writes.Submit([], false, bytes, deadline, cancellation, command));
+            : ForCaller(_core.Writes.Submit([], false, bytes, deadline, cancellation, command, null, callerNumber));
     }
 }

@@ -4,6 +4,7 @@ using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Reads;
 using RecoverKV.Client.Threading;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client;
 
@@ -235,14 +236,14 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
 
     private Task<WriteResult> WriteAllAsync(
         WriteOperation[] operations, bool returnPrevious, CancellationToken cancellationToken,
-        Func<WriteResult, Task<WriteResult>>? fillPrevious = null)
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null)
     {
         if (!_options.WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
             return Task.FromException<WriteResult>(reserved);
         return Limits.Broken(operations, View, out var bytes) is { } broken
             ? Task.FromException<WriteResult>(broken)
             : ForCaller(_core.Writes.Submit(
-                operations, returnPrevious, bytes, Deadline, cancellationToken, fillPrevious: fillPrevious));
+                operations, returnPrevious, bytes, Deadline, cancellationToken, null, fillPrevious, callerNumber));
     }
 
     // The pipeline's task is made for the application. If the client itself awaits it, it must continue on the loop.

@@ -23,4 +23,7 @@ public sealed record WatchOptions
     /// watch is established, before any other event. Every write after that is reported.
     /// </summary>
     public bool Progress { get; init; }
+
+    /// <summary>The bytes of unconsumed events above which the client asks for no more.</summary>
+    internal int BufferBytes { get; init; } = 4 * 1024 * 1024;
 }

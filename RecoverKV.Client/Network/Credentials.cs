@@ -148,7 +148,8 @@ internal sealed class Credentials
     internal string? WhyNotClient(X509Certificate2 certificate, X509Chain? chain) =>
         WhyNot(certificate, chain?.ChainPolicy.ExtraStore, KeyPurpose.Client);
 
-    private string? WhyNotServer(X509Certificate2 certificate, X509Chain? chain, string host) =>
+    /// <summary>Why a server's certificate is not trusted for this host; null if it is.</summary>
+    internal string? WhyNotServer(X509Certificate2 certificate, X509Chain? chain, string host) =>
         WhyNot(certificate, chain?.ChainPolicy.ExtraStore, KeyPurpose.Server) ?? WhyNotHost(certificate, host);
 
     /// <summary>Why a server's certificate is not that of this host; null if it is.</summary>

@@ -33,7 +33,11 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     private int _start;
     private int _end;
     private int _taken;
+    private int _toSkip;
     private long _since;
+
+    /// <summary>If set, a frame that is too long is discarded as it arrives, and this is told its length.</summary>
+    internal Action<int>? Skipping { get; set; }
 
     /// <summary>Lets go of its memory, and gives back what it takes of the budget.</summary>
     public void Dispose()
@@ -94,9 +98,20 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal bool TryRead(out byte[] frame)
     {
         frame = [];
+        if (_toSkip > 0) Skip();
         var came = _buffer.AsSpan(_start, _end - _start);
         if (came.Length < Frame.Header) return false;
         var length = BinaryPrimitives.ReadInt32LittleEndian(came);
+        while (length > MaxLength && Skipping is { } skipping)
+        {
+            skipping(length);
+            (_start, _toSkip) = (_start + Frame.Header, length);
+            Skip();
+            came = _buffer.AsSpan(_start, _end - _start);
+            if (came.Length < Frame.Header) return false;
+            length = BinaryPrimitives.ReadInt32LittleEndian(came);
+        }
+
         if (length < 0 || length > MaxLength) throw new InvalidDataException($"Invalid frame length: {length} bytes.");
         if (came.Length - Frame.Header < length) return false;
         frame = came.Slice(Frame.Header, length).ToArray();
@@ -104,6 +119,13 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         // What follows is the next one.
         Volatile.Write(ref _since, _end > _start ? Environment.TickCount64 : 0);
         return true;
+    }
+
+    private void Skip()
+    {
+        var bytes = Math.Min(_toSkip, _end - _start);
+        (_start, _toSkip) = (_start + bytes, _toSkip - bytes);
+        if (_toSkip == 0 && _start == _end) Volatile.Write(ref _since, 0);
     }
 }
 

@@ -5,8 +5,11 @@ namespace RecoverKV.Client.Reads;
 /// <summary>Reads a range as of one revision, whatever number of pages it has.</summary>
 internal static class RangeRead
 {
+    /// <summary>Reads the range, or as many of its first keys as fit into <paramref name="maxBytes"/>, but at least
+    /// one.</summary>
+    /// <exception cref="ResponseTooLargeException">The keys do not fit, and all are needed to sort them.</exception>
     internal static async Task<RangeResult> ReadAsync(
-        Pages pages, RangeQuery query, ReadConsistency consistency, CancellationToken cancellation)
+        Pages pages, RangeQuery query, ReadConsistency consistency, long maxBytes, CancellationToken cancellation)
     {
         var isByKey = query.SortBy == SortTarget.Key;
         // One more than wanted tells whether there are more. To sort by anything else, all are needed.
@@ -24,14 +27,27 @@ internal static class RangeRead
                 KeysOnly = query.KeysOnly && query.SortBy != SortTarget.Value,
             });
         var items = new List<KeyValue>();
-        long revision = 0, count = 0;
+        long revision = 0, count = 0, bytes = 0;
         do
         {
             request = request with { MaxItems = (int)Math.Min(most - items.Count, Pages.Items) };
             var page = await pages.NextAsync(request, cancellation).ConfigureAwait(false);
-            items.AddRange(page.Items.Select(ItemOf));
             count += page.Count;
             if (revision == 0) revision = page.Revision;
+            foreach (var item in page.Items.Select(ItemOf))
+            {
+                bytes += RangesCodec.SizeOf(item);
+                if (bytes > maxBytes && items.Count > 0)
+                {
+                    return isByKey
+                        ? new RangeResult(revision, items, items.Count, More: true)
+                        : throw new ResponseTooLargeException(
+                            $"The range has more than {maxBytes} bytes, so it can be sorted only by key.");
+                }
+
+                items.Add(item);
+            }
+
             request = request with { Cursor = page.Next, Query = request.Query! with { Revision = revision } };
         }
         while (!request.Cursor.IsEmpty && items.Count < most);

@@ -16,9 +16,6 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
     /// <summary>With more events than that waiting, nothing more is asked for.</summary>
     internal const int MaxEvents = 16 * 1024;
 
-    /// <summary>So with more bytes.</summary>
-    internal const int MaxBytes = 4 * 1024 * 1024;
-
     private static readonly KeyValue s_noKey = new(default, default, 0, 0, 0, 0, 0);
 
     private readonly Channel<WatchBatch> _batches = Channel.CreateUnbounded<WatchBatch>(
@@ -68,7 +65,8 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options)
     /// same.</summary>
     internal bool IsFull =>
         _waitingEvents > 0
-        && (_waitingEvents + _incomplete.Count > MaxEvents || _waitingBytes + _incompleteBytes > MaxBytes);
+        && (_waitingEvents + _incomplete.Count > MaxEvents
+            || _waitingBytes + _incompleteBytes > options.BufferBytes);
 
     /// <summary>Whether the application has taken all.</summary>
     internal bool IsEmpty => _waitingEvents == 0;

@@ -32,6 +32,9 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     /// <summary>Completes a result whose previous versions were omitted, or null to return it as it is.</summary>
     internal Func<WriteResult, Task<WriteResult>>? FillPrevious { get; init; }
 
+    /// <summary>The session and number that the caller chose, or null if the pipeline numbers the write.</summary>
+    internal CallerNumber? CallerNumber { get; init; }
+
     internal int Bytes { get; } = bytes;
 
     internal long Deadline { get; } = deadline;
@@ -122,8 +125,10 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
             if (Task.IsCompleted) return null;
             try
             {
-                return _request = WriteRequestCodec.Create(
-                    Session?.Id ?? 0, Number, lowWater, Operations, ReturnPrevious, Command);
+                // A caller may send any of its numbers again, so its session has no low-water mark.
+                return _request = CallerNumber is { } own
+                    ? WriteRequestCodec.Create(own.Session, own.Number, 0, Operations, ReturnPrevious, Command)
+                    : WriteRequestCodec.Create(Session?.Id ?? 0, Number, lowWater, Operations, ReturnPrevious, Command);
             }
 #pragma warning disable CA1031 // Memory that cannot be read concerns who gave it, and no other call.
             catch (Exception e)

@@ -54,7 +54,7 @@ internal sealed partial class WritePipeline
                         else silent = true;
                         SendAgain(write);
                         break;
-                    case WriteStatus.SessionUnknown when write != _opening:
+                    case WriteStatus.SessionUnknown when write.Session is not null:
                         SessionLost(write);
                         break;
                     default:
@@ -80,6 +80,7 @@ internal sealed partial class WritePipeline
     /// <summary>The answer names the request; a late or repeated answer finds none.</summary>
     private PendingWrite? Find(WriteAnswer answer)
     {
+        if (_callerNumbered.TryGetValue((answer.Session, answer.Number), out var write)) return write;
         if (answer.Session == 0) return _opening?.Number == answer.Number ? _opening : null;
         return _sessions.TryGetValue(answer.Session, out var session) ? session.Find(answer.Number) : null;
     }
@@ -147,7 +148,8 @@ internal sealed partial class WritePipeline
             "The write was not applied: the revision does not exist yet."),
         WriteStatus.KeyUnknown => new KeyUnknownException(
             "The write was not applied: it keeps the value or the lease of a key that does not exist."),
-        _ => new OutcomeUnknownException("The outcome of the write is unknown: its response is no longer available."),
+        WriteStatus.SessionUnknown => SessionExpired("its session was evicted."),
+        _ => SessionExpired("its response is no longer available."),
     };
 
     /// <summary>

@@ -58,7 +58,7 @@ internal sealed partial class WritePipeline
     internal Task<WriteResult> Submit(
         WriteOperation[] operations, bool returnPrevious, int bytes, long deadline,
         CancellationToken cancellation, Command? command = null,
-        Func<WriteResult, Task<WriteResult>>? fillPrevious = null)
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) is not null, typeof(RecoverKvClient));
         var write = new PendingWrite(operations, bytes, deadline)
@@ -66,6 +66,7 @@ internal sealed partial class WritePipeline
             ReturnPrevious = returnPrevious,
             Command = command,
             FillPrevious = fillPrevious,
+            CallerNumber = callerNumber,
         };
         write.CancelWith(cancellation);
         lock (_gate)
@@ -143,6 +144,7 @@ internal sealed partial class WritePipeline
         }
 
         _sessions.Clear();
+        _callerNumbered.Clear();
         _again.Clear();
         _session = null;
         // Nobody has its task.
@@ -157,6 +159,7 @@ internal sealed partial class WritePipeline
             foreach (var write in session.Open) yield return write;
         }
 
+        foreach (var write in _callerNumbered.Values) yield return write;
         if (_opening is not null) yield return _opening;
     }
 
@@ -226,6 +229,12 @@ internal sealed partial class WritePipeline
         }
 
         _inFlight.Land(write.InFlightBatch);
+        if (write.CallerNumber is { } own)
+        {
+            _callerNumbered.Remove((own.Session, own.Number));
+            return;
+        }
+
         var session = write.Session!;
         session.Remove(write);
         if (session.IsEmpty && session != _session) _sessions.Remove(session.Id);
@@ -299,7 +308,7 @@ internal sealed partial class WritePipeline
             _again.Dequeue();
             write.Queued = false;
             if (!IsOpen(write)) continue;
-            if (write != _opening && write.Session != _session && !write.MaybeTaken)
+            if (write.Session is not null && write.Session != _session && !write.MaybeTaken)
             {
                 // Its session is gone, and no copy of it is left: the next session takes it.
                 BackToWaiting(write);
@@ -327,6 +336,15 @@ internal sealed partial class WritePipeline
                 continue;
             }
 
+            if (write.CallerNumber is { } own)
+            {
+                _waiting.Take();
+                if (!TryOpen(write, own)) continue;
+                Depart(write, writes);
+                room -= write.Bytes;
+                continue;
+            }
+
             if (_session is null)
             {
                 if (_opening is not null) return;
@@ -351,7 +369,8 @@ internal sealed partial class WritePipeline
     }
 
     private bool IsOpen(PendingWrite write) =>
-        write == _opening || write.Session is { } session && session.Find(write.Number) == write;
+        write == _opening || write.Session is { } session && session.Find(write.Number) == write
+        || write.CallerNumber is { } own && _callerNumbered.GetValueOrDefault((own.Session, own.Number)) == write;
 
     private void BackToWaiting(PendingWrite write)
     {

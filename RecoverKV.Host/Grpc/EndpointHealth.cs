@@ -4,7 +4,7 @@ using RecoverKV.Client;
 namespace RecoverKV.Host.Grpc;
 
 /// <summary>The endpoint is healthy while reads are answered.</summary>
-internal sealed class EndpointHealth(GrpcOptions options, NodeClient nodes) : IHealthCheck
+internal sealed class EndpointHealth(GrpcOptions options, ClientSource nodes) : IHealthCheck
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 

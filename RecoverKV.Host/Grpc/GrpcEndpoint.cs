@@ -14,6 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace RecoverKV.Host.Grpc;
@@ -37,10 +38,10 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     private static readonly TimeSpan LastCalls = TimeSpan.FromSeconds(2);
 
     private readonly WebApplication _server;
-    private readonly NodeClient _nodes;
+    private readonly ClientSource _nodes;
     private int _disposed;
 
-    private GrpcEndpoint(WebApplication server, NodeClient nodes, GrpcOptions options)
+    private GrpcEndpoint(WebApplication server, ClientSource nodes, GrpcOptions options)
     {
         (_server, _nodes) = (server, nodes);
         _ = options.Credentials?.WatchAsync(options.Notice, () => Volatile.Read(ref _disposed) != 0);
@@ -51,7 +52,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     public static async Task<GrpcEndpoint> StartAsync(GrpcOptions options)
     {
         var addresses = await ResolveAsync(options);
-        var nodes = new NodeClient(options);
+        var nodes = options.ConnectToNodes();
         var server = Build(options, nodes, addresses);
         try
         {
@@ -79,7 +80,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         await _nodes.DisposeAsync();
     }
 
-    private static WebApplication Build(GrpcOptions options, NodeClient nodes, IReadOnlyList<IPAddress> addresses)
+    private static WebApplication Build(GrpcOptions options, ClientSource nodes, IReadOnlyList<IPAddress> addresses)
     {
         var tls = options.Credentials is { } credentials ? Tls(credentials, new RateLimitedLog(options.Notice)) : null;
         var silent = new SilentConnections();

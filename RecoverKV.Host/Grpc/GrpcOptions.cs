@@ -55,4 +55,16 @@ internal sealed record GrpcOptions
 
     /// <summary>Told of what should not happen.</summary>
     public required Action<string> Notice { get; init; }
+
+    /// <summary>Creates the endpoint's client of the nodes. Its deadline leaves time for any fail-over.</summary>
+    public ClientSource ConnectToNodes() => new(
+        Contact,
+        new RecoverKvClientOptions
+        {
+            Deadline = TimeSpan.FromSeconds(30),
+            ChaosSecret = ChaosSecret,
+            WritesReservedKeys = true,
+            Tls = Tls,
+        },
+        followsNewCluster: true);
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
-using RecoverKV.Client;
 
 namespace RecoverKV.Host.Grpc;
 
@@ -19,12 +18,9 @@ internal static class NodeEndpoint
         Host = settings.Grpc.Host,
         Port = settings.Grpc.Port,
         PortSetting = "recoverkv.grpc.port",
-        // This node knows where the others are, and no other one need be known.
-        Contact = [Name(settings.Self)],
+        Contact = OwnNode.Contact(settings),
         Servers = new ServerNames(settings.Grpc.Servers.Select(s => (Name(s), s.Node.Name))),
-        Tls = settings.Tls is { On: true } tls
-            ? new TlsOptions { Authority = tls.Authority, Certificate = tls.Certificate, Key = tls.Key }
-            : null,
+        Tls = OwnNode.Tls(settings),
         Credentials = settings.Grpc.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null,
         LongestWrite = settings.LongestWrite,
         Notice = StderrLogger.Lines.Add,

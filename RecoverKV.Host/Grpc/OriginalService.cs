@@ -10,7 +10,7 @@ namespace RecoverKV.Host.Grpc;
 /// The six calls of the original, on the native client. Every answer has a code; where the original adds a gRPC error
 /// status, both are sent, as its client library makes a code of its own of an error status.
 /// </summary>
-internal sealed class OriginalService(GrpcOptions options, NodeClient nodes, ClientRecords records)
+internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, ClientRecords records)
     : Wire.RecoverKV.RecoverKVBase
 {
     private readonly ServerOrders _orders = new(options, records);

@@ -1,0 +1,39 @@
+namespace RecoverKV.Client.Akka.Store;
+
+/// <summary>Turns the failures of the native client into replies.</summary>
+/// <remarks>
+/// A write with a session may be a retry whose earlier copy was applied, or still will be. Only the state machine knows
+/// that, so such a write is <see cref="NotApplied"/> only if the state machine refused it or no copy of it can be valid.
+/// </remarks>
+internal static class Failures
+{
+    /// <summary>The reply to a request that the store actor did not pass to the cluster.</summary>
+    internal static StoreFailure NotStarted(StoreRequest request, FailureReason reason, string why) =>
+        Transient(request, reason, $"The request was not applied: {why}");
+
+    /// <summary>The reply to a request whose call failed.</summary>
+    internal static StoreFailure Of(StoreRequest request, Exception failure) => failure switch
+    {
+        AggregateException { InnerException: { } inner } => Of(request, inner),
+        InvalidRequestException => new NotApplied(FailureReason.Invalid, failure.Message),
+        LeaseUnknownException => new NotApplied(FailureReason.LeaseUnknown, failure.Message),
+        LeaseExistsException => new NotApplied(FailureReason.LeaseExists, failure.Message),
+        RevisionUnknownException => new NotApplied(FailureReason.RevisionUnknown, failure.Message),
+        KeyUnknownException => new NotApplied(FailureReason.KeyUnknown, failure.Message),
+        ResponseTooLargeException => new NotApplied(FailureReason.ReplyTooLarge, failure.Message),
+        CompactedException compacted =>
+            new NotApplied(FailureReason.Compacted, failure.Message) { FirstRevision = compacted.FirstRevision },
+        StoreFullException => Transient(request, FailureReason.StoreFull, failure.Message),
+        NotDoneException => Transient(request, FailureReason.Unavailable, failure.Message),
+        ObjectDisposedException => NotStarted(request, FailureReason.Unavailable, "the client was closed."),
+        OutcomeUnknownException { IsSessionExpired: true } =>
+            new OutcomeUnknown(FailureReason.SessionExpired, failure.Message),
+        _ when request is StoreWrite => new OutcomeUnknown(FailureReason.Unavailable, failure.Message),
+        _ => new NotApplied(FailureReason.Unavailable, failure.Message),
+    };
+
+    private static StoreFailure Transient(StoreRequest request, FailureReason reason, string message) =>
+        request is StoreWrite { Session: not null }
+            ? new OutcomeUnknown(reason, $"{message} An earlier copy of this numbered write may have been applied.")
+            : new NotApplied(reason, message);
+}

@@ -1,0 +1,51 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Client.Akka.Store;
+
+/// <summary>What the store actor checks before it admits a request. The native client checks the rest.</summary>
+internal static class RequestCheck
+{
+    /// <summary>Returns why a request is invalid, or null if it is not.</summary>
+    internal static string? Objection(StoreRequest request) => request switch
+    {
+        UnreadableRequest unreadable => unreadable.Reason,
+        StoreWrite { Session: null, Number: not 0 } => "The write has a number but no session; send OpenSession first.",
+        StoreWrite { Session: { } session } when session.Id <= 0 || session.Cluster == Guid.Empty =>
+            "The session of the write is invalid; use the one from SessionOpened.",
+        StoreWrite { Session: not null, Number: <= 0 and var number } =>
+            $"Invalid number {number}; the numbers of a session start at 1.",
+        GetRange { Consistency: not (ReadConsistency.Linearizable or ReadConsistency.Stale) } range =>
+            $"Invalid consistency level for a range: {range.Consistency}; expected Linearizable or Stale.",
+        LeaseKeepAlive { Lease: <= 0 and var lease } => NoLease(lease),
+        LeaseTimeToLive { Lease: <= 0 and var lease } => NoLease(lease),
+        _ => null,
+    };
+
+    /// <summary>Returns roughly how much memory the variable parts of a request hold.</summary>
+    internal static long SizeOf(StoreRequest request) => request switch
+    {
+        Put put => (long)put.Key.Length + put.Value.Length,
+        CompareAndSet swap => (long)swap.Key.Length + swap.Value.Length,
+        Delete delete => delete.Key.Length,
+        Get get => get.Key.Length,
+        GetRange range => SizeOf(range.Query.Range),
+        Watch watch => SizeOf(watch.Range),
+        Transact transact => SizeOf(transact.Transaction),
+        _ => 0,
+    };
+
+    private static long SizeOf(KeyRange range) => 128L + range.From.Length + (range.To?.Length ?? 0);
+
+    private static long SizeOf(Transaction transaction) =>
+        transaction.Conditions.Sum(condition => SizeOf(condition.Range) + condition.Value.Length)
+        + transaction.Then.Concat(transaction.Else).Sum(operation => operation switch
+        {
+            TransactionOperation.Put put => 128L + put.Key.Length + put.Value.Length,
+            TransactionOperation.Delete delete => SizeOf(delete.Range),
+            TransactionOperation.Read read => SizeOf(read.Query.Range),
+            TransactionOperation.Nested nested => 128 + SizeOf(nested.Transaction),
+            _ => 0,
+        });
+
+    private static string NoLease(long id) => $"Invalid lease id {id}; ids are positive.";
+}

@@ -1,0 +1,220 @@
+using Akka.Actor;
+
+namespace RecoverKV.Client.Akka.Store;
+
+/// <summary>
+/// Answers the messages of the actor API through a native client. Nodes run it at <c>/user/store</c>, and applications
+/// run it locally. Every request gets exactly one reply, within about the client's deadline.
+/// </summary>
+/// <remarks>
+/// Writes enter the client in the order in which they arrive, and are answered in that order. The actor therefore waits
+/// only for the oldest write, and one message to itself answers a whole batch.
+/// </remarks>
+internal sealed class StoreActor : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ClientSource _clients;
+    private readonly StoreLimits _limits;
+    private readonly StoreReads _reader;
+    private readonly Queue<Pending> _awaitingClient = new();
+    private readonly Queue<(Pending Pending, RecoverKvClient Client, Task<WriteResult> Result)> _writes = new();
+    private readonly HashSet<Pending> _reads = [];
+    private readonly HashSet<IActorRef> _openWatches = [];
+    private int _watchActors;
+    private int _requests;
+    private long _bytes;
+
+    public StoreActor(Func<ClientSource> clients, StoreLimits limits)
+    {
+        (_clients, _limits) = (clients(), limits);
+        _reader = new StoreReads(_clients.Deadline);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    internal static Props PropsFor(Func<ClientSource> clients, StoreLimits limits) =>
+        Props.Create(() => new StoreActor(clients, limits)).WithDeploy(Deploy.Local);
+
+    // A watch that restarted would repeat events.
+    protected override SupervisorStrategy SupervisorStrategy() => global::Akka.Actor.SupervisorStrategy.StoppingStrategy;
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case StoreRequest request:
+                Admit(new Pending(request, Sender));
+                break;
+            case WriteCompleted:
+                AnswerWrites();
+                break;
+            case ReadCompleted(var read, var reply):
+                if (_reads.Remove(read)) Finish(read, reply);
+                break;
+            case CheckClient:
+                StartWaiting();
+                break;
+            case WatchActor.Closed:
+                _openWatches.Remove(Sender);
+                break;
+            case Terminated terminated:
+                _openWatches.Remove(terminated.ActorRef);
+                _watchActors--;
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    protected override void PostStop()
+    {
+        const string stopped = "the store actor has stopped.";
+        foreach (var pending in _awaitingClient.Concat(_reads))
+            pending.Reply(Failures.NotStarted(pending.Request, FailureReason.Unavailable, stopped));
+        foreach (var (pending, client, result) in _writes)
+        {
+            pending.Reply(result.IsCompleted
+                ? StoreWrites.ReplyTo(pending.Request, client, result)
+                : Failures.Of(
+                    pending.Request, new OutcomeUnknownException($"The outcome of the write is unknown: {stopped}")));
+        }
+
+        _ = _clients.DisposeAsync().AsTask();
+    }
+
+    private void Admit(Pending pending)
+    {
+        if (RequestCheck.Objection(pending.Request) is { } objection)
+        {
+            pending.Reply(new NotApplied(FailureReason.Invalid, objection));
+            return;
+        }
+
+        if (_requests >= _limits.Requests || _requests > 0 && _bytes + pending.Bytes > _limits.RequestBytes)
+        {
+            pending.Reply(Failures.NotStarted(
+                pending.Request, FailureReason.Busy, $"{_requests} requests with {_bytes} bytes are in flight."));
+            return;
+        }
+
+        _requests++;
+        _bytes += pending.Bytes;
+        if (_awaitingClient.Count == 0 && Connected() is { } client)
+        {
+            Start(pending, client);
+            return;
+        }
+
+        _awaitingClient.Enqueue(pending);
+        if (_awaitingClient.Count > 1) return;
+        Timers.StartPeriodicTimer(nameof(CheckClient), new CheckClient(), SweepInterval);
+    }
+
+    private RecoverKvClient? Connected() =>
+        _clients.Current is { IsCompletedSuccessfully: true } connected ? connected.GetAwaiter().GetResult() : null;
+
+    /// <summary>Starts the requests that arrived before a node had answered, or fails those that are overdue.</summary>
+    private void StartWaiting()
+    {
+        var client = Connected();
+        var overdue = Environment.TickCount64 - (long)_clients.Deadline.TotalMilliseconds;
+        while (_awaitingClient.TryPeek(out var pending) && (client is not null || pending.Arrived <= overdue))
+        {
+            _awaitingClient.Dequeue();
+            if (client is not null) Start(pending, client);
+            else Finish(pending, NoNode(pending.Request));
+        }
+
+        if (_awaitingClient.Count == 0) Timers.Cancel(nameof(CheckClient));
+    }
+
+    private StoreFailure NoNode(StoreRequest request) => Failures.NotStarted(
+        request, FailureReason.Unavailable, $"no node is responding. {_clients.LastFailure}".TrimEnd());
+
+    private void Start(Pending pending, RecoverKvClient client)
+    {
+        switch (pending.Request)
+        {
+            case StoreWrite or OpenSession:
+                _writes.Enqueue((pending, client, StoreWrites.Start(pending.Request, client)));
+                if (_writes.Count == 1) AnswerWrites();
+                break;
+            case Watch watch:
+                StartWatch(watch, pending, client);
+                break;
+            default:
+                _reads.Add(pending);
+                _ = _reader.ReplyToAsync(pending.Request, client).PipeTo(
+                    Self, success: reply => new ReadCompleted(pending, reply),
+                    failure: e => new ReadCompleted(pending, Failures.Of(pending.Request, e)));
+                break;
+        }
+    }
+
+    private void AnswerWrites()
+    {
+        while (_writes.TryPeek(out var write))
+        {
+            if (!write.Result.IsCompleted)
+            {
+                _ = write.Result.PipeTo(
+                    Self, success: static _ => new WriteCompleted(), failure: static _ => new WriteCompleted());
+                return;
+            }
+
+            _writes.Dequeue();
+            Finish(write.Pending, StoreWrites.ReplyTo(write.Pending.Request, write.Client, write.Result));
+        }
+    }
+
+    private void StartWatch(Watch watch, Pending pending, RecoverKvClient client)
+    {
+        // Actors of closed watches stay for a while to tell their subscribers, and have a looser bound.
+        if (_openWatches.Count >= _limits.Watches || _watchActors >= 4L * _limits.Watches)
+        {
+            Finish(pending, Failures.NotStarted(watch, FailureReason.Busy, $"{_watchActors} watches are open."));
+            return;
+        }
+
+        Release(pending);
+        // Without a subscriber, nothing would ever end the watch.
+        if (pending.ReplyTo.IsNobody() || pending.ReplyTo.Path.Name == "deadLetters") return;
+        _openWatches.Add(Context.Watch(Context.ActorOf(WatchActor.PropsFor(watch, pending.ReplyTo, client))));
+        _watchActors++;
+    }
+
+    private void Finish(Pending pending, StoreReply reply)
+    {
+        Release(pending);
+        pending.Reply(reply);
+    }
+
+    private void Release(Pending pending)
+    {
+        _requests--;
+        _bytes -= pending.Bytes;
+    }
+
+    /// <summary>A request that has no reply yet.</summary>
+    private sealed class Pending(StoreRequest request, IActorRef replyTo)
+    {
+        internal StoreRequest Request => request;
+
+        internal IActorRef ReplyTo => replyTo;
+
+        internal long Bytes { get; } = RequestCheck.SizeOf(request);
+
+        internal long Arrived { get; } = Environment.TickCount64;
+
+        internal void Reply(StoreReply reply) =>
+            replyTo.Tell(request.CorrelationId == 0 ? reply : reply with { CorrelationId = request.CorrelationId });
+    }
+
+    private sealed record CheckClient : INoSerializationVerificationNeeded;
+
+    private sealed record WriteCompleted : INoSerializationVerificationNeeded;
+
+    private sealed record ReadCompleted(Pending Read, StoreReply Reply) : INoSerializationVerificationNeeded;
+}

@@ -1,0 +1,58 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace RecoverKV.Client.Akka.Store;
+
+/// <summary>Answers the requests that are not written to the log. Thread-safe.</summary>
+/// <param name="deadline">How long a large read waits for its turn.</param>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
+internal sealed class StoreReads(TimeSpan deadline)
+{
+    private readonly SemaphoreSlim _largeReads = new(StoreLimits.LargeReads);
+
+    /// <summary>Returns the reply, or fails with the exception of the native client.</summary>
+    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client)
+    {
+        switch (request)
+        {
+            case Get get:
+                var read = await client.GetAsync(get.Key, get.Consistency).ConfigureAwait(false);
+                var value = read.Version is { } found ? new StoredValue(new OwnedBytes(found.Value), found.Uid) : null;
+                return new ValueRead(get.Key, value) { Age = read.Age };
+            case LeaseKeepAlive keep:
+                return await client.KeepAliveAsync(keep.Lease).ConfigureAwait(false) is { } kept
+                    ? new LeaseRenewed(keep.Lease, TimeSpan.FromMilliseconds(kept.TimeToLive))
+                    : NoLease(keep.Lease);
+        }
+
+        if (!await _largeReads.WaitAsync(deadline).ConfigureAwait(false))
+            return Failures.NotStarted(request, FailureReason.Busy, "too many ranges are being read.");
+        try
+        {
+            return request is GetRange range
+                ? await ReadRangeAsync(range, client).ConfigureAwait(false)
+                : await ReadLeaseAsync(((LeaseTimeToLive)request).Lease, client).ConfigureAwait(false);
+        }
+        finally
+        {
+            _largeReads.Release();
+        }
+    }
+
+    private static async Task<StoreReply> ReadRangeAsync(GetRange range, RecoverKvClient client)
+    {
+        var page = await client
+            .RangePageAsync(range.Query, range.Consistency, StoreLimits.PageBytes, CancellationToken.None)
+            .ConfigureAwait(false);
+        return new RangePage(page.Revision, [.. page.Items], page.Count, page.More);
+    }
+
+    private static async Task<StoreReply> ReadLeaseAsync(long id, RecoverKvClient client) =>
+        await client.GetLeaseAsync(id).ConfigureAwait(false) is { } lease
+            ? new LeaseInfo(
+                id, TimeSpan.FromMilliseconds(lease.TimeToLive), TimeSpan.FromMilliseconds(lease.Left), lease.Keys,
+                lease.MoreKeys)
+            : NoLease(id);
+
+    private static NotApplied NoLease(long id) =>
+        new(FailureReason.LeaseUnknown, $"Lease {id} does not exist or has expired.");
+}

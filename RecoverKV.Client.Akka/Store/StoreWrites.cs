@@ -1,0 +1,82 @@
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
+
+namespace RecoverKV.Client.Akka.Store;
+
+/// <summary>Translates between the write messages and the writes of the native client.</summary>
+internal static class StoreWrites
+{
+    /// <summary>Queues a <see cref="StoreWrite"/> or an <see cref="OpenSession"/> in the client.</summary>
+    internal static Task<WriteResult> Start(StoreRequest request, RecoverKvClient client)
+    {
+        CallerNumber? number = request is StoreWrite { Session: { } session } write
+            ? new CallerNumber(session.Cluster, session.Id, write.Number)
+            : null;
+        try
+        {
+            return request switch
+            {
+                Put { Lease: 0, TimeToLive: null, KeepLease: false } put =>
+                    client.SubmitAsync(new(OperationKind.Put, put.Key, put.Value), put.ReturnPrevious, number),
+                Put put => client.SubmitAsync(AsTransaction(put), number),
+                Delete delete =>
+                    client.SubmitAsync(new(OperationKind.Delete, delete.Key, default), delete.ReturnPrevious, number),
+                CompareAndSet swap => client.SubmitAsync(
+                    new(OperationKind.Put, swap.Key, swap.Value, swap.ExpectedUid), returnPrevious: true, number),
+                Transact transact => client.SubmitAsync(transact.Transaction, number),
+                LeaseGrant grant =>
+                    client.SubmitAsync(new GrantLease(grant.Lease, Operation.MillisecondsOf(grant.TimeToLive)), number),
+                LeaseRevoke revoke => client.SubmitAsync(new RevokeLease(revoke.Lease), number),
+                _ => client.OpenSessionAsync(),
+            };
+        }
+        catch (ObjectDisposedException e)
+        {
+            return Task.FromException<WriteResult>(e);
+        }
+    }
+
+    /// <summary>Returns the reply for a call that has completed.</summary>
+    internal static StoreReply ReplyTo(StoreRequest request, RecoverKvClient client, Task<WriteResult> completed)
+    {
+        if (completed.Exception is { } failure) return Failures.Of(request, failure);
+        var result = completed.GetAwaiter().GetResult();
+        var (uid, revision) = (result.Uid, result.Revision);
+        return (request, result) switch
+        {
+            (OpenSession, _) => new SessionOpened(new WriteSession(client.ClusterId, uid)),
+            (Put { ReturnPrevious: true }, { Transaction: { } outcome }) => new Written(uid, revision)
+            {
+                Previous = outcome.Outcomes is [{ Items: [var item] }] ? new(new OwnedBytes(item.Value), item.Uid) : null,
+                PreviousOmitted = outcome.Outcomes is not [{ More: false }],
+            },
+            (Put or Delete or CompareAndSet, { Applied: true }) =>
+                new Written(uid, revision) { Previous = PreviousOf(result), PreviousOmitted = result.PreviousOmitted },
+            (CompareAndSet, { Transaction: null }) => new ConditionFailed(uid, revision)
+            {
+                Current = PreviousOf(result),
+                CurrentOmitted = result.PreviousOmitted,
+            },
+            (Transact, { Transaction: { } outcome }) =>
+                new Transacted(uid, revision, outcome.Succeeded, outcome.Outcomes) { OutcomesOmitted = outcome.IsOmitted },
+            (LeaseGrant grant, { Applied: true, Transaction: null }) =>
+                new LeaseGranted(uid, revision, grant.Lease == 0 ? uid : grant.Lease, grant.TimeToLive),
+            (LeaseRevoke revoke, { Applied: true, Transaction: null }) => new LeaseRevoked(uid, revision, revoke.Lease),
+            _ => new NotApplied(
+                FailureReason.Invalid, "The write was not applied: its number was used for a different write."),
+        };
+    }
+
+    // Only a transaction can give a key a lease.
+    private static Transaction AsTransaction(Put put) => new(
+        [],
+        [
+            new TransactionOperation.Put(
+                put.Key, put.Value, put.Lease, Operation.MillisecondsOf(put.TimeToLive), put.ReturnPrevious,
+                KeepLease: put.KeepLease),
+        ],
+        []);
+
+    private static StoredValue? PreviousOf(WriteResult result) =>
+        result.Previous is [{ } version] ? new StoredValue(new OwnedBytes(version.Value), version.Uid) : null;
+}

@@ -1,0 +1,105 @@
+namespace RecoverKV.Client;
+
+/// <summary>
+/// Provides the client for a component that may start before the nodes do. It connects in the background, for as long as
+/// that takes. Thread-safe.
+/// </summary>
+internal sealed class ClientSource : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _end = new();
+    private readonly Lock _gate = new();
+    private readonly IReadOnlyList<string>? _contactPoints;
+    private readonly RecoverKvClientOptions _options;
+    private readonly bool _followsNewCluster;
+    private Task<RecoverKvClient> _connected;
+    private volatile string? _lastFailure;
+
+    /// <summary>Starts to connect.</summary>
+    /// <param name="contactPoints">The nodes to ask first.</param>
+    /// <param name="options">The options of the client.</param>
+    /// <param name="followsNewCluster">Whether to connect again when the nodes have become a different cluster, which
+    /// the previous client refuses to use.</param>
+    internal ClientSource(IReadOnlyList<string> contactPoints, RecoverKvClientOptions options, bool followsNewCluster)
+    {
+        (_contactPoints, _options, _followsNewCluster) = (contactPoints, options, followsNewCluster);
+        _connected = ConnectAsync();
+    }
+
+    /// <summary>Provides a client that its owner has connected and will dispose.</summary>
+    internal ClientSource(RecoverKvClient client) => (_options, _connected) = (client.Options, Task.FromResult(client));
+
+    /// <summary>The time within which a call completes, and for which it should wait for the client.</summary>
+    internal TimeSpan Deadline => _options.Deadline;
+
+    /// <summary>Why the last attempt to connect failed, or null if none has.</summary>
+    internal string? LastFailure => _lastFailure;
+
+    /// <summary>The client. The task completes when a node has answered.</summary>
+    internal Task<RecoverKvClient> Current
+    {
+        get
+        {
+            lock (_gate)
+            {
+                if (_followsNewCluster && _connected is { IsCompletedSuccessfully: true, Result.IsReplaced: true })
+                    _connected = ReplaceAsync(_connected);
+                return _connected;
+            }
+        }
+    }
+
+    /// <summary>Waits for the client.</summary>
+    /// <exception cref="NotDoneException">No node answered within the <see cref="Deadline"/>.</exception>
+    internal async Task<RecoverKvClient> GetAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await Current.WaitAsync(Deadline, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new NotDoneException("no node is responding");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync().ConfigureAwait(false);
+        Task<RecoverKvClient> last;
+        lock (_gate) last = _connected;
+        await ((Task)last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (last.IsCompletedSuccessfully && _contactPoints is not null) await CloseAsync(last).ConfigureAwait(false);
+        _end.Dispose();
+    }
+
+    private static async Task CloseAsync(Task<RecoverKvClient> connected) =>
+        await (await connected.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+
+    private async Task<RecoverKvClient> ReplaceAsync(Task<RecoverKvClient> previous)
+    {
+        await CloseAsync(previous).ConfigureAwait(false);
+        return await ConnectAsync().ConfigureAwait(false);
+    }
+
+    private async Task<RecoverKvClient> ConnectAsync()
+    {
+        var end = _end.Token;
+        while (true)
+        {
+            try
+            {
+                return await RecoverKvClient.ConnectAsync(_contactPoints!, _options, end).ConfigureAwait(false);
+            }
+            catch (NotDoneException e)
+            {
+                _lastFailure = e.Message;
+            }
+            catch (ArgumentException e) when (_options.Tls is not null)
+            {
+                // The certificate files may be in the middle of a rotation.
+                _lastFailure = e.Message;
+                await Task.Delay(TimeSpan.FromSeconds(1), end).ConfigureAwait(false);
+            }
+        }
+    }
+}
