@@ -8,7 +8,6 @@ try
 {
     var terminal = Terminal.Standard();
     RawArguments.Check(args);
-    if (args is ["bench", ..]) AsApplication.Begin(args);
     return await Cli.RunAsync(args, terminal);
 }
 catch (Exception failure)

@@ -4,86 +4,96 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Replica;
 
 /// <summary>
-/// R10: when a replica makes a checkpoint by itself. Under load after as much as its settings say; the work of one then
-/// counts. In quiet times sooner, as a start replays what was written since, and nobody waits for the checkpoint. Not
-/// thread-safe.
+/// R10: decides when a checkpoint is due. Under load, the settings decide, because checkpoints compete with requests. A
+/// quiet node takes one sooner, so that a restart has little to replay. Not thread-safe.
 /// </summary>
-/// <param name="settings">How much is written between two of them.</param>
+/// <param name="settings">The writes and bytes between two checkpoints.</param>
 internal sealed class CheckpointPolicy(CheckpointSettings settings)
 {
-    /// <summary>Writes in a second, below which it is a quiet time: a fraction of what a node can take.</summary>
+    /// <summary>A node is quiet below this many writes per second, a fraction of its capacity.</summary>
     internal const int QuietWrites = 5_000;
 
-    /// <summary>And reads at this node, likewise.</summary>
+    /// <summary>The same limit for the reads that this node serves.</summary>
     internal const int QuietReads = 20_000;
 
-    // Of the writes that the settings say: with the default ones these are replayed in some tenths of a second.
-    private readonly long _few = settings.Writes / 10;
+    // Fewer writes than this are not worth a checkpoint. With the default settings they are replayed in a few tenths of
+    // a second.
+    private readonly long _minWrites = settings.Writes / 10;
 
-    // Of the keys. So many writes, if to keys in any order, change most pages of the file, which is what it costs.
-    // Where fewer come than could in a quiet time, as many fewer are enough: that costs no more in a second.
-    private const int ShareOfKeys = 4;
-    private const int GiverTimeout = 4;
+    // A quiet node takes a checkpoint after one write per this many keys. That many random writes change most pages of
+    // the file, so more writes would hardly add to its cost. At lower write rates the threshold falls in proportion,
+    // which keeps the cost per second constant.
+    private const int KeysPerWrite = 4;
+
+    // While a peer reads the checkpoint, the journal may grow to this multiple of `checkpoint.bytes`, plus twice the
+    // size of the checkpoint.
+    private const int TransferFactor = 4;
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private TimeSpan? _since;
     private Uid _at;
-    private double _perSecond = double.MaxValue;
+    private double _writesPerSecond = double.MaxValue;
     private long _reads;
     private double _readsPerSecond;
 
-    private bool IsKnown => _perSecond < double.MaxValue;
+    private bool IsKnown => _writesPerSecond < double.MaxValue;
 
-    /// <summary>Whether more is written than in a quiet time.</summary>
-    public bool IsWritten => _perSecond >= QuietWrites;
+    /// <summary>Whether the write rate is above that of a quiet node.</summary>
+    public bool HasWriteLoad => _writesPerSecond >= QuietWrites;
 
-    private bool IsQuiet => !IsWritten && _readsPerSecond < QuietReads;
+    private bool IsQuiet => !HasWriteLoad && _readsPerSecond < QuietReads;
 
-    /// <summary>So many reads have come.</summary>
+    /// <summary>Counts reads.</summary>
     public void Read(int count) => _reads += count;
 
-    /// <summary>Sees how much is written and read. To be told often.</summary>
+    /// <summary>Updates the write and read rates, once a second. Call it on every tick.</summary>
     /// <param name="now">The local clock.</param>
-    /// <param name="applied">What is applied by now.</param>
+    /// <param name="applied">The last applied uid.</param>
     public void Measure(TimeSpan now, Uid applied)
     {
         if (_since is { } since && now - since < Second) return;
         if (now - _since is { TotalSeconds: var seconds })
-            (_perSecond, _readsPerSecond) = ((applied - _at) / seconds, _reads / seconds);
+            (_writesPerSecond, _readsPerSecond) = ((applied - _at) / seconds, _reads / seconds);
         (_since, _at, _reads) = (now, applied, 0);
     }
 
-    // A start reads the keys of the checkpoint, too: the more that has, the fewer writes are left for the time that a
-    // start may take; but at least this share of what the settings say, as each one costs more then.
-    private const int FewestShare = 3;
+    // A restart must also load the checkpoint, so each of its keys is subtracted from the writes allowed between
+    // checkpoints. The result is at least the setting divided by this, because large checkpoints cost more.
+    private const int MinWritesDivisor = 3;
 
-    /// <summary>How many keys the last one has.</summary>
+    /// <summary>The number of keys in the last checkpoint.</summary>
     public long SavedKeys { get; set; }
 
-    /// <summary>What was written since one became due, as a share of what the settings say; below 0 until then.
+    /// <summary>
+    /// How far a checkpoint is overdue, as a share of the settings: 0.1 is a tenth of <c>checkpoint.writes</c> or
+    /// <c>checkpoint.bytes</c>. It is negative until a checkpoint is due.
     /// </summary>
-    /// <param name="writes">How many since the last one.</param>
-    /// <param name="bytes">Their bytes.</param>
-    public double Delay(long writes, long bytes) => Math.Max(
-        (double)(writes - Math.Max(settings.Writes - SavedKeys, settings.Writes / FewestShare)) / settings.Writes,
+    /// <param name="writes">The writes since the last checkpoint.</param>
+    /// <param name="bytes">Their size.</param>
+    public double OverdueShare(long writes, long bytes) => Math.Max(
+        (double)(writes - Math.Max(settings.Writes - SavedKeys, settings.Writes / MinWritesDivisor)) / settings.Writes,
         (double)(bytes - settings.Bytes) / settings.Bytes);
 
-    /// <summary>Whether one is to begin.</summary>
-    /// <param name="writes">How many since the last one; or changes that history gave up, if more.</param>
-    /// <param name="bytes">Their bytes.</param>
-    /// <param name="keys">How many keys there are.</param>
-    /// <param name="givenSize">The size of the last one if a peer, or a backup, takes it; else null.</param>
-    /// <param name="isFull">Whether the disk is full: then the journal should forget as soon as it can.</param>
-    public bool IsTime(long writes, long bytes, long keys, long? givenSize, bool isFull)
+    /// <summary>Whether a checkpoint should begin.</summary>
+    /// <param name="writes">The writes since the last checkpoint, or the compacted changes if there are more.</param>
+    /// <param name="bytes">The size of those writes.</param>
+    /// <param name="keys">The current number of keys.</param>
+    /// <param name="transferSize">The size of the last checkpoint if a peer or a backup is reading it, otherwise
+    /// null.</param>
+    /// <param name="isFull">Whether the disk is full, so that the journal should be truncated as soon as
+    /// possible.</param>
+    public bool IsDue(long writes, long bytes, long keys, long? transferSize, bool isFull)
     {
-        // As long as a peer takes the one that there is, it stays, with the log behind it; but not for ever.
-        if (givenSize is { } size) return bytes >= GiverTimeout * settings.Bytes + 2 * size;
+        // A checkpoint that a peer is reading is kept, until the journal after it grows too large.
+        if (transferSize is { } size) return bytes >= TransferFactor * settings.Bytes + 2 * size;
         if (isFull) return writes > 0;
-        // After a start there is often much to write; but first the node, and others beside it, should be in service.
-        return IsKnown && (Delay(writes, bytes) >= 0
-            || IsQuiet && writes >= Math.Max(_few, keys / ShareOfKeys * _perSecond / QuietWrites));
+        // Nothing is due before the rates are known, so that a node that has just started comes into service first.
+        return IsKnown && (OverdueShare(writes, bytes) >= 0
+            || IsQuiet && writes >= Math.Max(_minWrites, keys / KeysPerWrite * _writesPerSecond / QuietWrites));
     }
 
-    /// <summary>Whether one before a clean stop makes the next start faster than it takes: to write a key takes
-    /// somewhat longer than to replay a write.</summary>
-    public bool IsWorthBeforeStop(long writes, long keys) => writes >= _few && writes >= 2 * keys;
+    /// <summary>
+    /// Whether a checkpoint before a graceful stop takes less time than it saves at the next start. Writing a key takes
+    /// somewhat longer than replaying a write.
+    /// </summary>
+    public bool IsWorthBeforeStop(long writes, long keys) => writes >= _minWrites && writes >= 2 * keys;
 }

@@ -8,22 +8,26 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Replica;
 
 /// <summary>
-/// R10: when a replica makes a checkpoint, and its steps: the core hands the state over in parts of well under a
-/// millisecond, as fast as the writer takes them, while writes go on. Used by the replica's actor only.
+/// R10: drives a replica's checkpoints. It starts one when <see cref="CheckpointPolicy"/> or a client asks for it, and
+/// passes the state to the <see cref="CheckpointWriter"/> in small parts while writes continue. Only the replica's
+/// actor uses it.
 /// </summary>
+/// <remarks>A checkpoint normally runs throttled, one part at a time. It catches up, with no pauses and several parts
+/// in flight, when it is overdue or when a client or a shutdown waits for it.</remarks>
 /// <param name="core">The replica.</param>
-/// <param name="folder">Its folder.</param>
-/// <param name="settings">How much is written between two of them.</param>
-/// <param name="writer">Writes them.</param>
-/// <param name="gateway">In whose name clients are answered.</param>
-/// <param name="log">Where they are told of.</param>
-/// <param name="last">The uid of the checkpoint that there is.</param>
-/// <param name="lastKeys">How many keys that has.</param>
+/// <param name="folder">The replica's data directory.</param>
+/// <param name="settings">The writes and bytes between two checkpoints.</param>
+/// <param name="writer">The <see cref="CheckpointWriter"/>.</param>
+/// <param name="gateway">The sender of responses to clients.</param>
+/// <param name="log">The replica's log.</param>
+/// <param name="last">The uid of the existing checkpoint.</param>
+/// <param name="lastKeys">The number of keys in the existing checkpoint.</param>
 internal sealed class Checkpointer(
     ReplicaCore core, DataFolder folder, CheckpointSettings settings, IActorRef writer, IActorRef gateway,
     ILoggingAdapter log, Uid last, long lastKeys)
 {
-    // Who asks for one that begins after it asked; and who waits for the one under way.
+    // A client needs a checkpoint that begins after its request. It is in _asking until one begins, and then in
+    // _waiting until that one is durable.
     private const int MaxAsking = 64;
     private readonly List<(IActorRef Client, long Id)> _asking = [];
     private readonly List<(IActorRef Client, long Id)> _waiting = [];
@@ -31,60 +35,57 @@ internal sealed class Checkpointer(
     private const int PartRecords = 512;
     private const int PartBytes = 256 * 1024;
 
-    // Of one that hurries. Under full load the writer would wait for each part some ten times as long as it writes it,
-    // as its question stands behind batches of writes.
+    // A checkpoint catches up once it is overdue by this share of `checkpoint.writes` or `checkpoint.bytes`.
+    private const double CatchUpShare = 0.2;
+
+    // Parts in flight while catching up. Under full load, the writer's request for a part queues behind batches of
+    // writes, and takes about ten times as long as writing the part.
     internal const int PartsAhead = 16;
 
-    // Behind a part, in times of what it took: a third of a processor where somebody waits for it or it is overdue,
-    // a tenth where writes go on, else a fortieth.
-    private const int Rest = 2, LoadRest = 9, QuietRest = 39;
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
 
-    // See CheckpointPolicy.Delay.
-    private const double Overdue = 0.1, FarOverdue = 0.2;
-    private static readonly TimeSpan Retry = TimeSpan.FromSeconds(10);
+    // The minimum time between checkpoints on a full disk.
+    private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(2);
 
-    // Between two that are made for want of room.
-    private static readonly TimeSpan Relief = TimeSpan.FromSeconds(2);
-
-    // Who is answered may be a backup, which must have its time to say so before the next one who asked gets his.
-    private static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
+    // The client that was just answered may be a backup. It gets this long to start reading the checkpoint before
+    // another client's request replaces it.
+    private static readonly TimeSpan BackupGrace = TimeSpan.FromSeconds(1);
     private TimeSpan _claimedUntil = TimeSpan.MinValue;
-    private readonly CheckpointPolicy _times = new(settings) { SavedKeys = lastKeys };
+    private readonly CheckpointPolicy _policy = new(settings) { SavedKeys = lastKeys };
     private readonly ShrinkPolicy _shrink = new();
-    private Checkpoint? _making;
-    private Action? _whenLast;
-    private bool _isWaiting;
+    private Checkpoint? _current;
+    private Action? _stopAction;
+    private bool _isBlocked;
 
-    // Whether the last one has kept the room of its log for the next.
-    private bool _hasHurried;
+    // The last checkpoint left its write-ahead log at full length, for the next one to reuse.
+    private bool _hasKeptWal;
 
-    // The one that there is; and whether the one under way takes its place.
+    // The existing checkpoint is damaged; the checkpoint in progress replaces a damaged one.
     private bool _isDamaged, _isAnew;
     private TimeSpan _notBefore = TimeSpan.MinValue;
     private Uid _lastUid = last;
     private long _lastBytes;
-    private long _makingBytes;
+    private long _currentBytes;
 
-    // What the writer has been given, and has not done yet.
-    private int _underWay;
+    // The commands that the writer has not completed yet.
+    private int _inFlight;
 
-    // R13: with which change its history begins.
+    // R13: the first change in the key history of the last checkpoint.
     private long _lastChange = core.State.History.First;
 
-    // Of the file.
-    private long _size = new FileInfo(folder.Store) is { Exists: true } file ? file.Length : 0;
+    // The size of the checkpoint file.
+    private long _fileBytes = new FileInfo(folder.Store) is { Exists: true } file ? file.Length : 0;
 
-    /// <summary>Why none can be written, in one line for the operator; null if one can, as far as is known.</summary>
+    /// <summary>Why checkpoints cannot be written, in one line for the operator, or null.</summary>
     public string? Trouble { get; private set; }
 
-    /// <summary>Begins one if enough was written since the last, and goes on with one that waits for the
-    /// journal.</summary>
+    /// <summary>Starts a checkpoint if one is due, or resumes one that had to wait.</summary>
     public void Tick(TimeSpan now)
     {
-        _times.Measure(now, core.Applied);
-        if (_asking.Count > 0 && (_making is null || _isWaiting) && core.GivesState(now))
+        _policy.Measure(now, core.Applied);
+        if (_asking.Count > 0 && (_current is null || _isBlocked) && core.GivesState(now))
         {
-            // It would end what is under way.
+            // A new checkpoint would abort the transfer.
             Answer(
                 _asking, false,
                 "a peer or a backup is reading its last checkpoint; try again later, or use another node");
@@ -92,78 +93,80 @@ internal sealed class Checkpointer(
 
         if (core.TakesState)
             Answer(_asking, false, "this replica is still receiving its state from a peer; see `recoverkv status`");
-        if (_making is not null)
+        if (_current is not null)
         {
-            if (_isWaiting) GoOn(now);
-            TellOfJournal();
+            if (_isBlocked) Resume(now);
+            ReportJournalFailure();
         }
-        else if (_whenLast is { } then)
+        else if (_stopAction is { } then)
         {
-            _whenLast = null;
+            _stopAction = null;
             BeginLast(then);
         }
         else if (!core.TakesState && !core.IsPaused && now >= _claimedUntil
-            && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsTime(now) || IsShrinkTime(now))))
+            && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsDue(now) || IsShrinkDue(now))))
         {
-            Begin(shrinks: !core.GivesState(now) && _shrink.Begin(now, _size, core.State));
+            Begin(shrinks: !core.GivesState(now) && _shrink.Begin(now, _fileBytes, core.State));
         }
-        else if (_hasHurried && !_times.IsWritten)
+        else if (_hasKeptWal && !_policy.HasWriteLoad)
         {
-            _hasHurried = false;
+            _hasKeptWal = false;
             writer.Tell(CheckpointWriter.MoveLog.Instance);
         }
     }
 
-    // The checkpoint is finished when the journal is written again; nobody has to wait for that.
-    private void TellOfJournal()
+    // The checkpoint cannot finish before the journal is writable again. Clients get an error instead of waiting.
+    private void ReportJournalFailure()
     {
-        if (core.JournalTrouble is not { } trouble || !_isWaiting || core.MayFinish(_making!)) return;
+        if (core.JournalTrouble is not { } trouble || !_isBlocked || core.MayFinish(_current!)) return;
         var why = $"the disk is not accepting writes: {trouble}";
         Answer(_waiting, false, why);
         Answer(_asking, false, why);
     }
 
-    // What history has given up since the last one is read by a start for nothing, as what was written is replayed.
-    private bool IsTime(TimeSpan now) => _times.IsTime(
+    // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
+    private bool IsDue(TimeSpan now) => _policy.IsDue(
         Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
-        core.GivesState(now) ? _size : null, core.IsDiskFull);
+        core.GivesState(now) ? _fileBytes : null, core.IsDiskFull);
 
     // Under write load, the next regular checkpoint shrinks the file.
-    private bool IsShrinkTime(TimeSpan now) =>
-        !_times.IsWritten && !core.GivesState(now) && _shrink.IsDue(now, _size, core.State);
+    private bool IsShrinkDue(TimeSpan now) =>
+        !_policy.HasWriteLoad && !core.GivesState(now) && _shrink.IsDue(now, _fileBytes, core.State);
 
-    // Since the last one.
+    // The writes and bytes applied since the last checkpoint began.
     private long Writes => core.Applied - _lastUid;
 
     private long Bytes => core.State.AppliedBytes - _lastBytes;
 
-    /// <summary>R8, R10: the replica has left. It is told when to stop: at once, or when a checkpoint is written where
-    /// that makes the next start faster than it takes.</summary>
+    /// <summary>
+    /// R8, R10: prepares a graceful stop. Writes a last checkpoint if that takes less time than the replay it saves,
+    /// and then calls <paramref name="then"/>.
+    /// </summary>
     public void BeginLast(Action then)
     {
-        var isWorth = _isDamaged || _isAnew || _times.IsWorthBeforeStop(Writes, core.KeyCount);
-        if (isWorth && _making is null && !core.TakesState && !core.IsPaused) Begin();
+        var isWorth = _isDamaged || _isAnew || _policy.IsWorthBeforeStop(Writes, core.KeyCount);
+        if (isWorth && _current is null && !core.TakesState && !core.IsPaused) Begin();
         // During a pause, Tick calls this again.
-        if (!isWorth || _making is null && !core.IsPaused)
+        if (!isWorth || _current is null && !core.IsPaused)
         {
             then();
             return;
         }
 
-        _whenLast = then;
+        _stopAction = then;
     }
 
-    /// <summary>So many reads have come: a time of many is not quiet.</summary>
-    public void Read(int count) => _times.Read(count);
+    /// <summary>Counts reads, so that a node that is busy with reads is not taken for idle.</summary>
+    public void Read(int count) => _policy.Read(count);
 
-    /// <summary>A client wants one of what is there by now.</summary>
+    /// <summary>A client requests a checkpoint of the current state.</summary>
     public void Ask(CheckpointNode request, IActorRef client)
     {
         if (_asking.Count < MaxAsking) _asking.Add((client, request.Id));
         else client.Tell(new AdminReply(request.Id, false, "too many checkpoint requests; try again later"), gateway);
     }
 
-    /// <summary>The replica stops, and its connections may not: who waits would never hear of it.</summary>
+    /// <summary>The replica stops. Waiting clients get an error, because their connections may stay open.</summary>
     public void Stop()
     {
         const string Why = "the replica stopped before the checkpoint was written";
@@ -171,50 +174,43 @@ internal sealed class Checkpointer(
         Answer(_asking, false, Why);
     }
 
-    /// <summary>The writer has done a step, and wants more.</summary>
+    /// <summary>The writer has completed a command and requests more.</summary>
     public void Next(TimeSpan now)
     {
-        _underWay--;
-        GoOn(now);
+        _inFlight--;
+        Resume(now);
     }
 
-    private void GoOn(TimeSpan now)
+    private void Resume(TimeSpan now)
     {
-        if (_making is not { } making) return;
-        _isWaiting = false;
-        var delay = _times.Delay(Writes, Bytes);
-        // Two for one at most, so that no step is long.
-        var wanted = delay >= Overdue ? Math.Min(PartsAhead, _underWay + 2) : 1;
-        for (; _underWay < wanted && making.State.Next(PartRecords, PartBytes) is { } part; _underWay++)
-            writer.Tell(new CheckpointWriter.Write(part, RestBehind(delay)));
-        if (_underWay > 0) return;
-        // Meanwhile it was found that this one must be in a new file.
+        if (_current is not { } current) return;
+        _isBlocked = false;
+        var catchesUp = IsOverdue || _stopAction is not null || _waiting.Count + _asking.Count > 0;
+        // At most two parts per call, so that the replica is never blocked for long.
+        var wanted = catchesUp ? Math.Min(PartsAhead, _inFlight + 2) : 1;
+        for (; _inFlight < wanted && current.State.Next(PartRecords, PartBytes) is { } part; _inFlight++)
+            writer.Tell(new CheckpointWriter.Write(part, IsThrottled: !catchesUp));
+        if (_inFlight > 0) return;
+        // The file was found damaged in the meantime, so the checkpoint must start again in a new file.
         if (_isDamaged && !core.IsPaused) Begin();
-        else if (_isDamaged || !core.MayFinish(making) || IsInTheWay(now)) _isWaiting = true;
+        else if (_isDamaged || !core.MayFinish(current) || WouldAbortTransfer(now)) _isBlocked = true;
         else
         {
-            _hasHurried = _whenLast is null && FallsBehind(delay);
+            _hasKeptWal = _stopAction is null && IsOverdue && _policy.HasWriteLoad;
             writer.Tell(new CheckpointWriter.Finish(
-                new CheckpointHead(folder.PersistenceId, core.Cluster, making.State.Totals, making.Base), _hasHurried));
+                new CheckpointHead(folder.PersistenceId, core.Cluster, current.State.Totals, current.Base),
+                _hasKeptWal));
         }
     }
 
-    // A peer has begun to take the one that there is, and would have to start over. This one waits, unless somebody, or
-    // a full disk, waits for it, or that one is of no use.
-    private bool IsInTheWay(TimeSpan now) => core.GivesState(now) && !IsTime(now) && !core.IsDiskFull && !_isAnew
-        && _whenLast is null && _waiting.Count == 0;
+    // A peer is reading the existing checkpoint and would have to start over if it changed. The new one therefore
+    // waits, unless it is urgent or the existing one is damaged.
+    private bool WouldAbortTransfer(TimeSpan now) => core.GivesState(now) && !IsDue(now) && !core.IsDiskFull && !_isAnew
+        && _stopAction is null && _waiting.Count == 0;
 
-    // None before a stop, for which nothing else goes on. Who asked for one waits for it. And where writes go on, a
-    // start would have more and more to replay: the less it keeps up with them, the less it rests.
-    private int RestBehind(double delay) =>
-        _whenLast is not null || FallsBehind(delay) ? 0
-        : _waiting.Count + _asking.Count > 0 || delay >= Overdue ? Rest
-        : _times.IsWritten && delay >= 0 ? LoadRest
-        : QuietRest;
+    private bool IsOverdue => _policy.OverdueShare(Writes, Bytes) >= CatchUpShare;
 
-    private bool FallsBehind(double delay) => _times.IsWritten && delay >= FarOverdue;
-
-    /// <summary>The one that there is cannot be read. It is made anew, of memory, which has everything.</summary>
+    /// <summary>The existing checkpoint cannot be read. The next one is written from memory to a new file.</summary>
     public void IsDamaged(Exception cause)
     {
         if (_isDamaged || _isAnew) return;
@@ -223,37 +219,37 @@ internal sealed class Checkpointer(
         log.Warning("{0}", Trouble);
     }
 
-    /// <summary>It is on the disk.</summary>
+    /// <summary>The checkpoint is durable.</summary>
     public void Done(TimeSpan now, CheckpointWriter.Done done)
     {
         log.Info(
             "Checkpoint of {0} keys at uid {1}, {2} MiB", done.Head.Totals.Keys, done.Head.Base.Applied,
             done.Bytes >> 20);
-        core.CheckpointSaved(_making!);
+        core.CheckpointSaved(_current!);
         _shrink.Done(done.Bytes);
-        (_making, _isAnew) = (null, false);
+        (_current, _isAnew) = (null, false);
         if (!_isDamaged) Trouble = null;
         (_lastUid, _lastChange) = (done.Head.Base.Applied, done.Head.Totals.FirstChange);
-        (_lastBytes, _size, _times.SavedKeys) = (_makingBytes, done.Bytes, done.Head.Totals.Keys);
-        if (core.IsDiskFull) _notBefore = now + Relief;
-        if (_waiting.Count > 0 && _asking.Count > 0) _claimedUntil = now + Claim;
+        (_lastBytes, _fileBytes, _policy.SavedKeys) = (_currentBytes, done.Bytes, done.Head.Totals.Keys);
+        if (core.IsDiskFull) _notBefore = now + FullDiskInterval;
+        if (_waiting.Count > 0 && _asking.Count > 0) _claimedUntil = now + BackupGrace;
         Answer(_waiting, true, $"{done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes} bytes");
-        // It may have been begun long before the end: then there is another one.
-        if (_whenLast is not { } then) return;
-        _whenLast = null;
+        // This checkpoint may have begun long before the stop, in which case another one is worthwhile.
+        if (_stopAction is not { } then) return;
+        _stopAction = null;
         BeginLast(then);
     }
 
-    /// <summary>It is not; the one before stays.</summary>
+    /// <summary>The checkpoint failed. The previous one remains valid.</summary>
     public void Failed(TimeSpan now, Exception cause)
     {
-        var hadAll = _making?.State.IsAll ?? true;
+        var wasFull = _current?.State.IsAll ?? true;
         _shrink.Failed();
         core.ForgetCheckpoint();
-        _making = null;
-        // What changed was of no use where the file is damaged or gone; and where much was deleted, all that is left
-        // may take less room.
-        if (!hadAll)
+        _current = null;
+        // Try a full checkpoint. It does not depend on the existing file, which may be damaged or gone, and after large
+        // deletions it may need less space.
+        if (!wasFull)
         {
             if (!JournalFile.IsPassing(cause))
                 log.Warning("The incremental checkpoint failed; writing a full one: {0}", cause.OneLine());
@@ -268,23 +264,23 @@ internal sealed class Checkpointer(
             Begin();
         }
 
-        if (_making is not null) return;
+        if (_current is not null) return;
         (_isDamaged, _isAnew) = (_isDamaged || _isAnew, false);
         var why = JournalFile.IsPassing(cause) ? JournalFile.InWords(cause, CheckpointFile.Name) : cause.OneLine();
         var trouble = $"cannot write a checkpoint (will retry): {why}";
         if (Trouble is null) log.Warning("{0}", trouble);
         Trouble = trouble;
-        _notBefore = now + Retry;
+        _notBefore = now + RetryInterval;
         Answer(_waiting, false, $"the checkpoint was not written: {why}");
-        _whenLast?.Invoke();
-        _whenLast = null;
+        _stopAction?.Invoke();
+        _stopAction = null;
     }
 
     private void Begin(bool shrinks = false)
     {
         if (_isDamaged || shrinks) core.ForgetCheckpoint();
-        _making = core.BeginCheckpoint();
-        if (_making is null)
+        _current = core.BeginCheckpoint();
+        if (_current is null)
         {
             Answer(_asking, false, "this replica cannot trust the data on its disk; see `recoverkv status`");
             return;
@@ -292,9 +288,9 @@ internal sealed class Checkpointer(
 
         _waiting.AddRange(_asking);
         _asking.Clear();
-        (_makingBytes, _underWay) = (core.State.AppliedBytes, 1);
+        (_currentBytes, _inFlight) = (core.State.AppliedBytes, 1);
         (_isAnew, _isDamaged) = (_isDamaged, false);
-        writer.Tell(new CheckpointWriter.Begin(_making.State.IsAll ? null : _lastUid, _isAnew, shrinks));
+        writer.Tell(new CheckpointWriter.Begin(_current.State.IsAll ? null : _lastUid, _isAnew, shrinks));
     }
 
     private void Answer(List<(IActorRef Client, long Id)> clients, bool done, string text)

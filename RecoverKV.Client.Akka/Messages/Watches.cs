@@ -4,10 +4,10 @@ namespace RecoverKV.Client.Akka;
 /// Starts a watch. The sender of this message is the subscriber, so send it with <c>Tell</c>, not <c>Ask</c>.
 /// </summary>
 /// <remarks>
-/// The subscriber receives <see cref="WatchStarted"/> and then <see cref="WatchEvents"/>, both from an actor that serves
-/// only this watch. It answers each <see cref="WatchEvents"/> with <see cref="WatchAck"/>. That actor stops when the
-/// subscriber terminates, sends <see cref="WatchCancel"/> or loses its connection. If the watch fails, at the start or
-/// later, the last message is a <see cref="NotApplied"/>.
+/// The subscriber receives <see cref="WatchStarted"/> and then <see cref="WatchEvents"/>, both from an actor that
+/// serves only this watch. It answers each <see cref="WatchEvents"/> with <see cref="WatchAck"/>. That actor stops when
+/// the subscriber terminates, sends <see cref="WatchCancel"/> or loses its connection. If the watch fails, at the start
+/// or later, the last message is a <see cref="NotApplied"/>.
 /// </remarks>
 public sealed record Watch : StoreRequest
 {

@@ -65,7 +65,6 @@ internal sealed class LocalNodes
         List<string> arguments = ["node", "--config", node.ConfigFile, "--stop-with-stdin"];
         foreach (var setting in _options.Settings) arguments.AddRange(["--set", setting]);
         var start = ThisProgram.Start(arguments);
-        AsApplication.HideFrom(start);
         // .NET keeps the code that it compiles twice in memory, to write it where it is not run: 18 MB, and a twentieth
         // of a start. That guards who is attacked through faults of native code; these nodes listen on loopback only.
         start.Environment.TryAdd("DOTNET_EnableWriteXorExecute", "0");

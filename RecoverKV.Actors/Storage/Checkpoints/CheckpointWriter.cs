@@ -9,14 +9,16 @@ using RecoverKV.Actors.State;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R10: writes a replica's checkpoints, part by part as it is given them, on a thread of its own. It asks for more
-/// when it has written one, and rested as long as it was told to; after a failure not for those that were on their way.
+/// R10: writes a replica's checkpoints and incoming state transfers, on a dispatcher with its own thread. It requests
+/// more after each part. After a failure, it ignores the parts that were still in flight.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "An actor ends in PostStop.")]
 internal sealed class CheckpointWriter : ReceiveActor
 {
+    // A throttled checkpoint sleeps this many times as long as it works, so it takes a tenth of a core.
+    private const int PauseFactor = 9;
+
     private readonly string _path, _replica;
-    private readonly GentleThread _thread = new("checkpoints");
     private CheckpointFile? _file, _incoming;
 
     // SQLite locks the checkpoint against other processes only while a connection is open. This one keeps it locked
@@ -35,16 +37,20 @@ internal sealed class CheckpointWriter : ReceiveActor
         public static readonly MoveLog Instance = new();
     }
 
-    /// <summary>Begin a checkpoint: of what changed since the one that there is, which must be of this uid (0: there is
-    /// none); or of all keys, without a uid; or of all keys in a new file, as this one is damaged, or to shrink it.
-    /// </summary>
+    /// <summary>Begin a checkpoint.</summary>
+    /// <param name="After">The uid of the existing checkpoint (0 if there is none), to which only the changes are
+    /// written. Null for a full checkpoint.</param>
+    /// <param name="IsAnew">Write to a new file, because the existing one is damaged.</param>
+    /// <param name="Shrinks">Write to a new file, to release disk space.</param>
     public sealed record Begin(Uid? After, bool IsAnew = false, bool Shrinks = false);
 
-    /// <summary>Write a part, and rest so many times as long as that took.</summary>
-    public sealed record Write(StatePart Part, int Rest = 0);
+    /// <summary>Write a part. If it is throttled, pause before requesting the next one.</summary>
+    public sealed record Write(StatePart Part, bool IsThrottled = false);
 
-    /// <summary>All is written. One that hurries leaves the room of its log to the next one, or to
-    /// <see cref="MoveLog"/>.</summary>
+    /// <summary>
+    /// Commit the checkpoint. If it hurries, the next one follows soon: the syncs do not pause, and the write-ahead log
+    /// keeps its length until then or until <see cref="MoveLog"/>.
+    /// </summary>
     public sealed record Finish(CheckpointHead Head, bool Hurries = false);
 
     /// <summary>Asks for the next part.</summary>
@@ -54,37 +60,42 @@ internal sealed class CheckpointWriter : ReceiveActor
         public static readonly More Instance = new();
     }
 
-    /// <summary>The checkpoint is on the disk.</summary>
-    /// <param name="Head">What it says of itself.</param>
-    /// <param name="Bytes">How large the file is.</param>
+    /// <summary>The checkpoint is durable.</summary>
+    /// <param name="Head">Its metadata.</param>
+    /// <param name="Bytes">The size of the file.</param>
     public sealed record Done(CheckpointHead Head, long Bytes);
 
-    /// <summary>The checkpoint may not be on the disk; then the one before still is. The next one must have
-    /// all.</summary>
+    /// <summary>
+    /// The checkpoint may not be durable, in which case the previous one still is. The next checkpoint must be a full
+    /// one.
+    /// </summary>
     public sealed record Failed(Exception Cause);
 
-    /// <summary>Write a part of a peer's state beside the checkpoint; of the last one see that all of them are what was
-    /// promised.
+    /// <summary>
+    /// Write a part of a peer's state to the incoming file. After the last part, verify the totals that the peer
+    /// announced.
     /// </summary>
     public sealed record Take(Uid At, bool IsFirst, StateChunk Chunk);
 
-    /// <summary>The part is written; or not, and then nothing of that state is kept.</summary>
+    /// <summary>The part was written. On a failure, the incoming file is deleted.</summary>
     public sealed record Taken(Exception? Failure);
 
-    /// <summary>What there is of a peer's state is of no use.</summary>
+    /// <summary>Delete the incoming file.</summary>
     public sealed class Drop
     {
         /// <summary>The only one.</summary>
         public static readonly Drop Instance = new();
     }
 
-    /// <summary>The peer's state is to be the checkpoint.</summary>
+    /// <summary>Replace the checkpoint with the incoming file.</summary>
     public sealed record Install(CheckpointHead Head);
 
-    /// <summary>It is; or the one before still is. Nothing more is written for this run of the replica.</summary>
+    /// <summary>
+    /// The checkpoint was replaced, or on a failure is unchanged. The writer ignores all further commands.
+    /// </summary>
     public sealed record Installed(Exception? Failure);
 
-    /// <summary>Writes this file, of the replica of this name.</summary>
+    /// <summary>Creates the writer of the named replica's checkpoint file.</summary>
     public CheckpointWriter(string path, string replica)
     {
         (_path, _replica) = (path, replica);
@@ -108,7 +119,7 @@ internal sealed class CheckpointWriter : ReceiveActor
             _file ??= CheckpointFile.Open(_path);
             _file.Begin(all: begin.After is null);
         }));
-        Receive<Write>(write => Work(() => _file?.Write(write.Part), write.Rest));
+        Receive<Write>(write => Work(() => _file?.Write(write.Part), write.IsThrottled));
         Receive<Finish>(finish =>
         {
             var bytes = 0L;
@@ -130,8 +141,8 @@ internal sealed class CheckpointWriter : ReceiveActor
         {
             var begun = Stopwatch.GetTimestamp();
             var taken = new Taken(Attempt(() => Keep(take), DropIncoming));
-            // Where nodes share a machine, the others' writes should not have to wait for it. Only as long as the work,
-            // as this node is not in service before all of it is written; not behind the last part.
+            // Leave the disk to other nodes on this machine. The pause is only as long as the work, because this node
+            // is out of service until the transfer is complete.
             if (take.Chunk.Next is not null) PacedSync.Rest(Stopwatch.GetElapsedTime(begun));
             Context.Parent.Tell(taken);
         });
@@ -147,8 +158,8 @@ internal sealed class CheckpointWriter : ReceiveActor
 
     private string AnewPath => _path + CheckpointFile.Anew;
 
-    // Somebody may have deleted the file, or put another one in its place, while it was open or before that. Changes
-    // alone would be of no use then, and the journal would forget the rest.
+    // The file may have been deleted or replaced. An incremental checkpoint would then be incomplete, and truncating
+    // the journal would lose data.
     private void CheckIs(Uid uid)
     {
         var head = File.Exists(_path) ? CheckpointReader.Head(_path) : null;
@@ -173,7 +184,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         if (take.Chunk.Next is not null) return;
         if (take.Chunk.Totals.Differs(_incoming.Sum()) is { } wrong)
             throw new FormatException($"the received state does not match what the peer announced ({wrong})");
-        // Now, while the replica still answers: little is left to do when it is put in place.
+        // Sync now, while the replica still responds, so that installing the file is quick.
         _incoming.Sync();
     }
 
@@ -184,8 +195,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         Replace(IncomingPath);
     }
 
-    // Closed, both are whole files without a log beside them; if not, neither may be touched. (What a damaged one has
-    // in its log, or one that is gone has left, is of no use.)
+    // After closing, neither file may have a write-ahead log. The log of a damaged or deleted file does not matter.
     private void Replace(string by)
     {
         Close();
@@ -237,7 +247,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         CheckpointFile.Delete(IncomingPath);
     }
 
-    // What it was to do was not done, and that is known.
+    // For best-effort steps, whose failure needs no report.
     private static void Quietly(Action action)
     {
         try
@@ -246,18 +256,18 @@ internal sealed class CheckpointWriter : ReceiveActor
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            // The disk fails in this, too.
+            // A later command runs into the same fault and reports it.
         }
     }
 
-    private Exception? Attempt(Action action, Action whenFailed)
+    private static Exception? Attempt(Action action, Action whenFailed)
     {
         try
         {
-            _thread.Run(action);
+            action();
             return null;
         }
-#pragma warning disable CA1031 // Whatever it was: the replica must hear of it.
+#pragma warning disable CA1031 // Every failure must be reported to the replica.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -275,18 +285,14 @@ internal sealed class CheckpointWriter : ReceiveActor
     });
 
     /// <inheritdoc/>
-    protected override void PostStop()
-    {
-        _thread.Dispose();
-        Close();
-    }
+    protected override void PostStop() => Close();
 
-    private void Work(Action action, int rest = 0)
+    private void Work(Action action, bool isThrottled = false)
     {
         var begun = Stopwatch.GetTimestamp();
-        // Parts that come after a failure go nowhere.
+        // Parts that arrive after a failure are ignored.
         if (!Tried(action) || _file is null) return;
-        PacedSync.Rest(rest * Stopwatch.GetElapsedTime(begun));
+        if (isThrottled) PacedSync.Rest(PauseFactor * Stopwatch.GetElapsedTime(begun));
         Context.Parent.Tell(More.Instance);
     }
 

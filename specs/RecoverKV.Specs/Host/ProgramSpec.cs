@@ -88,28 +88,6 @@ public sealed class ProgramSpec : IDisposable
         Assert.Throws<ArgumentException>(() => Process.GetProcessById(second));
     }
 
-    [LinuxFact]
-    public async Task Code_is_measured_while_it_runs_in_a_benchmark_and_not_in_its_nodes()
-    {
-        using var bench = Shell("exec \"$@\" bench mixed --duration 100 --data \"$DATA\"");
-        var node = "";
-        while (node.Length == 0)
-        {
-            await Task.Delay(50, _timeout.Token);
-            if (Directory.EnumerateFiles(_data, "pid", SearchOption.AllDirectories).FirstOrDefault() is { } pid)
-                node = (await File.ReadAllTextAsync(pid, _timeout.Token)).Trim();
-        }
-
-        const string Measured = "TieredPGO=1";
-        Assert.Contains(Measured, await EnvironmentOfAsync($"{bench.Id}"), StringComparison.Ordinal);
-        Assert.DoesNotContain(Measured, await EnvironmentOfAsync(node), StringComparison.Ordinal);
-        await SignalAsync("TERM", bench.Id);
-        await CodeAsync(bench);
-    }
-
-    private Task<string> EnvironmentOfAsync(string process) =>
-        File.ReadAllTextAsync($"/proc/{process}/environ", _timeout.Token);
-
     /// <summary>The process of the node once it serves, and is another one than before.</summary>
     private async Task<int> PidAsync(string contact, int before)
     {

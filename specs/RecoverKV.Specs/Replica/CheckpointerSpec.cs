@@ -25,11 +25,11 @@ public sealed class CheckpointerSpec : TestKit
     {
         _folder = DataFolder.Open(_temporary.Path, Node(2));
         (_writer, _client) = (CreateTestProbe(), CreateTestProbe());
-        _checkpointer = Maker(_kit);
+        _checkpointer = Create(_kit);
         _kit.Receive(1, Beat(1, _kit.Now, 300));
     }
 
-    private Checkpointer Maker(CoreKit kit, long writes = 300, long bytes = 1_000_000) => new(
+    private Checkpointer Create(CoreKit kit, long writes = 300, long bytes = 1_000_000) => new(
         kit.Core, _folder, new CheckpointSettings(writes, bytes), _writer, _client,
         Logging.GetLogger(Sys, this), Uid.Zero, 0);
 
@@ -181,7 +181,7 @@ public sealed class CheckpointerSpec : TestKit
         kit.Receive(1, new Compacted(E(1), 1, U(7)));
         kit.Receive(2, new Compacted(E(1), 2, U(7)));
         Assert.True(kit.Core.TakesState);
-        var checkpointer = Maker(kit);
+        var checkpointer = Create(kit);
         checkpointer.Ask(new CheckpointNode(1), _client);
         checkpointer.Tick(kit.Now);
         Assert.False(_client.ExpectMsg<AdminReply>().Done);
@@ -213,7 +213,7 @@ public sealed class CheckpointerSpec : TestKit
     private Checkpointer BeginLarge(long writes, long bytes = 100_000_000)
     {
         Write(19_700);
-        var checkpointer = Maker(_kit, writes, bytes);
+        var checkpointer = Create(_kit, writes, bytes);
         checkpointer.Tick(_kit.Now);
         _kit.Later(1000);
         checkpointer.Tick(_kit.Now);
@@ -222,29 +222,35 @@ public sealed class CheckpointerSpec : TestKit
     }
 
     [Theory]
-    [InlineData(100_000, 100_000_000, true, false, 2)]
-    [InlineData(25_000, 100_000_000, false, true, 9)]
-    [InlineData(22_000, 100_000_000, false, true, 2)]
-    [InlineData(10_000, 100_000_000, false, false, 2)]
-    [InlineData(20_000, 100_000_000, false, true, 0)]
-    [InlineData(100_000, 300, false, true, 0)]
-    [InlineData(100_000, 100_000_000, false, true, 39)]
-    [InlineData(20_000, 100_000_000, false, false, 39)]
-    public void It_rests_little_where_somebody_waits_for_it_or_a_start_would_have_more_and_more_to_replay(
-        long writes, long bytes, bool isAsked, bool goesOn, int rest)
+    [InlineData(100_000, 100_000_000, true, false, false)]
+    [InlineData(25_000, 100_000_000, false, true, true)]
+    [InlineData(22_000, 100_000_000, false, true, true)]
+    [InlineData(10_000, 100_000_000, false, false, false)]
+    [InlineData(20_000, 100_000_000, false, true, false)]
+    [InlineData(100_000, 300, false, true, false)]
+    [InlineData(100_000, 100_000_000, false, true, true)]
+    [InlineData(20_000, 100_000_000, false, false, true)]
+    public void It_is_throttled_unless_a_client_waits_for_it_or_it_is_overdue_by_a_fifth(
+        long writes, long bytes, bool isAsked, bool goesOn, bool isThrottled)
     {
         var checkpointer = BeginLarge(writes, bytes);
         if (isAsked) checkpointer.Ask(new CheckpointNode(1), _client);
         if (goesOn) Write(CheckpointPolicy.QuietWrites);
         _kit.Later(1000);
         checkpointer.Tick(_kit.Now);
-        // Writes come in batches: that none came between two parts says nothing.
-        for (var i = 0; i < 2; i++)
-        {
-            checkpointer.Next(_kit.Now);
-            Assert.Equal(rest, _writer.ExpectMsg<CheckpointWriter.Write>().Rest);
-            _kit.Later(1);
-        }
+        checkpointer.Next(_kit.Now);
+        Assert.Equal(isThrottled, _writer.ExpectMsg<CheckpointWriter.Write>().IsThrottled);
+    }
+
+    [Fact]
+    public void It_catches_up_when_a_stop_waits_for_it()
+    {
+        var checkpointer = BeginLarge(100_000);
+        // A damaged file makes a last checkpoint worthwhile.
+        checkpointer.IsDamaged(new FormatException("key k is damaged"));
+        checkpointer.BeginLast(() => Assert.Fail("stopped before the checkpoint was written"));
+        checkpointer.Next(_kit.Now);
+        Assert.False(_writer.ExpectMsg<CheckpointWriter.Write>().IsThrottled);
     }
 
     [Theory]
