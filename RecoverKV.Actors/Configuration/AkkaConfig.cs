@@ -1,9 +1,7 @@
 using System.Globalization;
 using Akka.Configuration;
-using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
-using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -24,9 +22,6 @@ public static class AkkaConfig
     /// <summary>The journal's plugin.</summary>
     public const string JournalPlugin = "akka.persistence.journal.sql";
 
-    /// <summary>What reads checkpoints.</summary>
-    private const string SnapshotPlugin = "akka.persistence.snapshot-store.recoverkv";
-
     /// <summary>How long SQLite waits for a lock that another connection holds. Nobody but the journal writes, so
     /// that waiting is rare; what waited in vain is tried again.</summary>
     public static readonly TimeSpan BusyTimeout = TimeSpan.FromSeconds(1);
@@ -36,10 +31,9 @@ public static class AkkaConfig
         .WithFallback(ConfigurationFactory.ParseString(General(settings)))
         .WithFallback(ConfigurationFactory.ParseString(Serialization))
         .WithFallback(ConfigurationFactory.ParseString(Remote(settings)))
-        .WithFallback(ConfigurationFactory.FromResource(
-            "RecoverKV.Actors.Network.network.conf", typeof(AkkaConfig).Assembly))
+        .WithFallback(Embedded("Network.network.conf"))
         .WithFallback(ConfigurationFactory.ParseString(Cluster(settings)))
-        .WithFallback(ConfigurationFactory.ParseString(Persistence));
+        .WithFallback(Embedded("Storage.storage.conf"));
 
     private static string General(NodeSettings settings) => $$"""
         akka {
@@ -50,7 +44,7 @@ public static class AkkaConfig
           stdout-loglevel = {{settings.LogLevel}}
           # Actors that messages of clients and peers pass through.
           actor.deployment {
-            /{{GatewayActor.Name}} {
+            /gateway {
               dispatcher = akka.actor.recoverkv-strand
             }
             /node {
@@ -160,45 +154,9 @@ public static class AkkaConfig
         }
         """;
 
-    private static readonly string Persistence = $$"""
-        {{JournalDispatcher}} {
-          type = Dispatcher
-          executor = "{{NameOf(typeof(DiskThreadConfigurator))}}"
-          throughput = 10
-        }
-        {{StoreDispatcher}} {
-          type = Dispatcher
-          executor = "{{NameOf(typeof(DiskThreadConfigurator))}}"
-          throughput = 1
-        }
-        akka.persistence {
-          journal.plugin = "{{JournalPlugin}}"
-          journal.auto-start-journals = ["{{JournalPlugin}}"]
-          # Checkpoints: read by Akka's recovery, written beside it.
-          snapshot-store.plugin = "{{SnapshotPlugin}}"
-          snapshot-store.recoverkv {
-            class = "{{NameOf(typeof(CheckpointSnapshotStore))}}"
-            plugin-dispatcher = "{{StoreDispatcher}}"
-            # A large one takes its time to be read.
-            circuit-breaker.call-timeout = 1h
-            circuit-breaker.max-failures = 1000000
-            circuit-breaker.reset-timeout = 1s
-          }
-          journal.sql {
-            class = "{{NameOf(typeof(ReplicaJournal))}}"
-            # Connections come from JournalFile, and so does the table.
-            auto-initialize = false
-            provider-name = "SQLite.MS"
-            plugin-dispatcher = "{{JournalDispatcher}}"
-            replay-dispatcher = "{{JournalDispatcher}}"
-            materializer-dispatcher = "{{JournalDispatcher}}"
-            # No event has a tag: spare the table of tags.
-            tag-write-mode = Csv
-            # Of an event, and of the checkpoint before the first one.
-            recovery-event-timeout = 10m
-          }
-        }
-        """;
+    // Storage and the network name their own classes in these files, so that this namespace does not depend on them.
+    private static Config Embedded(string name) =>
+        ConfigurationFactory.FromResource($"RecoverKV.Actors.{name}", typeof(AkkaConfig).Assembly);
 
     private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
 

@@ -1,11 +1,14 @@
+using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Configuration;
 
-public class AkkaConfigSpec
+public partial class AkkaConfigSpec
 {
     private static readonly string Hocon = Path.Combine(Repository.Root, "hocon");
 
@@ -34,6 +37,41 @@ public class AkkaConfigSpec
             (tcp.GetString("hostname"), tcp.GetInt("port"),
                 tcp.GetString("public-hostname"), tcp.GetInt("public-port")));
     }
+
+    // Storage, the network and the actors read settings. A reference in the other direction would be a cycle.
+    [Fact]
+    public void Configuration_does_not_refer_to_the_namespaces_that_use_it()
+    {
+        Assert.Empty(ReferencesIn("Configuration"));
+        Assert.NotEmpty(ReferencesIn("Replica"));
+    }
+
+    private static string[] ReferencesIn(string folder) =>
+    [
+        .. Directory.GetFiles(
+                Path.Combine(Repository.Root, "RecoverKV.Actors", folder), "*.cs", SearchOption.AllDirectories)
+            .SelectMany(file => UpperNamespace().Matches(CommentOrText().Replace(File.ReadAllText(file), ""))
+                .Select(match => $"{file}: {match.Value}")),
+    ];
+
+    [GeneratedRegex(@"(?<!Client\.)\b(Storage|Gateway|Network|Replica)(?=[.;])")]
+    private static partial Regex UpperNamespace();
+
+    [GeneratedRegex(@"//[^\n]*|""(\\.|[^""\\\n])*""")]
+    private static partial Regex CommentOrText();
+
+    [Theory]
+    [InlineData(AkkaConfig.JournalPlugin + ".class", typeof(ReplicaJournal))]
+    [InlineData(AkkaConfig.JournalDispatcher + ".executor", typeof(DiskThreadConfigurator))]
+    [InlineData(AkkaConfig.StoreDispatcher + ".executor", typeof(DiskThreadConfigurator))]
+    [InlineData("akka.persistence.snapshot-store.recoverkv.class", typeof(CheckpointSnapshotStore))]
+    public void The_classes_of_storage_are_named_correctly(string path, Type expected) =>
+        Assert.Equal(expected, Type.GetType(AkkaConfig.Of(Load("")).GetString(path)));
+
+    [Fact]
+    public void The_gateway_runs_on_the_strand() => Assert.Equal(
+        "akka.actor.recoverkv-strand",
+        AkkaConfig.Of(Load("")).GetString($"akka.actor.deployment./{GatewayActor.Name}.dispatcher"));
 
     [Fact]
     public void Nobody_is_downed_by_Akka() =>
