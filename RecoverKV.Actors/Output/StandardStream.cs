@@ -8,7 +8,7 @@ namespace RecoverKV.Actors.Output;
 /// opens no file for its first write, and knows when the program was started without it: its number then belongs to
 /// some file of the runtime, and nothing may be written there. Thread-safe as far as one write is one call.
 /// </summary>
-internal sealed class StandardStream : Stream
+internal sealed class StandardStream : WriteOnlyStream
 {
     private const int Interrupted = 4;
     private readonly int _descriptor;
@@ -31,34 +31,12 @@ internal sealed class StandardStream : Stream
     /// <summary>Standard error; a write that fails is passed over, for there is nowhere left to tell it.</summary>
     public static StandardStream Error { get; } = new(2, "standard error", mayFail: true);
 
-    /// <inheritdoc/>
-    public override bool CanRead => false;
-
-    /// <inheritdoc/>
-    public override bool CanSeek => false;
-
-    /// <inheritdoc/>
-    public override bool CanWrite => true;
-
-    /// <inheritdoc/>
-    public override long Length => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
     /// <summary>Whether the program was started with this stream (0, 1 or 2) open. What a program inherits is never
     /// marked to be closed when it starts another one; what the runtime opens for itself always is.</summary>
     public static bool WasOpen(int descriptor) => !OperatingSystem.IsLinux() || Native.FileControl(descriptor, 1) == 0;
 
     /// <summary>Writes a line to standard error by the least code there is, for when little works any more.</summary>
     public static void WriteError(string line) => Error.Write(Encoding.UTF8.GetBytes(line + "\n"));
-
-    /// <inheritdoc/>
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     /// <inheritdoc/>
     public override void Write(ReadOnlySpan<byte> buffer)
@@ -88,15 +66,6 @@ internal sealed class StandardStream : Stream
     {
         // Nothing is held back.
     }
-
-    /// <inheritdoc/>
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private bool TryAgain(int error)
     {
