@@ -61,6 +61,9 @@ public sealed record NodeSettings
     /// <summary>The endpoint for the clients of the original.</summary>
     public required GrpcSettings Grpc { get; init; }
 
+    /// <summary>The remote actor API. <see cref="Load(Config)"/> sets it.</summary>
+    internal ActorApiSettings ActorApi { get; private init; } = null!;
+
     /// <summary>The lowest level that is logged, as Akka calls it.</summary>
     public required string LogLevel { get; init; }
 
@@ -162,6 +165,7 @@ public sealed record NodeSettings
             Secret = ReadSecret(read, members, tls.On),
             Tls = tls,
             Grpc = GrpcSettings.Read(read, members, tls.On),
+            ActorApi = ActorApiSettings.Read(read, self, tls.On),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),
             FrameSize = frameSize,

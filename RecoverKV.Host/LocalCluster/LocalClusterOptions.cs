@@ -40,6 +40,12 @@ internal sealed record LocalClusterOptions
     /// <summary>The port of the gRPC endpoint; 0: there is none.</summary>
     public int GrpcPort { get; init; }
 
+    /// <summary>The port of node1's actor API, which the other nodes' ports follow, or 0 for no API.</summary>
+    public int ActorPort { get; init; }
+
+    /// <summary>Whether the user chose <see cref="ActorPort"/>, so that a port in use is an error.</summary>
+    public bool IsActorPortRequired { get; init; }
+
     /// <summary>Orders that carry it may stop and cut nodes without <see cref="Chaos"/>; empty: none.</summary>
     public string ChaosSecret { get; init; } = "";
 
@@ -74,6 +80,9 @@ internal sealed record LocalClusterOptions
     public IReadOnlyList<(string Server, string Node)> GrpcServers =>
         [.. Plan().Select(
             (n, i) => (string.Create(CultureInfo.InvariantCulture, $"localhost:{GrpcOptions.FirstServer + i}"), n.Id))];
+
+    /// <summary>The port of a node's actor API, or 0 if there is none.</summary>
+    public int ActorPortOf(LocalNode node) => ActorPort == 0 ? 0 : ActorPort + node.Port - Port;
 
     /// <summary>The nodes.</summary>
     public IReadOnlyList<LocalNode> Plan() =>

@@ -45,6 +45,30 @@ internal sealed class LocalNodes
         }
     }
 
+    /// <summary>Returns the ports on which nodes will serve the actor API, and warns of those that are in use.</summary>
+    /// <exception cref="CommandFailedException">A port that the user chose is in use.</exception>
+    public List<int> CheckActorPorts(Action<string> warn)
+    {
+        List<int> free = [];
+        foreach (var node in Nodes.Where(_ => _options.ActorPort > 0))
+        {
+            var port = _options.ActorPortOf(node);
+            if (IsFree(port) && port != _options.GrpcPort && Nodes.All(other => other.Port != port))
+            {
+                free.Add(port);
+                continue;
+            }
+
+            var inUse = string.Create(CultureInfo.InvariantCulture, $"{LocalClusterOptions.Host}:{port} is in use");
+            if (_options.IsActorPortRequired)
+                throw new CommandFailedException(
+                    $"{inUse}: stop the process that listens on it, or choose other ports with --actor-port");
+            warn($"{inUse}, so {node.Id} runs without the actor API; choose other ports with --actor-port");
+        }
+
+        return free;
+    }
+
     /// <summary>Runs all processes until <paramref name="stop"/> is cancelled and all have left.</summary>
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(Processes.Select(p => p.RunAsync(stop)));
 

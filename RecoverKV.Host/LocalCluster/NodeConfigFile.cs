@@ -38,12 +38,24 @@ internal static class NodeConfigFile
             text.Append("  chaos-secret = ").Append(Quote(options.ChaosSecret)).Append('\n');
         text.Append("  secret = ").Append(Quote(options.Secret)).Append('\n');
         AppendTls(text, node, options.Certificates);
+        AppendActorApi(text, options.ActorPortOf(node));
         text.Append("  bind {\n");
         text.Append("    host = ").Append(Quote(LocalClusterOptions.Host)).Append('\n');
         text.Append(CultureInfo.InvariantCulture, $"    port = {node.Port}\n");
         text.Append("  }\n");
         text.Append("}\n");
         return text.ToString();
+    }
+
+    private static void AppendActorApi(StringBuilder text, int port)
+    {
+        if (port == 0) return;
+        text.Append("  actors {\n");
+        text.Append("    enabled = on\n");
+        text.Append(CultureInfo.InvariantCulture, $"    port = {port}\n");
+        // Another program may take the port while the node is down, and the node must still come back.
+        text.Append("    port-in-use = warn\n");
+        text.Append("  }\n");
     }
 
     private static void AppendTls(StringBuilder text, LocalNode node, CertificateFolder? certificates)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using RecoverKV.Actors.Output;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.ActorApi;
 using RecoverKV.Host.Grpc;
 using Spectre.Console;
 
@@ -44,9 +45,13 @@ internal sealed class Runner
             terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}");
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
+        var api = settings.ActorApi;
+        var stores = runner._cluster
+            .CheckActorPorts(warning => terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}"))
+            .Where(_ => api.Enabled).Select(port => ActorEndpoint.StorePathOf(api.Tls, api.PublicHost, port)).ToList();
         await using var grpc = options.GrpcPort > 0 ? await runner.ServeGrpcAsync(settings.LongestWrite) : null;
         using var interrupt = new InterruptSource(runner._cluster.KillAll, hangUp: true);
-        await runner.RunAsync(grpc, interrupt.Token);
+        await runner.RunAsync(grpc, stores, interrupt.Token);
         return ExitCode.Done;
     }
 
@@ -66,7 +71,7 @@ internal sealed class Runner
         Notice = Notice,
     });
 
-    private async Task RunAsync(GrpcEndpoint? grpc, CancellationToken interrupt)
+    private async Task RunAsync(GrpcEndpoint? grpc, List<string> stores, CancellationToken interrupt)
     {
         var contact = string.Join(',', _cluster.Nodes.Select(n => n.Address));
         _lines.Add($"data in {Path.GetFullPath(_options.Data)}, contact {contact}");
@@ -74,6 +79,7 @@ internal sealed class Runner
             _lines.Add($"TLS, clients with --cacert {tls.Authority} --cert {tls.Certificate} --key {tls.Key}");
         var servers = string.Join(',', _options.GrpcServers.Select(s => s.Server));
         if (grpc is not null) _lines.Add($"gRPC on localhost:{_options.GrpcPort}, servers {servers}");
+        if (stores.Count > 0) _lines.Add($"actor API at {string.Join(", ", stores)}");
         _lines.Flush(LastWords);
         // A node that dies before it can be asked was not in service.
         foreach (var process in _cluster.Processes) process.Watched(0, answers: false, inService: false);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host.ActorApi;
 using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Commands;
@@ -41,9 +42,26 @@ internal static class NodeCommand
         GcTuner.Start();
         // It outlives the node's last moments, in which its calls go to other nodes.
         await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(settings) : null;
+        await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, settings) : null;
         while (await RunOnceAsync(settings, interrupt.Token) == NodeExit.Restart)
             StderrLogger.Lines.Add("restarting the node");
         return ExitCode.Done;
+    }
+
+    private static async Task<IAsyncDisposable?> ServeActorsAsync(Terminal terminal, NodeSettings settings)
+    {
+        try
+        {
+            var endpoint = await ActorEndpoint.StartAsync(settings, StderrLogger.Lines.Add);
+            // Nothing else tells which port was free.
+            if (settings.ActorApi.Port == 0) terminal.Out.WriteLine($"actor API at {endpoint.StorePath}");
+            return endpoint;
+        }
+        catch (CommandFailedException e) when (settings.ActorApi.IsOptional)
+        {
+            terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without the actor API: {e.Message}");
+            return null;
+        }
     }
 
     private static async Task<NodeExit> RunOnceAsync(NodeSettings settings, CancellationToken interrupt)

@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.Grpc;
 using RecoverKV.Host.LocalCluster;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>up [--nodes N] [--data DIR] [--fresh] [--tls] [--grpc-port N] [--no-grpc]</c></summary>
+/// <summary>
+/// <c>up [--nodes N] [--data DIR] [--fresh] [--tls] [--grpc-port N] [--no-grpc] [--actor-port N] [--no-actors]</c>
+/// </summary>
 internal static class UpCommand
 {
     /// <summary>The gRPC endpoint of the original has 50050 and above; these are far from them.</summary>
@@ -38,14 +41,19 @@ internal static class UpCommand
             "The localhost port of the gRPC endpoint for clients of the original RecoverKV; 0 disables it. With a "
             + "non-default --port, the endpoint is disabled unless you set this option.");
         var noGrpc = new Option<bool>("--no-grpc") { Description = "Disable the gRPC endpoint." };
+        var actorPort = Arguments.Number(
+            "--actor-port", ActorApiSettings.DefaultPort, 0, 65_000,
+            "The loopback port of node1's remote actor API for Akka.NET programs; 0 disables it. The other nodes use "
+            + "the following ports. With a non-default --port, the API is disabled unless you set this option.");
+        var noActors = new Option<bool>("--no-actors") { Description = "Disable the remote actor API." };
         var settings = SettingsOption.Create();
         var command = new Command("up", "Run a local cluster (the default command)")
         {
-            nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, settings,
+            nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, settings,
         };
         command.SetAction((parsed, _) =>
         {
-            var endpoint = GrpcPort(parsed, port, grpcPort, noGrpc);
+            var endpoint = EndpointPort(parsed, port, grpcPort, noGrpc);
             var options = new LocalClusterOptions
             {
                 Nodes = parsed.GetValue(nodes),
@@ -54,6 +62,8 @@ internal static class UpCommand
                 Fresh = parsed.GetValue(fresh),
                 Chaos = parsed.GetValue(chaos),
                 GrpcPort = endpoint,
+                ActorPort = EndpointPort(parsed, port, actorPort, noActors),
+                IsActorPortRequired = parsed.GetResult(actorPort) is { Implicit: false },
                 // For the endpoint's orders.
                 ChaosSecret = endpoint > 0 ? RandomNumberGenerator.GetHexString(32) : "",
                 Settings = parsed.GetValue(settings) ?? [],
@@ -64,11 +74,11 @@ internal static class UpCommand
     }
 
     /// <summary>Several clusters side by side differ in --port; only one of them can have the endpoint.</summary>
-    private static int GrpcPort(ParseResult parsed, Option<int> port, Option<int> grpcPort, Option<bool> noGrpc)
+    private static int EndpointPort(ParseResult parsed, Option<int> port, Option<int> endpoint, Option<bool> disable)
     {
-        var given = parsed.GetResult(grpcPort) is { Implicit: false };
-        return parsed.GetValue(noGrpc) || !given && parsed.GetValue(port) != DefaultPort
+        var given = parsed.GetResult(endpoint) is { Implicit: false };
+        return parsed.GetValue(disable) || !given && parsed.GetValue(port) != DefaultPort
             ? 0
-            : parsed.GetValue(grpcPort);
+            : parsed.GetValue(endpoint);
     }
 }

@@ -1,0 +1,83 @@
+using System.Net;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Actors.Configuration;
+
+/// <summary>The remote actor API of a node: <c>recoverkv.actors</c> in hocon/reference.conf. The program that runs the
+/// node serves it.</summary>
+internal sealed record ActorApiSettings
+{
+    /// <summary>The port of the first node of <c>recoverkv up</c>, and the default of a node file.</summary>
+    public const int DefaultPort = 14071;
+
+    /// <summary>Whether the node serves the API.</summary>
+    public required bool Enabled { get; init; }
+
+    /// <summary>The host name or address to listen on.</summary>
+    public required string Host { get; init; }
+
+    /// <summary>The port to listen on, or 0 for any free one.</summary>
+    public required int Port { get; init; }
+
+    /// <summary>The host in the address that clients use.</summary>
+    public required string PublicHost { get; init; }
+
+    /// <summary>The port in the address that clients use, or 0 for the one that the node listens on.</summary>
+    public required int PublicPort { get; init; }
+
+    /// <summary>Whether connections use mutual TLS.</summary>
+    public required bool Tls { get; init; }
+
+    /// <summary>Whether the node starts without the API if the port is in use.</summary>
+    public required bool IsOptional { get; init; }
+
+    /// <summary>The most requests without a reply.</summary>
+    public required int MaxRequests { get; init; }
+
+    /// <summary>The most open watches.</summary>
+    public required int MaxWatches { get; init; }
+
+    /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
+    internal static ActorApiSettings Read(SettingsReader read, Member self, bool nodeHasTls)
+    {
+        var enabled = read.Choice("actors.enabled", SettingsReader.OnOff);
+        var host = read.Host("actors.host");
+        var publicHost = read.Host("actors.public-host", orEmpty: true);
+        if (IsWildcard(publicHost))
+            throw InvalidSettingsException.Expected(
+                "recoverkv.actors.public-host", SettingsReader.Quote(publicHost), "a host that clients can connect to");
+        return new ActorApiSettings
+        {
+            Enabled = enabled,
+            Host = host,
+            Port = read.Int("actors.port", 0, 65535),
+            PublicHost = publicHost.Length > 0 ? publicHost : IsWildcard(host) ? self.Host : host,
+            PublicPort = read.Int("actors.public-port", 0, 65535),
+            Tls = ReadTls(read, nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
+            IsOptional = read.Choice(
+                "actors.port-in-use", new Dictionary<string, bool> { ["fail"] = false, ["warn"] = true }),
+            MaxRequests = read.Int("actors.max-requests", 1, 1_000_000),
+            MaxWatches = read.Int("actors.max-watches", 1, 65_536),
+        };
+    }
+
+    private static bool IsWildcard(string host) => IPAddress.TryParse(Hosts.Bare(host), out var address)
+        && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+
+    private static bool ReadTls(SettingsReader read, bool nodeHasTls, string? reachableHost)
+    {
+        const string path = "recoverkv.actors.tls";
+        if (read.Text("actors.tls").Length == 0)
+        {
+            // Turning TLS off for the nodes does not open this port to everybody as well.
+            return nodeHasTls || reachableHost is null ? nodeHasTls : throw InvalidSettingsException.Expected(
+                path, "", "on or off",
+                $"The actor API listens on {reachableHost}, which other machines can reach. Set recoverkv.tls.mode = on "
+                + $"for mutual TLS, or {path} = off to accept unencrypted traffic from anybody.");
+        }
+
+        var on = read.Choice("actors.tls", SettingsReader.OnOff);
+        return !on || nodeHasTls ? on : throw InvalidSettingsException.Expected(
+            path, "on", "off", "The actor API uses the node's certificate, so TLS requires recoverkv.tls.mode = on.");
+    }
+}
