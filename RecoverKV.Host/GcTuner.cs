@@ -4,9 +4,9 @@ using System.Runtime.InteropServices;
 namespace RecoverKV.Host;
 
 /// <summary>
-/// Asks for collections beside the work, where .NET would leave much garbage. Its collector runs only as long as
-/// something is allocated: what a rush has left lies there in quiet times. And under load it lets large arrays grow to
-/// a multiple of what is alive, as it does not know how little it takes to look at those of a state.
+/// Requests background garbage collections where .NET would keep too much garbage. The GC runs only when something is
+/// allocated, so an idle node would keep the garbage of its last burst. Under load, the GC lets large arrays grow to a
+/// multiple of the live data, although those of the state are cheap to scan.
 /// </summary>
 internal static class GcTuner
 {

@@ -3,8 +3,10 @@ using RecoverKV.Actors.Output;
 
 namespace RecoverKV.Host;
 
-/// <summary>What is left when a failure reaches the end of the program, or of a thread: one line and an exit code, as
-/// for every other failure, where .NET would print a stack trace and abort.</summary>
+/// <summary>
+/// Turns an unhandled exception on any thread into one line and an exit code, like every other failure. .NET would
+/// print a stack trace and abort.
+/// </summary>
 internal static class UnhandledExceptionHandler
 {
     /// <summary>Says it; the exit code.</summary>

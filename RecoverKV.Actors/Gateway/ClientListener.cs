@@ -7,9 +7,9 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Actors.Gateway;
 
 /// <summary>
-/// The connections of clients. Their frames are client messages for the gateway and nothing else: whatever they say, no
-/// other actor, and nothing of Akka, hears of it. Answers go over the connection that asked. What all of them may take
-/// of the node's memory is bounded, whoever they are. Thread-safe.
+/// Serves the connections of clients. Their frames are decoded as client messages and go only to the gateway, so a
+/// client cannot reach any other actor or Akka itself. Responses use the connection of the request. The memory that all
+/// clients together can occupy is bounded. Thread-safe.
 /// </summary>
 internal sealed class ClientListener
 {

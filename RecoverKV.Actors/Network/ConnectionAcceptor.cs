@@ -5,21 +5,23 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
 
-/// <summary>Who has greeted, and over what.</summary>
-/// <param name="HandshakeRequest">What it has said, and proven.</param>
-/// <param name="Stream">What is said over the connection from now on.</param>
-internal sealed record AcceptedConnection(HandshakeRequest HandshakeRequest, Stream Stream);
+/// <summary>A connection that has completed its handshake.</summary>
+/// <param name="Request">The verified handshake request.</param>
+/// <param name="Stream">The stream for all further frames.</param>
+internal sealed record AcceptedConnection(HandshakeRequest Request, Stream Stream);
 
-/// <summary>Hears what a connection is for that was accepted, and whether whoever made it may say so.
-/// Thread-safe.</summary>
-/// <param name="context">Of the node.</param>
-/// <param name="descriptors">Of the process.</param>
-/// <param name="clients">Of the node.</param>
-/// <param name="ofStrangers">Told of those that are refused,</param>
-/// <param name="ofPeers">and of members that are.</param>
+/// <summary>
+/// Runs the handshake of an incoming connection: reads its role and checks that the other side may take it.
+/// Thread-safe.
+/// </summary>
+/// <param name="context">The node's settings and credentials.</param>
+/// <param name="descriptors">The file descriptor budget of the process.</param>
+/// <param name="clients">Takes the connections of clients.</param>
+/// <param name="outsiderLog">Logs refused connections of unknown origin.</param>
+/// <param name="peerLog">Logs refused connections of members.</param>
 internal sealed class ConnectionAcceptor(
-    ListenerContext context, FileDescriptorBudget descriptors, ClientListener clients, RateLimitedLog ofStrangers,
-    RateLimitedLog ofPeers)
+    ListenerContext context, FileDescriptorBudget descriptors, ClientListener clients, RateLimitedLog outsiderLog,
+    RateLimitedLog peerLog)
 {
     /// <summary>What the other side says first, once it has proven it; null if it is refused.</summary>
     internal async Task<AcceptedConnection?> GreetAsync(Socket socket, FrameReader incoming, CancellationToken limit)
@@ -57,7 +59,7 @@ internal sealed class ConnectionAcceptor(
     }
 
     /// <summary>Says that connections are closed as there are too many.</summary>
-    internal void ComplainOfCrowd() => ofStrangers.Add(
+    internal void ComplainOfCrowd() => outsiderLog.Add(
         $"Too many connections; closing new ones. This process is limited to {descriptors.Limit} open files "
         + $"(ulimit -n), some of which are reserved for peers and data files, and to {descriptors.Silent} pending "
         + "handshakes");
@@ -83,7 +85,7 @@ internal sealed class ConnectionAcceptor(
             why = e.Message;
         }
 
-        ofStrangers.Add($"Closed the connection from {socket.RemoteEndPoint}: {why}");
+        outsiderLog.Add($"Closed the connection from {socket.RemoteEndPoint}: {why}");
         return null;
     }
 
@@ -93,7 +95,7 @@ internal sealed class ConnectionAcceptor(
         if (await Handshake.ReceiveAsync(stream, incoming, limit).ConfigureAwait(false) is not { } frame) return null;
         var request = HandshakeRequest.Decode(frame);
         if (request is null)
-            ofStrangers.Add(
+            outsiderLog.Add(
                 $"Closed the connection from {socket.RemoteEndPoint}: it did not send a RecoverKV handshake");
         return request;
     }
@@ -135,7 +137,7 @@ internal sealed class ConnectionAcceptor(
         var who = isPeer ? $"'{request.From}'" : request.Role == Role.Client ? "a client" : "an unknown node";
         var line = $"Rejected {who} at {socket.RemoteEndPoint}: {why}";
         if (isPeer) context.Refused(line);
-        (isPeer ? ofPeers : ofStrangers).Add(line);
+        (isPeer ? peerLog : outsiderLog).Add(line);
         await Handshake.SendAsync(stream, new HandshakeResponse(0, why).Encode(), limit).ConfigureAwait(false);
     }
 }

@@ -4,11 +4,11 @@ using System.Net.Sockets;
 namespace RecoverKV.Actors.Network;
 
 /// <summary>
-/// Shares out the file descriptors that the system allows a process. Without a bound of its own, who connects takes
-/// them all; then neither peers nor the journal get one, and the runtime itself fails. Thread-safe.
+/// Divides the file descriptors of the process among its uses. Without a limit, incoming connections could take all of
+/// them, leaving none for peers, the journal or the runtime. Thread-safe.
 /// </summary>
-/// <remarks>The system gives the lowest free number: a socket with a high one says that so many are in use.</remarks>
-/// <param name="limit">How many the process may have open.</param>
+/// <remarks>The system assigns the lowest free number, so a socket's number shows how many are in use.</remarks>
+/// <param name="limit">The process's limit on open files.</param>
 internal sealed class FileDescriptorBudget(int limit)
 {
     /// <summary>How many the process may have open.</summary>

@@ -7,8 +7,10 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
 
-/// <summary>What a node's connections go by: given to the actor system as it is made.</summary>
-/// <param name="settings">Of the node.</param>
+/// <summary>
+/// The settings and credentials that a node's connections use. It is passed to the actor system at creation.
+/// </summary>
+/// <param name="settings">The node's settings.</param>
 internal sealed class ListenerContext(NodeSettings settings) : Setup
 {
     // Peers try again within seconds.

@@ -6,10 +6,9 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Actors.Network;
 
 /// <summary>
-/// How two nodes meet: each proves to the other that it knows the cluster's secret, without telling it; and by its
-/// certificate that it is the node that it says, where there is TLS, which needs no secret. Who a node says it is holds
-/// for the connection, and so does whom it means. Whether it belongs to this store is the protocol's to say (R12):
-/// there it is named on both sides.
+/// The handshake between two nodes. Each proves that it knows the cluster's secret without revealing it. With TLS, each
+/// proves its node id by its certificate, and no secret is needed. Both ids are then fixed for the connection. The
+/// cluster id is checked later, by the protocol (R12), so that both sides can report a mismatch.
 /// </summary>
 internal static class NodeHandshake
 {

@@ -3,13 +3,12 @@ using System.Net.Sockets;
 namespace RecoverKV.Actors.Network;
 
 /// <summary>
-/// Connections that were accepted and have said nothing yet. Each has a few seconds to say hello, and only so many
-/// wait: then the one that has waited longest makes place, so that no number of silent ones keeps others out.
-/// Thread-safe.
+/// Accepted connections that have not sent their handshake yet. Each has a few seconds to do so. When too many are
+/// waiting, the oldest is closed, so that silent connections cannot keep others out. Thread-safe.
 /// </summary>
-/// <param name="most">How many wait at most.</param>
-/// <param name="timeout">How long a connection may say nothing.</param>
-internal sealed class PendingHandshakes(int most, TimeSpan timeout)
+/// <param name="maxWaiting">The maximum number of waiting connections.</param>
+/// <param name="timeout">How long a connection may stay silent.</param>
+internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout)
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<Socket> _waiting = new();
@@ -60,7 +59,7 @@ internal sealed class PendingHandshakes(int most, TimeSpan timeout)
         LinkedListNode<Socket> place;
         lock (_gate)
         {
-            if (_waiting.Count >= most)
+            if (_waiting.Count >= maxWaiting)
             {
                 oldest = _waiting.First!.Value;
                 _waiting.RemoveFirst();

@@ -2,8 +2,8 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
 
-/// <summary>Lines about strangers: who connects does not decide how much is logged. Thread-safe.</summary>
-/// <param name="log">Told one line in ten seconds at most.</param>
+/// <summary>Logs events that outsiders can cause, at a rate that they cannot raise. Thread-safe.</summary>
+/// <param name="log">Receives at most one line in ten seconds.</param>
 internal sealed class RateLimitedLog(Action<string> log)
 {
     private const long Between = 10_000;

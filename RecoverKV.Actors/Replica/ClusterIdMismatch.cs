@@ -2,8 +2,10 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
 
-/// <summary>R12: sessions, values and cursors of one store mean nothing in another. A client names the store that it
-/// found, and what it wants of another one is refused as a whole: nothing of it may be executed or read.</summary>
+/// <summary>
+/// R12: refuses requests that are meant for another cluster, whose sessions, uids and cursors mean nothing here. A
+/// client sends the id of the cluster that it first reached. If the id differs, no part of the request is executed.
+/// </summary>
 internal static class ClusterIdMismatch
 {
     /// <summary>The answer to requests for another store; null if they are for this one, or either side knows no id.

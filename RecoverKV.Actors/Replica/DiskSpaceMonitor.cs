@@ -5,8 +5,10 @@ using RecoverKV.Actors.Storage;
 
 namespace RecoverKV.Actors.Replica;
 
-/// <summary>Looks now and then, on another thread, whether the disk has room and still the files of the replica, and
-/// tells that. Used by its actor only.</summary>
+/// <summary>
+/// Checks periodically, on another thread, that the disk has space and that the replica's files still exist, and
+/// reports the result. Only the replica's actor uses it.
+/// </summary>
 internal sealed class DiskSpaceMonitor(
     ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, IActorRef self,
     ILoggingAdapter log)

@@ -1,15 +1,15 @@
 namespace RecoverKV.Client.Connection;
 
 /// <summary>
-/// Callers that were answered together come back with their next calls one after the other, within microseconds. The
-/// first of them would depart alone and the others wait for its answer. So sending is put off until as many calls have
-/// come as were answered, or no more come: that is looked after behind the work that already waits for the thread
-/// pool, by no clock.
+/// Keeps callers that were answered together in one batch. They return with their next calls within microseconds, and
+/// the first would otherwise be sent alone while the others wait for its response. Sending is deferred until as many
+/// calls have arrived as were answered, or no more arrive. It uses no timer: the check runs after the work that is
+/// already queued in the thread pool.
 /// </summary>
 /// <param name="gate">The lock of the pipeline.</param>
-/// <param name="waiting">How many calls wait to be sent.</param>
-/// <param name="send">Sends them; called without the lock.</param>
-/// <param name="later">Lets the thread pool run it.</param>
+/// <param name="waiting">Returns the number of calls that wait to be sent.</param>
+/// <param name="send">Sends them. It is called without the lock.</param>
+/// <param name="later">Queues an item in the thread pool.</param>
 internal sealed class BatchCoalescer(Lock gate, Func<int> waiting, Action send, Action<IThreadPoolWorkItem> later)
     : IThreadPoolWorkItem
 {

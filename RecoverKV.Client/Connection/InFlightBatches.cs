@@ -1,6 +1,6 @@
 namespace RecoverKV.Client.Connection;
 
-/// <summary>A message that was sent; it has landed when any call in it was answered.</summary>
+/// <summary>A batch that was sent. It counts as complete as soon as any of its calls is answered.</summary>
 internal sealed class InFlightBatch(long departed, int calls)
 {
     internal long Departed { get; } = departed;
@@ -11,10 +11,10 @@ internal sealed class InFlightBatch(long departed, int calls)
 }
 
 /// <summary>
-/// How calls are gathered without delaying any of them by a timer: an idle client sends at once; while a message is on
-/// its way, the next one departs when as many calls wait as the last one took. So messages grow with the load, and
-/// sending, storing and answering overlap. A lost message, or one whose calls all wait, holds the others back for
-/// <see cref="Timing.MaxFlight"/> only. Not thread-safe.
+/// Batches calls without a timer. An idle client sends at once. While a batch is in flight, the next one is sent when
+/// as many calls wait as the last one had. Batches thus grow with the load, and sending, storing and responding
+/// overlap. A batch that is lost or blocked delays the others by at most <see cref="Timing.MaxFlight"/>. Not
+/// thread-safe.
 /// </summary>
 internal sealed class InFlightBatches
 {

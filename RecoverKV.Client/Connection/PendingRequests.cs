@@ -4,7 +4,7 @@ using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Connection;
 
-/// <summary>Questions that are rare and go one by one: each is a message with an id that its answer bears.</summary>
+/// <summary>Infrequent requests that are sent one by one. Each has an id by which its response is matched.</summary>
 internal sealed class PendingRequests(Action<NodeRoute, IClientMessage> send, EventLoop loop)
 {
     private readonly ConcurrentDictionary<long, Question> _open = new();

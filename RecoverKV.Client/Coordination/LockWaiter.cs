@@ -6,9 +6,9 @@ using RecoverKV.Client.Threading;
 namespace RecoverKV.Client.Coordination;
 
 /// <summary>
-/// A place in the queue of a name, which locks and elections have alike: a key of the name, a slash, and the id of the
-/// lease that it ends with, in 16 hexadecimal digits. It is the turn of the one that was made first. Each waits for the
-/// deletion of the one before it only, so that not all of them wake up at once.
+/// A position in the queue of a lock or an election. Its key is the name, a slash and the id of its lease in 16
+/// hexadecimal digits. The waiter whose key was created first is the holder. Each waiter watches only its predecessor,
+/// so a release wakes one of them.
 /// </summary>
 internal sealed class LockWaiter
 {

@@ -16,16 +16,16 @@ internal enum Role
 }
 
 /// <summary>
-/// The first frame of every connection, from the side that made it (message <c>Knock</c> of recoverkv.proto). It
-/// decides what the connection is for, before anything else is read of it.
+/// The first frame of every connection, sent by the side that connects (message <c>Knock</c> of recoverkv.proto). It
+/// fixes the connection's role before anything else is read.
 /// </summary>
-/// <param name="Role">What it is for.</param>
-/// <param name="Oldest">The oldest version of what follows that its side speaks.</param>
-/// <param name="Newest">The newest.</param>
-/// <param name="From">Of a node: its id.</param>
-/// <param name="To">Of a node: the id of the node that it means.</param>
-/// <param name="Nonce">Of a node: random bytes that the answer must prove with.</param>
-/// <param name="Port">Of a lane: from which port the connection was made that it belongs to.</param>
+/// <param name="Role">The purpose of the connection.</param>
+/// <param name="Oldest">The oldest protocol version that the sender supports.</param>
+/// <param name="Newest">The newest such version.</param>
+/// <param name="From">Between nodes: the sender's id.</param>
+/// <param name="To">Between nodes: the id of the intended receiver.</param>
+/// <param name="Nonce">Between nodes: random bytes that the receiver's proof must cover.</param>
+/// <param name="Port">For a <see cref="PriorityConnection"/>: the source port of its main connection.</param>
 internal sealed record HandshakeRequest(
     Role Role, int Oldest = HandshakeRequest.Version, int Newest = HandshakeRequest.Version, string From = "",
     string To = "", ReadOnlyMemory<byte> Nonce = default, int Port = 0)
@@ -89,11 +89,11 @@ internal sealed record HandshakeRequest(
     }
 }
 
-/// <summary>The answer to a <see cref="HandshakeRequest"/> (message <c>Welcome</c> of recoverkv.proto).</summary>
-/// <param name="Version">What is spoken from now on; 0: the connection is refused.</param>
-/// <param name="Refusal">Why.</param>
-/// <param name="Nonce">To a node: random bytes that it must prove with.</param>
-/// <param name="Proof">To a node: that this side knows the cluster's secret. Of a node: the same.</param>
+/// <summary>The response to a <see cref="HandshakeRequest"/> (message <c>Welcome</c> of recoverkv.proto).</summary>
+/// <param name="Version">The agreed protocol version, or 0 if the connection is refused.</param>
+/// <param name="Refusal">The reason for a refusal.</param>
+/// <param name="Nonce">Between nodes: random bytes that the other side's proof must cover.</param>
+/// <param name="Proof">Between nodes: proof that the sender knows the cluster's secret.</param>
 internal sealed record HandshakeResponse(
     int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default)
 {
@@ -148,7 +148,7 @@ internal sealed record HandshakeResponse(
     }
 }
 
-/// <summary>Single frames before a connection is a <see cref="FrameLink"/>.</summary>
+/// <summary>Sends and receives single frames, before a connection becomes a <see cref="FrameLink"/>.</summary>
 internal static class Handshake
 {
     internal static async Task SendAsync(Stream stream, byte[] frame, CancellationToken cancellation)

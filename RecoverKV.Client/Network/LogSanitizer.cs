@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RecoverKV.Client.Network;
 
-/// <summary>Text that others chose, before it goes into a log or to a terminal.</summary>
+/// <summary>Makes untrusted text safe for a log or a terminal.</summary>
 internal static class LogSanitizer
 {
     /// <summary>At most so many characters, and none that a terminal does not just show.</summary>

@@ -3,12 +3,12 @@ using System.Net.Sockets;
 namespace RecoverKV.Client.Network;
 
 /// <summary>
-/// A second connection beside a <see cref="FrameLink"/> between nodes, for small frames only and made when first
-/// needed: while much waits in the link, heartbeats and acknowledgements go around it, and may come before what was
-/// written earlier. Nothing of it is needed: what it cannot take, the link does. Thread-safe.
+/// A second connection beside a <see cref="FrameLink"/> between nodes, opened on demand. While the link has a backlog,
+/// small frames such as heartbeats and acknowledgements use this connection, and may overtake earlier frames. It is
+/// optional: the link carries whatever it cannot take. Thread-safe.
 /// </summary>
-/// <param name="connect">Makes a connection that the other side knows to be this lane.</param>
-/// <param name="strand">Where frames are sent.</param>
+/// <param name="connect">Opens the connection and identifies it to the other side.</param>
+/// <param name="strand">The executor on which frames are sent.</param>
 internal sealed class PriorityConnection(Func<Task<Stream>> connect, Strand strand) : IThreadPoolWorkItem
 {
     /// <summary>How many bytes a small frame has at most.</summary>

@@ -2,10 +2,12 @@ using RecoverKV.Client.Connection;
 
 namespace RecoverKV.Client.Watches;
 
-/// <summary>The watches that one node tells, which it leaves all at once. Guarded by the lock of the
-/// <see cref="WatchKeeper"/>.</summary>
+/// <summary>
+/// The watches that one node serves. If the node fails, they all move together. Guarded by the lock of the
+/// <see cref="WatchKeeper"/>.
+/// </summary>
 /// <param name="node">The node.</param>
-/// <param name="since">When it was asked for the first of them.</param>
+/// <param name="since">When the first of them was requested.</param>
 internal sealed class WatchStream(NodeRoute node, long since)
 {
     // Since when it is asked whether it is there; 0 while there is no doubt.

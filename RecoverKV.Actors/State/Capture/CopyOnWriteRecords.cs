@@ -1,7 +1,8 @@
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R10: copies of records as they were when a capture began, by their slots. It grows page by page. Not thread-safe.
+/// R10: copies of records as they were when a capture began, indexed by slot. It grows a page at a time. Not
+/// thread-safe.
 /// </summary>
 internal sealed class CopyOnWriteRecords
 {

@@ -4,8 +4,10 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R5: the keys of writes that may already be committed elsewhere: on this replica's disk, acknowledged, and
-/// not known to be committed. A read of such a key waits. Not thread-safe.</summary>
+/// <summary>
+/// R5: the keys of writes that this replica has acknowledged but does not know to be committed. Such a write may
+/// already be committed elsewhere, so a read of its key waits. Not thread-safe.
+/// </summary>
 /// <param name="isLeased">Whether a key has a lease in the applied state.</param>
 internal sealed class DirtyKeys(Func<Key, bool> isLeased)
 {

@@ -8,9 +8,9 @@ using SQLitePCL;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R10: a replica's checkpoint, in SQLite: its keys, its sessions, and where the log goes on. One transaction changes
-/// it from one uid to another, so that whenever a process dies it is of one uid. Each row has a checksum, and all keys
-/// together have the state's digest. Not thread-safe.
+/// R10: a replica's checkpoint in SQLite: its keys, its sessions and the position at which the log continues. One
+/// transaction takes the file from one uid to the next, so a crash never leaves a mixture. Each row has a checksum, and
+/// the state's digest covers all keys. Not thread-safe.
 /// </summary>
 internal sealed class CheckpointFile : IDisposable
 {

@@ -8,11 +8,11 @@ using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R10: what a checkpoint says of itself.</summary>
-/// <param name="Replica">Whose it is: the name of the replica in its journal.</param>
-/// <param name="Cluster">R12: of which store.</param>
-/// <param name="Totals">What it has as a whole.</param>
-/// <param name="Base">Where the log goes on.</param>
+/// <summary>R10: the metadata of a checkpoint.</summary>
+/// <param name="Replica">The name of the owning replica in its journal.</param>
+/// <param name="Cluster">R12: the cluster id.</param>
+/// <param name="Totals">The totals of the state.</param>
+/// <param name="Base">The position at which the log continues.</param>
 internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals Totals, LogBase Base)
 {
     /// <summary>Writes it into a file, in place of the one before.</summary>

@@ -5,8 +5,10 @@ using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R10: reads checkpoints (<see cref="CheckpointFile"/>). Thread-safe: each call has a connection of its own,
-/// and sees the file at one uid.</summary>
+/// <summary>
+/// R10: reads a <see cref="CheckpointFile"/>. Thread-safe: each call has its own connection and sees the file at one
+/// uid.
+/// </summary>
 internal static class CheckpointReader
 {
     // What a record takes in a message besides its bytes, at most.

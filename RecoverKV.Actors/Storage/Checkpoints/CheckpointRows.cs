@@ -7,8 +7,10 @@ using SQLitePCL;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R10: the rows of a checkpoint (<see cref="CheckpointFile"/>), each compared with its checksum. Thread-safe,
-/// as long as a connection is used by one thread at a time.</summary>
+/// <summary>
+/// R10: reads the rows of a <see cref="CheckpointFile"/> and verifies their checksums. Thread-safe, as long as each
+/// connection is used by one thread at a time.
+/// </summary>
 internal static class CheckpointRows
 {
     private const string Blocks = "SELECT start, records, checksum FROM blocks";

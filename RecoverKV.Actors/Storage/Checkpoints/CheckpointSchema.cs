@@ -2,8 +2,7 @@ using System.Globalization;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R10: the tables of a checkpoint (<see cref="CheckpointFile"/>), and what took the forms before to this
-/// one.</summary>
+/// <summary>R10: the tables of a <see cref="CheckpointFile"/>, and the migrations from earlier formats.</summary>
 internal static class CheckpointSchema
 {
     /// <summary>The first format with <see cref="LeaseAges"/>.</summary>

@@ -12,9 +12,9 @@ using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Tells a node's snapshot store what it needs to know.</summary>
+/// <summary>Passes a node's files to its snapshot store.</summary>
 /// <param name="journal">The SQLite file of the journal.</param>
-/// <param name="newState">Makes an empty state.</param>
+/// <param name="newState">Creates an empty state.</param>
 internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newState) : Setup
 {
     /// <summary>The SQLite file of the journal.</summary>
@@ -52,10 +52,10 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     }
 }
 
-/// <summary>R10: what was read of a checkpoint's file.</summary>
-/// <param name="Head">What it says of itself; null if it has no checkpoint yet.</param>
+/// <summary>R10: the result of loading a checkpoint file.</summary>
+/// <param name="Head">Its metadata, or null if the file holds no checkpoint yet.</param>
 /// <param name="State">The state.</param>
-/// <param name="Took">How long it took.</param>
+/// <param name="Took">How long loading took.</param>
 internal sealed record LoadedCheckpoint(CheckpointHead? Head, KeyValueState State, TimeSpan Took);
 
 /// <summary>R10: a replica as its checkpoint has it.</summary>
@@ -71,9 +71,9 @@ internal sealed record RestoredReplica(
 }
 
 /// <summary>
-/// R10: what Akka.Persistence takes for snapshots: the checkpoint of the replica, from which the journal is replayed.
-/// Checkpoints are written by <see cref="CheckpointWriter"/>, beside Akka. One that cannot be read is set aside: as
-/// long as the journal has all facts, it is replayed from the first one.
+/// R10: offers the checkpoint to Akka.Persistence as the snapshot from which the journal is replayed. It only reads;
+/// <see cref="CheckpointWriter"/> writes. An unreadable checkpoint is quarantined if the journal is still complete, and
+/// the replay then starts at the first event.
 /// </summary>
 internal sealed class CheckpointSnapshotStore : SnapshotStore
 {

@@ -3,10 +3,12 @@ using SQLitePCL;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R10: the write-ahead log of a <see cref="CheckpointFile"/>: brings it to the disk, moves it into the file,
-/// and gives its room back, each in small steps. Not thread-safe.</summary>
-/// <param name="connection">The one that writes, and syncs nothing by itself; it is closed before this is.</param>
-/// <param name="path">The file.</param>
+/// <summary>
+/// R10: the write-ahead log of a <see cref="CheckpointFile"/>. Syncs it, copies it into the file and shrinks it, each
+/// in small steps. Not thread-safe.
+/// </summary>
+/// <param name="connection">The writing connection, with SQLite's own syncs off. Close it before this object.</param>
+/// <param name="path">The checkpoint file.</param>
 internal sealed class CheckpointWal(SqliteConnection connection, string path) : IDisposable
 {
     private readonly PacedSync _log = new(path + "-wal"), _file = new(path);
@@ -89,10 +91,11 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         Guard(() => _file.Run());
     }
 
-    /// <summary>All that was written is on the disk. Where that is full it stays in the log of the file, until there is
-    /// room.</summary>
-    /// <param name="hurries">Whether the next transaction follows soon: then there are no rests, and the log keeps its
-    /// room for it.</param>
+    /// <summary>
+    /// Makes everything written durable. On a full disk, the pages stay in the log until there is space.
+    /// </summary>
+    /// <param name="hurries">Whether the next transaction follows soon. The syncs then do not pause, and the log keeps
+    /// its length.</param>
     /// <exception cref="SyncFailedException">The disk failed. The connection must be closed.</exception>
     public void Sync(bool hurries = false) => Guard(() => SyncAndMove(hurries));
 

@@ -3,13 +3,13 @@ using System.Globalization;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// Whether a node's disk has room for more data. What the next checkpoint may take is kept free, for it is what lets
-/// the journal forget; and a file keeps some more, which is given back when the volume is full nevertheless: so
-/// promises, views and deletions can still be written. One call at a time.
+/// Decides whether a node's disk has space for more data. Space for the next checkpoint is kept free, because only a
+/// checkpoint allows the journal to be truncated. A reserve file is released if the volume fills up anyway, so that
+/// promises, views and deletions can still be written. Not thread-safe.
 /// </summary>
-/// <param name="folder">The data folder.</param>
-/// <param name="quota">How many bytes it may have; null: as many as its volume has.</param>
-/// <param name="sharers">How many nodes probably write to the volume.</param>
+/// <param name="folder">The data directory.</param>
+/// <param name="quota">Its maximum size, or null for the whole volume.</param>
+/// <param name="sharers">The number of nodes that probably write to the volume.</param>
 internal sealed class DiskQuota(string folder, long? quota, int sharers)
 {
     /// <summary>The file that keeps room.</summary>

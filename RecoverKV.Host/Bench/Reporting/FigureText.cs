@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RecoverKV.Host.Bench.Reporting;
 
-/// <summary>Figures as people read them; the same in the terminal and on the page.</summary>
+/// <summary>Formats benchmark figures, for both the terminal and the HTML report.</summary>
 internal static class FigureText
 {
     /// <summary>The headings of the table of operations.</summary>

@@ -12,7 +12,9 @@ namespace RecoverKV.Host.Commands;
 /// <param name="Lost">Cancelled when it may be another one's soon.</param>
 internal sealed record Held(long Token, string Key, IAsyncDisposable End, CancellationToken Lost);
 
-/// <summary>Waits for something that one has at a time, and has it while a program runs, or until a signal.</summary>
+/// <summary>
+/// Acquires a lock or the leadership of an election, and holds it while a program runs or until a signal arrives.
+/// </summary>
 internal sealed class LockRunner
 {
     private readonly CommandContext _context;

@@ -3,8 +3,9 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>How a command takes a key, and a value, from its words, and a value from a file or the standard input as
-/// well.</summary>
+/// <summary>
+/// The KEY and VALUE arguments of a command. The value may also come from a file or from standard input.
+/// </summary>
 internal sealed class KeyArguments
 {
     /// <summary>No value is larger; the store's own limit is below it, and is told by the store.</summary>

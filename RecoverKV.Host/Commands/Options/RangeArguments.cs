@@ -3,8 +3,7 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>How a command takes a range of keys from its words: PREFIX, or <c>--from</c> and <c>--to</c>; all keys
-/// without any of them.</summary>
+/// <summary>The key range of a command: PREFIX, or <c>--from</c> and <c>--to</c>. The default is all keys.</summary>
 internal sealed class RangeArguments
 {
     private readonly Option<string?> _from;

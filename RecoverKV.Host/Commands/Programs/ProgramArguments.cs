@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>The program that a command runs: all words behind <c>--</c>.</summary>
+/// <summary>The program that a command runs: all arguments after <c>--</c>.</summary>
 internal sealed class ProgramArguments
 {
     private readonly Argument<string[]> _words;

@@ -1,7 +1,8 @@
 namespace RecoverKV.Host.Commands;
 
-/// <summary>Tells what comes, without an end of its own: a signal ends it in good order, and so does a pipe that nobody
-/// reads any more.</summary>
+/// <summary>
+/// Runs a command that prints an endless stream. A signal or a closed output pipe ends it gracefully.
+/// </summary>
 internal static class StreamRunner
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);

@@ -3,17 +3,17 @@ using System.Globalization;
 
 namespace RecoverKV.Chaos.CrashPoints;
 
-/// <summary>When something comes.</summary>
-/// <param name="Share">Of the time that the operation took before: this is drawn.</param>
-/// <param name="After">The time since its begin.</param>
-/// <param name="InTime">Whether it was still under way.</param>
+/// <summary>The point in an operation at which a fault is injected.</summary>
+/// <param name="Share">The randomly drawn share of the operation's previous duration.</param>
+/// <param name="After">The time since the operation began.</param>
+/// <param name="InTime">Whether the operation was still running.</param>
 internal sealed record CrashPoint(double Share, TimeSpan After, bool InTime)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"at {100 * Share:F0} %, {After.TotalMilliseconds:F0} ms{(InTime ? "" : ", when it had ended")}");
 }
 
-/// <summary>How long each operation takes, and moments of it, all of them alike.</summary>
+/// <summary>Measures how long each operation takes, and draws crash points uniformly from that time.</summary>
 internal sealed class CrashPointClock(Random random)
 {
     private readonly Dictionary<Operation, TimeSpan> _took = [];

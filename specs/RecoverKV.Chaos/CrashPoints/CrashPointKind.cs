@@ -1,6 +1,6 @@
 namespace RecoverKV.Chaos.CrashPoints;
 
-/// <summary>What is broken off, or finds no room, and whose end it is.</summary>
+/// <summary>The operation that is interrupted, and whether by a kill or a full disk.</summary>
 internal enum CrashPointKind
 {
     CheckpointKilled,

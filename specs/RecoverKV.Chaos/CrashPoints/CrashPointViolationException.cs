@@ -1,4 +1,4 @@
 namespace RecoverKV.Chaos.CrashPoints;
 
-/// <summary>Something was seen that must not be; the run ends.</summary>
+/// <summary>A check failed, which ends the run.</summary>
 internal sealed class CrashPointViolationException(string message) : Exception(message);

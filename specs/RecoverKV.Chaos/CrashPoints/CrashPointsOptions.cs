@@ -1,6 +1,6 @@
 namespace RecoverKV.Chaos.CrashPoints;
 
-/// <summary>What a run does.</summary>
+/// <summary>The options of a run.</summary>
 internal sealed record CrashPointsOptions
 {
     /// <summary>How long rounds are begun.</summary>

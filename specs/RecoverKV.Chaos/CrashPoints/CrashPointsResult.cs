@@ -1,12 +1,12 @@
 namespace RecoverKV.Chaos.CrashPoints;
 
 /// <summary>One round.</summary>
-/// <param name="Kind">What came.</param>
-/// <param name="CrashPoint">When.</param>
-/// <param name="Well">How long it took from then on until all nodes were ALIVE.</param>
+/// <param name="Kind">The fault.</param>
+/// <param name="CrashPoint">When it was injected.</param>
+/// <param name="Well">The time from then until all nodes were ALIVE.</param>
 internal sealed record CrashPointsRound(CrashPointKind Kind, CrashPoint CrashPoint, TimeSpan Well);
 
-/// <summary>What a run came to.</summary>
+/// <summary>The result of a run.</summary>
 internal sealed record CrashPointsResult
 {
     public required DateTime Began { get; init; }

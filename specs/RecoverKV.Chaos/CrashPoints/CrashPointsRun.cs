@@ -7,9 +7,8 @@ using RecoverKV.Client;
 namespace RecoverKV.Chaos.CrashPoints;
 
 /// <summary>
-/// Three nodes that make checkpoints and forget all the time, callers that write, and rounds: something that takes its
-/// time is begun, and at a moment of it a process is killed, or a disk is full. Nothing may be lost, and nothing left
-/// behind.
+/// Runs three nodes under write load, with frequent checkpoints and truncation. Each round starts a long operation and,
+/// at a random point in it, kills a process or fills a disk. No write may be lost and no file left over.
 /// </summary>
 internal sealed class CrashPointsRun(CrashPointsOptions options, TextWriter output)
 {

@@ -4,8 +4,9 @@ using RecoverKV.Chaos.Cluster;
 
 namespace RecoverKV.Chaos.Load;
 
-/// <summary>A process of this program that tells what it sees, a line of JSON each time, until its standard input
-/// ends.</summary>
+/// <summary>
+/// A child process of this program that reports what it observes as lines of JSON, until its standard input is closed.
+/// </summary>
 internal sealed class ReportingProcess : IAsyncDisposable
 {
     private static readonly Lock s_gate = new();

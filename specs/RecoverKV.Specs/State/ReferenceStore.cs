@@ -6,8 +6,9 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Specs.State;
 
-/// <summary>What a state must be, said as plainly as can be: all keys at every revision, each time all of them. It
-/// knows no sessions.</summary>
+/// <summary>
+/// The simplest model of the state machine: a full copy of all keys for every revision. It has no sessions.
+/// </summary>
 internal sealed class ReferenceStore
 {
     private static readonly ImmutableSortedDictionary<Key, KeyValue> Empty =

@@ -7,7 +7,7 @@ using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Storage;
 
-/// <summary>A state, and the file of its checkpoints.</summary>
+/// <summary>A state and its checkpoint file.</summary>
 public abstract class CheckpointFileFixture : IDisposable
 {
     private protected readonly TemporaryFolder Folder = new();
