@@ -12,7 +12,7 @@ internal sealed class LeaseClaim(RecoverKvClient client, Lease lease, Key key)
     /// <summary>Whether the nodes cannot have expired the client lease yet, by this process's clock.</summary>
     internal bool IsValid => lease.IsValid;
 
-    /// <summary>Cancelled before the nodes can expire the client lease, and after someone has changed the key.</summary>
+    /// <summary>Cancelled before the nodes can expire the client lease, and after a change to the key.</summary>
     internal CancellationToken Lost => lease.Lost;
 
     /// <summary>Creates the key, unless it exists.</summary>
@@ -73,7 +73,7 @@ internal sealed class LeaseClaim(RecoverKvClient client, Lease lease, Key key)
         Abandon();
     }
 
-    /// <summary>Waits for a change of the key. Returns false if the key history is compacted past the revision.</summary>
+    /// <summary>Waits for a change of the key. Returns false if the next revision has been compacted.</summary>
     private async Task<bool> IsChangedAfterAsync(long revision)
     {
         var changes = client.WatchAsync(KeyRange.Only(key), new() { FromRevision = revision + 1 }, lease.Ended);

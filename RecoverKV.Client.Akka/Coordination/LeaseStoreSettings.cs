@@ -20,7 +20,8 @@ internal sealed record LeaseStoreSettings(
 
         // The client gives up just before the operation does, because its error names the cause.
         var deadline = timeouts.OperationTimeout * 0.9;
-        var options = new RecoverKvClientOptions { Deadline = deadline, ConnectTimeout = deadline, Tls = TlsOf(config) };
+        var tls = TlsOf(config);
+        var options = new RecoverKvClientOptions { Deadline = deadline, ConnectTimeout = deadline, Tls = tls };
         if (!config.GetValue("endpoints").IsArray() || config.GetStringList("endpoints") is not [_, ..] endpoints)
             throw Invalid("endpoints", "expected a list of one or more nodes, such as [\"127.0.0.1:4051\"].");
         Check("endpoints", () => ContactPoint.ParseAll(endpoints));
@@ -37,10 +38,10 @@ internal sealed record LeaseStoreSettings(
     private static TlsOptions? TlsOf(Config config)
     {
         var (authority, certificate, key) = (PathOf("authority"), PathOf("certificate"), PathOf("key"));
-        if (authority is not null) return new TlsOptions { Authority = authority, Certificate = certificate, Key = key };
+        if (authority is not null) return new() { Authority = authority, Certificate = certificate, Key = key };
         return certificate is null && key is null
             ? null
-            : throw Invalid("tls.authority", "expected the path of the CA's file, because a client certificate is set.");
+            : throw Invalid("tls.authority", "expected the path of the CA's file, as a client certificate is set.");
 
         string? PathOf(string name) => config.GetString($"tls.{name}") is { Length: > 0 } path ? path : null;
     }

@@ -52,7 +52,7 @@ public sealed class RecoverKvLease : AkkaLease
         ConfigurationFactory.FromResource<RecoverKvLease>("RecoverKV.Client.Akka.Coordination.lease.conf");
 
     /// <summary>Acquires the lease if it is free, without waiting for a holder.</summary>
-    /// <returns>True if this instance now holds the lease, also if it held it already. False if another one does.</returns>
+    /// <returns>True if this instance holds the lease, also if it already did. False if another one does.</returns>
     /// <exception cref="LeaseException">The outcome is unknown. The lease is not renewed, and the next
     /// <see cref="Acquire()"/> or <see cref="Release"/> removes whatever the attempt has left in the store.</exception>
     public override Task<bool> Acquire() => Acquire(null);

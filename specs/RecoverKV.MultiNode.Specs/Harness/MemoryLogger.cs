@@ -31,6 +31,9 @@ public sealed class MemoryLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMe
         akka.specs.log = "{{log}}"
         """;
 
+    /// <summary>Adds lines that come from outside the node's actor system.</summary>
+    public static Action<string> Writer(string log) => Logs.GetOrAdd(log, _ => new()).Enqueue;
+
     public static IEnumerable<string> Lines(string log) => Logs.TryGetValue(log, out var lines) ? lines : [];
 }
 

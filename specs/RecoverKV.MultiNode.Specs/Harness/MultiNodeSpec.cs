@@ -14,7 +14,8 @@ namespace RecoverKV.MultiNode.Specs.Harness;
 public abstract class MultiNodeSpec(Config? config = null, ITestOutputHelper? output = null)
     : TestKit(Defaults.WithFallback(config ?? Config.Empty), output: output), IAsyncLifetime
 {
-    private static readonly Config Defaults = $"""
+    /// <summary>Long timeouts and a quiet log, for the actor system of any application in a spec.</summary>
+    protected static readonly Config Defaults = $"""
         akka.test.single-expect-default = {TestCluster.Timeout.TotalSeconds}s
         akka.actor.ask-timeout = {TestCluster.Timeout.TotalSeconds}s
         akka.remote.flush-wait-on-shutdown = 50ms

@@ -10,6 +10,7 @@ internal sealed class Relay : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly int _target;
     private volatile Route _route = new();
+    private int _connections;
 
     public Relay(int target)
     {
@@ -19,6 +20,9 @@ internal sealed class Relay : IAsyncDisposable
     }
 
     public string Endpoint => $"{_listener.LocalEndpoint}";
+
+    /// <summary>How many connections are open.</summary>
+    public int Connections => Volatile.Read(ref _connections);
 
     /// <summary>Returns the route of all connections that are made from now on.</summary>
     public Route NewRoute() => _route = new Route();
@@ -46,6 +50,7 @@ internal sealed class Relay : IAsyncDisposable
         using var outer = client;
         using var inner = new TcpClient { NoDelay = true };
         outer.NoDelay = true;
+        Interlocked.Increment(ref _connections);
         try
         {
             await inner.ConnectAsync(IPAddress.Loopback, _target, _end.Token);
@@ -55,6 +60,8 @@ internal sealed class Relay : IAsyncDisposable
         {
             // The node is down, or the spec is over.
         }
+
+        Interlocked.Decrement(ref _connections);
     }
 
     private async Task CopyAsync(TcpClient from, TcpClient to, Route route)

@@ -4,13 +4,18 @@ using Akka.Persistence;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Replica;
+using RecoverKV.Host.ActorApi;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
 
 /// <summary>A configured node of a <see cref="TestCluster"/>, running or not.</summary>
 internal sealed class TestNode(string name, int port, string data, Config config)
 {
+    /// <summary>The settings with which a node serves the remote actor API, on a free port.</summary>
+    public const string WithActorApi = "recoverkv.actors { enabled = on, port = 0 }";
+
     private RecoverKvNode? _running;
+    private ActorEndpoint? _actorApi;
 
     public string Name => name;
 
@@ -35,10 +40,18 @@ internal sealed class TestNode(string name, int port, string data, Config config
 
     public ActorSystem System => _running?.System ?? throw new InvalidOperationException($"{name} does not run");
 
+    /// <summary>The address of its store actor, for <c>ActorSelection</c>.</summary>
+    public string StorePath => ActorApi.StorePath;
+
+    public ActorEndpoint ActorApi =>
+        _actorApi ?? throw new InvalidOperationException($"{name} does not serve the actor API");
+
     public async Task StartAsync(Config? extra = null)
     {
         Assert.False(IsRunning, $"{name} runs already");
         _running = await RecoverKvNode.StartAsync(extra is null ? config : extra.WithFallback(config));
+        if (_running.Settings.ActorApi.Enabled)
+            _actorApi = await ActorEndpoint.StartAsync(_running.Settings, MemoryLogger.Writer(Log));
     }
 
     /// <summary>Ends it without a word to the others.</summary>
@@ -47,6 +60,7 @@ internal sealed class TestNode(string name, int port, string data, Config config
         if (_running is not { } running) return;
         _running = null;
         await running.DisposeAsync();
+        await StopActorApiAsync();
         // What it failed with is of no interest any more, but must have been looked at.
         _ = running.Completion.Exception;
     }
@@ -57,7 +71,10 @@ internal sealed class TestNode(string name, int port, string data, Config config
         var running = _running!;
         _running = null;
         await running.LeaveAsync();
+        await StopActorApiAsync();
     }
+
+    private ValueTask StopActorApiAsync() => Interlocked.Exchange(ref _actorApi, null)?.DisposeAsync() ?? default;
 
     /// <summary>How many uids it has asked its peers for since its replica started (R6).</summary>
     public async Task<long> FetchedUidsAsync()

@@ -11,7 +11,7 @@ using AkkaLease = Akka.Coordination.Lease;
 
 namespace RecoverKV.MultiNode.Specs.Integrations;
 
-/// <summary>RecoverKV keeps the contract of Akka.Coordination's lease. Each owner has an actor system of its own.</summary>
+/// <summary>RecoverKV keeps the contract of Akka.Coordination's lease. Owners have separate actor systems.</summary>
 public sealed class AkkaLeaseSpec : MultiNodeSpec
 {
     private const string Key = "akka/leases/jobs";
@@ -165,7 +165,8 @@ public sealed class AkkaLeaseSpec : MultiNodeSpec
         Assert.True(await lease.Acquire());
 
         var client = StopAfterwards(await RecoverKvClient.ConnectAsync(cluster.Endpoints, new() { Tls = tls }));
-        var key = Assert.Single((await client.RangeAsync(new RangeQuery { Range = KeyRange.Only("other/jobs") })).Items);
+        var found = await client.RangeAsync(new RangeQuery { Range = KeyRange.Only("other/jobs") });
+        var key = Assert.Single(found.Items);
         // Without a renewal, the remaining time only falls.
         var (before, now) = (long.MaxValue, long.MaxValue);
         await AwaitConditionAsync(

@@ -1,0 +1,48 @@
+using Akka.Hosting;
+using RecoverKV.Client.Akka.Coordination;
+
+namespace RecoverKV.Client.Akka.Hosting;
+
+/// <summary>Adds RecoverKV to an actor system that Akka.Hosting starts.</summary>
+public static class RecoverKvHostingExtensions
+{
+    /// <summary>
+    /// Starts a local store actor that fails over between the nodes, and registers it under the key
+    /// <see cref="RecoverKvStore"/>. The application starts even if no node is running. The actor connects in the
+    /// background, and closes its client when the actor system terminates.
+    /// </summary>
+    /// <param name="builder">The builder of the actor system.</param>
+    /// <param name="contactPoints">The client ports of one or more nodes, each as <c>host:port</c>.</param>
+    /// <param name="options">Timeouts and TLS settings, or null for the defaults.</param>
+    /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
+    public static AkkaConfigurationBuilder WithRecoverKv(
+        this AkkaConfigurationBuilder builder, IEnumerable<string> contactPoints,
+        RecoverKvClientOptions? options = null) =>
+        builder.WithRecoverKv<RecoverKvStore>("recoverkv", contactPoints, options);
+
+    /// <summary>Starts a local store actor under a key and a name of its own, for a further cluster.</summary>
+    /// <typeparam name="TKey">The key of the actor in the <see cref="ActorRegistry"/>.</typeparam>
+    /// <param name="builder">The builder of the actor system.</param>
+    /// <param name="actorName">The name of the actor.</param>
+    /// <param name="contactPoints">The client ports of one or more nodes, each as <c>host:port</c>.</param>
+    /// <param name="options">Timeouts and TLS settings, or null for the defaults.</param>
+    /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
+    public static AkkaConfigurationBuilder WithRecoverKv<TKey>(
+        this AkkaConfigurationBuilder builder, string actorName, IEnumerable<string> contactPoints,
+        RecoverKvClientOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(actorName);
+        var props = RecoverKvStore.Props(contactPoints, options);
+        return builder.WithActors((system, registry) => registry.Register<TKey>(system.ActorOf(props, actorName)));
+    }
+
+    /// <summary>Configures the <see cref="RecoverKvLease"/> at <see cref="RecoverKvLease.ConfigPath"/>.</summary>
+    public static AkkaConfigurationBuilder WithRecoverKvLease(
+        this AkkaConfigurationBuilder builder, RecoverKvLeaseOption option)
+    {
+        ArgumentNullException.ThrowIfNull(option);
+        option.Apply(builder);
+        return builder;
+    }
+}
