@@ -19,8 +19,10 @@ esac
 release=(-c Release --nologo -v quiet)
 if git rev-parse --verify --quiet HEAD > /dev/null 2>&1; then release+=(-p:ContinuousIntegrationBuild=true); fi
 
-echo "Packing RecoverKV.Client"
-dotnet pack RecoverKV.Client "${release[@]}" -o "$out"
+for library in RecoverKV.Client RecoverKV.Client.Akka; do
+  echo "Packing $library"
+  dotnet pack $library "${release[@]}" -o "$out"
+done
 
 # `dotnet tool install recoverkv` finds three packages: a pointer, a precompiled one for RID, and a portable fallback.
 echo "Packing the recoverkv tool"
@@ -32,6 +34,7 @@ stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 dotnet publish RecoverKV.Host "${release[@]}" -r "$linux" --self-contained -o "$stage/$name/bin"
 cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE "$stage/$name"
+rm -rf "$stage/$name"/docs/samples/*/{bin,obj}
 cp packaging/recoverkv.service packaging/THIRD-PARTY-NOTICES.txt "$stage/$name"
 cp packaging/node.conf "$stage/$name/hocon"
 # The service's user must be able to read the files, whoever built them and with whatever umask.
