@@ -19,6 +19,9 @@ public static class AkkaConfig
     /// <summary>The dispatcher of checkpoints, whose calls block a thread for long.</summary>
     public const string StoreDispatcher = "akka.persistence.dispatchers.recoverkv-store";
 
+    /// <summary>The serial executor that the gateway, the sequencer, the replica and Akka.Remote share.</summary>
+    internal const string StrandDispatcher = "akka.actor.recoverkv-strand";
+
     /// <summary>The journal's plugin.</summary>
     public const string JournalPlugin = "akka.persistence.journal.sql";
 
@@ -45,13 +48,13 @@ public static class AkkaConfig
           # Actors that messages of clients and peers pass through.
           actor.deployment {
             /gateway {
-              dispatcher = akka.actor.recoverkv-strand
+              dispatcher = {{StrandDispatcher}}
             }
             /node {
-              dispatcher = akka.actor.recoverkv-strand
+              dispatcher = {{StrandDispatcher}}
             }
             /node/replica {
-              dispatcher = akka.actor.recoverkv-strand
+              dispatcher = {{StrandDispatcher}}
             }
           }
           # As often as the replica's own clock ticks. Each tick wakes threads, which an idle node has little else to do

@@ -9,8 +9,9 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Gateway;
 
 /// <summary>
-/// The one actor of a node that clients talk to. It passes their requests to the replica, which answers them, and
-/// answers itself while the replica is out of service.
+/// The one actor of a node that clients talk to. It passes writes to the sequencer while this node has one, and
+/// everything else to the replica. They respond to the client directly. The gateway itself responds only while the
+/// replica is out of service.
 /// </summary>
 internal sealed class GatewayActor : UntypedActor
 {
@@ -20,6 +21,10 @@ internal sealed class GatewayActor : UntypedActor
     private readonly NodeSettings _settings;
     private readonly TimeSpan _startedAt = Stopwatch.GetElapsedTime(0);
     private IActorRef? _replica;
+    private IActorRef? _sequencer;
+
+    /// <summary>From the replica: where writes go from now on; null if this node no longer has a sequencer.</summary>
+    public sealed record UseSequencer(IActorRef? Sequencer);
 
     /// <summary>Made by <see cref="PropsFor"/>.</summary>
     public GatewayActor(NodeSettings settings) => _settings = settings;
@@ -32,12 +37,20 @@ internal sealed class GatewayActor : UntypedActor
     {
         switch (message)
         {
+            case WriteBatch when _sequencer is not null:
+                _sequencer.Forward(message);
+                break;
+            case UseSequencer next:
+                // Stopped from here, a sequencer that has resigned first redirects every write that was sent to it.
+                _sequencer?.Tell(PoisonPill.Instance);
+                _sequencer = next.Sequencer;
+                break;
             case ReplicaActor.Ready ready:
-                _replica = ready.Replica;
+                (_replica, _sequencer) = (ready.Replica, null);
                 Context.Watch(_replica);
                 break;
             case Terminated terminated when terminated.ActorRef.Equals(_replica):
-                _replica = null;
+                (_replica, _sequencer) = (null, null);
                 break;
             case UnknownMessage unknown:
                 Sender.Tell(new Unsupported(unknown.Manifest));

@@ -21,6 +21,12 @@ public sealed class Share
 
     internal long WriteBytes { get; set; }
 
+    /// <summary>The last write that the sequencer admitted. A later one of the same session is no retry.</summary>
+    internal (long Session, long Number) LastWrite { get; set; }
+
+    /// <summary>How many groups of its writes wait for a lookup in the state machine.</summary>
+    internal int Lookups { get; set; }
+
     internal int Reads { get; set; }
 
     internal long ReadBytes { get; set; }
@@ -41,6 +47,12 @@ public abstract record Effect
 
     /// <summary>Send a message to a node; never to this one.</summary>
     public sealed record Send(NodeId To, PeerMessage Message) : Effect;
+
+    /// <summary>Pass a message to this node's <see cref="Sequencer"/>.</summary>
+    internal sealed record ToSequencer(SequencerInput Message) : Effect;
+
+    /// <summary>An effect of a <see cref="Sequencer"/>: pass a message to this node's replica.</summary>
+    internal sealed record ToReplica(SequencerOutput Message) : Effect;
 
     /// <summary>Answer a write.</summary>
     public sealed record AnswerWrite(ICaller Caller, WriteAnswer Answer) : Effect;

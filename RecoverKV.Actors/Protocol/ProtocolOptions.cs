@@ -130,6 +130,13 @@ public sealed record ProtocolOptions
     /// CPU that makes ticks pile up in front of the heartbeats.</summary>
     internal bool StepsOnTick { get; init; } = true;
 
+    /// <summary>Whether the core runs the <see cref="Sequencer"/> itself. Otherwise the host runs it, and carries
+    /// <see cref="Effect.ToSequencer"/> and <see cref="Effect.ToReplica"/> between the two.</summary>
+    internal bool EmbedsSequencer { get; init; } = true;
+
+    /// <summary>The limits of requests.</summary>
+    internal RequestLimits RequestLimits => new(MaxRequestBytes, MaxKeyBytes, MaxValueBytes, MaxTransactionOperations);
+
     /// <summary>The most conditions, or operations, of a transaction.</summary>
     public int MaxTransactionOperations { get; init; } = 128;
 

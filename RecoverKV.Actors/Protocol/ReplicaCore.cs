@@ -4,431 +4,329 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
-/// One replica, and the sequencer while this node leads: the rules R1-R14 of docs/internals/protocol.md as a
-/// deterministic state machine. Inputs are the methods; each leaves what must be done in <see cref="Effects"/>. The
-/// host carries the effects out in order, clears the list, and reports journalled facts by <see cref="Persisted"/>.
-/// There is no clock, no randomness and no I/O in here: the same inputs give the same effects. Not thread-safe.
+/// One replica, as a deterministic state machine that follows the rules of docs/internals/protocol.md. The methods are
+/// its inputs, and each leaves what must be done in <see cref="Effects"/>. The host carries the effects out in order,
+/// clears the list, and reports journal events that have reached the disk with <see cref="Persisted"/>. There is no
+/// clock, randomness or I/O, so the same inputs give the same effects. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>One file per rule: Promises (R1), Campaigns and Views (R2), Appends (R3), Commits and Applying (R4),
-/// Leases and Reads (R5), Healing and Isolation (R6), Orphans (R7), InSyncSet and Slowness (R8),
-/// Sessions (R9, <see cref="SessionTable"/>), Checkpoints and Transfers (R10), Amnesia, Rescue and Integrity (R11),
-/// Identity (R12), Upkeep and LeaseAges (R13), Watches (R14).
-/// Besides: WellFormed (what a message must keep to), Room, and Troubles (who is told what is wrong). What one rule
-/// alone keeps is a value of its own: <see cref="Leading"/>, <see cref="Follower"/>, <see cref="ReadLease"/>,
-/// <see cref="BlockedReads"/>, <see cref="Healer"/>, <see cref="Transfer"/>.</para>
-/// <para>Every input's <c>now</c> is the local monotonic clock, of any origin.</para>
+/// <para>This class is a facade. The rules are in the parts that <see cref="ReplicaParts"/> lists, and the leader's
+/// half of the protocol is the <see cref="Sequencer"/>. A node and the simulator run the sequencer separately. By
+/// default the core runs it itself, so that it is a complete member of a cluster.</para>
+/// <para>The <c>now</c> of each input is the local monotonic clock, with any origin.</para>
 /// </remarks>
 public sealed partial class ReplicaCore
 {
-    private readonly ProtocolOptions _options;
-    private readonly MemberId _self;
-    private readonly EntryLog _log;
-    private readonly KeyValueState _state;
-    private readonly Queue<(long Fact, Action Then)> _whenDurable = new();
+    private readonly ProtocolContext _context;
+    private readonly StateMachine _machine;
+    private readonly ReplicaParts _parts;
+    private readonly MessageDispatcher _dispatcher;
+    private readonly EmbeddedSequencer? _embedded;
 
-    // The last one in there that acknowledges entries.
-    private (Epoch Epoch, long Fact) _acknowledges;
-    private readonly Queue<PeerMessage> _toSelf = new();
-    private SplitMix64 _random;
-    private TimeSpan _now;
-    private TimeSpan _startedAt;
-
-    // The number of the last fact, and of the last one that is on disk. Invariant: _persisted <= _facts.
-    private long _facts;
-    private long _persisted;
-
-    // R1. Invariant: _promised.Epoch >= _view.Epoch.
-    private Promised _promised = new(Epoch.Zero, NodeId.None);
-
-    // R2. The number of the fact that accepted the view: until it is on disk nothing may be said in its name.
-    private View _view = View.None;
-    private long _viewFact;
-
-    // R4. Invariant: _state.Applied <= _knownCommitted, and _state.Applied <= _log.Durable.Contiguous.
-    private Uid _knownCommitted;
-
-    // Up to here the accepted view has told it. What a candidate told, or a peer's state, may be of later views, of
-    // which the accepted one's history knows nothing.
-    private Uid _toldByView;
-
-    // At most one of the two is set; a follower has neither.
-    private Campaign? _campaign;
-    private Leading? _leading;
-
-    /// <summary>A replica with an empty journal; <see cref="Replay"/> and <see cref="Start"/> follow.</summary>
+    /// <summary>A replica without a checkpoint. <see cref="Replay"/> and <see cref="Start"/> follow.</summary>
     public ReplicaCore(ProtocolOptions options) : this(options, LogBase.None, NewState(options))
     {
     }
 
-    /// <summary>R10: a replica with a checkpoint; <see cref="Replay"/> of the facts from its base on, and
-    /// <see cref="Start"/> follow.</summary>
-    /// <param name="options">What it is to be.</param>
-    /// <param name="from">What the log was when the state was captured.</param>
-    /// <param name="state">That state.</param>
+    /// <summary>R10: a replica with a checkpoint. <see cref="Replay"/> of the events from its base on, and
+    /// <see cref="Start"/>, follow.</summary>
+    /// <param name="options">The options.</param>
+    /// <param name="from">The log as of the checkpoint.</param>
+    /// <param name="state">The state in the checkpoint.</param>
     public ReplicaCore(ProtocolOptions options, LogBase from, KeyValueState state)
     {
-        _options = options;
-        _log = new EntryLog(from, options.PieceBytes) { IsReplaying = true };
-        (_base, _saved, _state) = (from, from, state);
-        (_promised, _view, _rightTo) = (from.Promised, from.View, from.RightTo);
-        (_knownCommitted, _toldByView) = (Uid.Max(from.Committed, from.Applied), from.ToldByView);
-        _applyTo = state.Applied;
-        _facts = _persisted = from.ReplayFrom - 1;
-        _self = options.Self;
-        _settings = Fingerprint(options.Agreed);
-        (_healer, _blockedReads) = (new Healer(options), new BlockedReads(options));
-        _random = new SplitMix64(options.Seed);
-        _leaseTimes = new LeaseTimes(state.Leases);
-        _clockWriter = new LeaseClockWriter(state.Leases, _leaseTimes);
-        state.Leases.Granted = lease =>
-        {
-            // After a large deletion, a grant may be applied between two views of the same sequencer.
-            if (LeadsOn) _leaseTimes.Granted(_now, lease);
-        };
-        _watches = new WatchTable(
-            state, (caller, answer) => Effects.Add(new Effect.AnswerWatch(caller, answer)), options.AnswerBytes);
+        var context = _context = new ProtocolContext(options);
+        State = state;
+        _machine = new StateMachine(
+            state, options.AnswerBytes, (options.HistoryTime, options.HistoryBytes),
+            (caller, answer) => context.Emit(new Effect.AnswerWatch(caller, answer)),
+            () => _parts!.Leadership.HasSequencer ? context.Now : null);
+        _embedded = options.EmbedsSequencer ? new EmbeddedSequencer(context) : null;
+        _parts = new ReplicaParts(
+            context, from, _machine,
+            _embedded is not null ? _embedded.Receive : message => context.Emit(new Effect.ToSequencer(message)));
+        _dispatcher = new MessageDispatcher(context, _parts);
     }
+
+    /// <summary>The bugs that a spec has injected.</summary>
+    internal InjectedBugs InjectedBugs
+    {
+        get => _context.Bugs;
+        init => _context.Bugs = State.InjectedBugs = value;
+    }
+
+    /// <summary>R10: checkpoints, which the host schedules and writes.</summary>
+    internal Checkpoints Checkpoints => _parts.Checkpoints;
+
+    /// <summary>R10: the peers and backups that copy the checkpoint.</summary>
+    internal RepairSource RepairSource => _parts.Source;
 
     /// <summary>An empty state with the limits of these options.</summary>
-    internal static KeyValueState NewState(ProtocolOptions options) => new(
-        options.Sessions, new RequestLimits(
-            options.MaxRequestBytes, options.MaxKeyBytes, options.MaxValueBytes, options.MaxTransactionOperations));
+    internal static KeyValueState NewState(ProtocolOptions options) => new(options.Sessions, options.RequestLimits);
 
-    /// <summary>What it was made with.</summary>
-    public ProtocolOptions Options => _options;
-
-    /// <summary>What the host must carry out, in order, and then clear.</summary>
-    public List<Effect> Effects { get; } = [];
-
-    /// <summary>The accepted view; <see cref="View.None"/> before the first.</summary>
-    public View View => _view;
-
-    /// <summary>Whether the accepted view is on disk.</summary>
-    public bool IsViewDurable => _persisted >= _viewFact;
-
-    /// <summary>Whether this node leads now.</summary>
-    public bool IsSequencer => _leading is not null;
-
-    /// <summary>When a majority last answered this node as the sequencer; null if it does not lead.</summary>
-    internal TimeSpan? MajorityHeardAt => _leading?.QuorumAt;
-
-    /// <summary>Every uid up to this one is in the log, on disk.</summary>
-    public Uid Contiguous => _log.Durable.Contiguous;
-
-    /// <summary>Every write up to this one is known to be committed. Those that are on its disk without a gap are
-    /// <see cref="Applied"/>.</summary>
-    public Uid Committed => _knownCommitted;
-
-    /// <summary>How many uids up to the known committed one are missing.</summary>
-    public long Gap => _log.Held.CountMissing(new UidRange(_state.Applied.Next, _knownCommitted));
-
-    /// <summary>The entry at the uid if it is held and in memory.</summary>
-    internal LogEntry? EntryAt(Uid uid) => _log.Find(uid);
-
-    /// <summary>The state: what is applied.</summary>
-    internal KeyValueState State => _state;
-
-    /// <summary>How many keys the state has.</summary>
-    public long KeyCount => _state.Count;
-
-    /// <summary>The uid of the last write in the state.</summary>
-    public Uid Applied => _state.Applied;
-
-    /// <summary>A digest of the state: <see cref="KeyValueState.Digest"/>.</summary>
-    public ulong Digest => _state.Digest;
-
-    /// <summary>The highest epoch promised.</summary>
-    public Epoch PromisedEpoch => _promised.Epoch;
-
-    /// <summary>The number of the last fact emitted or replayed.</summary>
-    public long FactCount => _facts;
-
-    /// <summary>Who leads now, as far as this replica has heard within a lease time; null if nobody.</summary>
-    public NodeId? KnownSequencer(TimeSpan now)
-    {
-        if (LeadsOn) return _self.Node;
-        var heard = _view.Epoch > Epoch.Zero && _view.Epoch == _promised.Epoch && _view.Sequencer != _self.Node
-            && now - _lastHeartbeat < Lease;
-        return heard ? _view.Sequencer : null;
-    }
-
-    /// <summary>What this replica may do now.</summary>
-    public NodeMode Mode(TimeSpan now)
-    {
-        if (!_view.IsInSync(_self) || _barred is not null || _lost is not null) return NodeMode.Zombie;
-        return HasLease(now) ? NodeMode.Alive : NodeMode.Ready;
-    }
-
-    /// <summary>Before <see cref="Start"/>: each fact of the journal, in order.</summary>
-    /// <exception cref="InvariantViolationException">The facts contradict each other: the journal is
+    /// <summary>Before <see cref="Start"/>: each event of the journal, in order.</summary>
+    /// <exception cref="InvariantViolationException">The events contradict each other, so the journal is
     /// damaged.</exception>
     public void Replay(Fact fact)
     {
-        _facts++;
-        _persisted = _facts;
-        // Of what the checkpoint has seen only the log is built anew: promise and view are later ones, and what it
-        // applied stays.
-        var isKnown = _facts <= _base.Fact;
-        switch (fact)
-        {
-            case Promised promised:
-                if (!isKnown) _promised = promised;
-                break;
-            case ViewAccepted accepted:
-                if (isKnown) DropKnown(accepted.Dropped);
-                else Evolve(accepted);
-                break;
-            case OrphansDropped orphans:
-                if (isKnown) DropKnown(orphans.Dropped);
-                else Drop(orphans.Dropped);
-                break;
-            case EntriesAppended appended:
-                ReplayEntries(appended);
-                break;
-            default:
-                throw new InvariantViolationException(
-                    $"journal event {_facts} has the unknown type {fact.GetType().Name}");
-        }
-
-        // The checkpoint knows what was committed when it was made; before all facts that it has seen, the log still
-        // has entries which one of them dropped.
-        if (_facts >= _base.Fact || Mutated(Mutations.CheckpointCommitsEarly)) ApplyCommitted();
+        _parts.Log.Replay(fact);
+        // Until all events that the checkpoint covers are replayed, the log may hold entries that a later one drops.
+        if (FactCount >= _parts.Log.Base.Fact || _context.HasBug(InjectedBugs.CheckpointCommitsEarly))
+            _parts.Applier.ApplyCommitted();
     }
 
-    private void ReplayEntries(EntriesAppended fact)
+    /// <summary>Before <see cref="Start"/>: an earlier process left an incomplete copy of a peer's
+    /// checkpoint.</summary>
+    internal void ResumeTransfer(TakenState taken) => _parts.Transfer.Resume(taken);
+
+    /// <summary>R11: after <see cref="Replay"/>, in place of <see cref="Start"/>. Applies all contiguous entries that
+    /// are part of a view's log, as an election does with its donor's, because they may have been
+    /// acknowledged.</summary>
+    /// <param name="newest">The newest view that any replica has accepted.</param>
+    /// <returns>False, with nothing changed, if this replica has a different history.</returns>
+    internal bool Rescue(View newest)
     {
-        var batch = fact.Batch;
-        if (batch.Last > _base.Settled)
-        {
-            batch = EntryLog.Slice(batch, Uid.Max(batch.First, _base.Settled.Next), batch.Last);
-            if (_log.Lacking(batch).Sum(b => b.Requests.Count) != batch.Requests.Count)
-                throw new InvariantViolationException(
-                    $"journal event {_facts} repeats uids in {batch.First}..{batch.Last}");
-            _log.Append(batch, _facts);
-            _log.Persisted(_facts);
-            for (var uid = batch.First; uid <= batch.Last && uid <= _base.Applied; uid = uid.Next) _log.Applied(uid);
-        }
-
-        KnowCommitted(fact.Committed);
+        var log = _parts.Log;
+        if (log.Contradicts(newest)) return false;
+        // The missing events may have dropped entries, so only the checkpoint itself can be trusted.
+        if (FactCount < log.Base.Fact) return true;
+        if (newest.Epoch > View.Epoch) log.Accept(newest);
+        log.LearnCommitted(log.Contiguous);
+        _parts.Applier.ApplyCommitted();
+        return true;
     }
 
-    // Copies of committed entries from before they were appended again: the state has what counts.
-    private void DropKnown(UidRange[] orphans)
-    {
-        foreach (var range in orphans)
-        {
-            if (range.Last > _base.Settled) _log.Drop(range with { First = Uid.Max(range.First, _base.Settled.Next) });
-        }
-    }
-
-    /// <summary>The journal is replayed; from now on inputs come.</summary>
+    /// <summary>The journal is replayed, and the replica begins to take part.</summary>
     /// <param name="now">The local clock.</param>
-    /// <param name="lost">R11: what the journal has lost, as the host can tell by itself; null if nothing.</param>
-    /// <param name="silentSince">R1: since when no earlier run of this replica has said anything, by the same clock;
-    /// null if only since now, as far as the host knows.</param>
+    /// <param name="lost">R11: what the host knows the journal to have lost; null if nothing.</param>
+    /// <param name="silentSince">R1: since when no earlier process of this replica has sent anything, by the same
+    /// clock; null if that is only known from now on.</param>
     public void Start(TimeSpan now, string? lost = null, TimeSpan? silentSince = null)
     {
-        _log.IsReplaying = false;
-        _now = _startedAt = _reachedAt = _tickedAt = now;
-        _lastHeartbeat = Mutated(Mutations.SilentBeforeStart) ? now - Lease : silentSince ?? now;
-        if (_facts < _base.Fact)
-            lost ??= $"the journal ends at event {_facts}, but the checkpoint covers events up to {_base.Fact}";
-        _lost = Mutated(Mutations.LossIgnored) ? null : lost;
-        ExpectDurable();
-        CheckOwnFolder();
-        ResetElectionTimer();
-        // The others have been waiting meanwhile.
-        var silent = now - _lastHeartbeat;
-        if (_view.Epoch > Epoch.Zero) _electionAt -= silent < Lease ? silent : Lease;
-        // What a start before this one may not have come to.
-        if (_lost is null) Compact();
-        Notice(
-            $"{_self} started at uid {Contiguous}, committed uid {Committed}, promised epoch {_promised.Epoch}, "
-            + $"{_view}");
-        Settle();
+        _context.Now = now;
+        _parts.Log.Entries.IsReplaying = false;
+        _parts.Log.ExpectDurable();
+        _parts.Ticks.Start();
+        _parts.Isolation.Reached();
+        _parts.Diagnostics.Start();
+        _parts.Transfer.Start();
+        _parts.ElectionTimer.Start(silentSince ?? now);
+        _parts.Recovery.Start(lost, FactCount);
+        _parts.Identity.CheckOwnData();
+        // The previous process may have ended between its last checkpoint and the truncation.
+        if (_parts.Service.DataLoss is null) Checkpoints.TruncateJournal();
+        _context.Notice(
+            $"{_context.Self} started at uid {Contiguous}, committed uid {Committed}, promised epoch {PromisedEpoch}, "
+            + $"{View}");
     }
 
-    /// <summary>Time has passed. To be called every 10 to 20 ms; it times heartbeats, elections and resends.</summary>
+    /// <summary>Time has passed. To be called every 10 to 20 ms.</summary>
     public void Tick(TimeSpan now)
     {
-        if (_stopped || _barred is not null) return;
-        _now = now;
-        if (_lost is not null)
+        if (_parts.Service.Mismatch is not null || !Begin(now)) return;
+        if (_parts.Service.DataLoss is not null)
         {
-            LeaveTick();
+            _parts.Departure.Tick();
             return;
         }
 
-        MeasureSlowness();
-        if (_options.StepsOnTick) ApplyStep();
-        _recentWrites.Note(now, _state.AppliedBytes - _state.Bytes);
-        if (_leading is not null) LeadingTick(_leading);
-        LeaseAgesTick();
-        CanvassTick();
-        if (_campaign is not null) CampaignTick(_campaign);
-        ElectionTick();
-        LeaveTick();
-        RefuseReadsWithoutLease();
-        WatchTick();
-        _state.Sweep();
-        TransferTick();
-        Heal();
+        _parts.Ticks.Tick();
+        if (Options.StepsOnTick) _parts.Applier.Step();
+        _parts.Quota.Tick();
+        _parts.Leadership.ReportStatus();
+        _embedded?.Tick();
+        Settle();
+        _parts.Upkeep.Tick();
+        _parts.Election.Tick();
+        _parts.Departure.Tick();
+        _parts.Reads.RefuseWaitingWithoutLease();
+        _parts.Watches.Tick();
+        _parts.Transfer.Tick();
+        _parts.Gaps.Continue();
         Settle();
     }
 
-    /// <summary>All facts up to this number are on disk.</summary>
+    /// <summary>All journal events up to this number are on disk.</summary>
     public void Persisted(TimeSpan now, long number)
     {
-        if (_stopped) return;
-        _now = now;
-        if (number <= _persisted) return;
-        _persisted = number;
-        var before = _log.Durable.Contiguous;
-        _log.Persisted(number);
-        ExpectDurable();
-        // What waited for the disk is not said in the name of a doubtful one.
-        if (_lost is not null) _whenDurable.Clear();
-        while (_whenDurable.TryPeek(out var next) && next.Fact <= number)
+        if (!Begin(now) || number <= _parts.Journal.Durable) return;
+        var before = Contiguous;
+        _parts.Journal.Persisted(number);
+        _parts.Log.Entries.Persisted(number);
+        _parts.Log.ExpectDurable();
+        // R11: nothing is promised or acknowledged for a disk that is not trusted.
+        if (_parts.Service.DataLoss is not null) _parts.Journal.CancelWaiting();
+        _parts.Journal.RunWaiting();
+        if (Contiguous > before)
         {
-            _whenDurable.Dequeue();
-            next.Then();
-        }
-
-        if (_log.Durable.Contiguous > before)
-        {
-            SynchronizationProgressed();
-            if (_leading is not null) SelfAppended(_leading);
-            ApplyCommitted();
-            Heal();
+            _parts.Synchronization.ReportProgress();
+            _parts.Acknowledger.AcknowledgeLocally();
+            _parts.Applier.ApplyCommitted();
+            _parts.Gaps.Continue();
         }
 
         Settle();
     }
 
-    // Who was seen to send what no replica sends; the operator is told once of each.
-    private readonly HashSet<NodeId> _malformed = [];
-
-    /// <summary>A message of another replica, or of who takes this node for one of its peers (R12). One that is
-    /// malformed is refused.</summary>
+    /// <summary>A message from another node. One that is not meant for this replica (R12), or is malformed, is
+    /// rejected.</summary>
     public void Receive(TimeSpan now, Header header, PeerMessage message)
     {
-        if (_stopped) return;
-        _now = now;
-        if (Accepts(header, message) && IsWellFormed(header.From, message))
-        {
-            if (!LacksEntries) _reachedAt = now;
-            if (_lost is not null) ReceiveWithoutTail(header.From, message);
-            else Dispatch(header.From, message);
-        }
-
+        if (!Begin(now)) return;
+        _dispatcher.Receive(header, message);
         Settle();
     }
 
-    private bool IsWellFormed(MemberId from, PeerMessage message)
+    /// <summary>A message from this node's sequencer, for a host that runs it separately.</summary>
+    internal void Receive(TimeSpan now, SequencerOutput message)
     {
-        var held = Uid.Max(Uid.Max(_log.Held.Highest, _knownCommitted), _view.FirstUid);
-        if (new WellFormed(_promised.Epoch, held).Check(message)) return true;
-        if (_malformed.Add(from.Node)) Notice($"{_self} rejected a malformed {message.GetType().Name} from {from}");
-        return false;
+        if (!Begin(now)) return;
+        _dispatcher.Receive(message);
+        Settle();
     }
 
-    // The one gate for stale epochs, before any dispatch on type or role (R1): what bears a lower epoch than the
-    // promised one is refused. Not so canvasses and refusals, which change no log, and what fills gaps, of which each
-    // entry, or the uid of the state, is looked at.
-    private void Dispatch(MemberId from, PeerMessage message)
+    /// <summary>The sequencer of the current tenure has crashed. The replica steps down, and an election
+    /// follows.</summary>
+    internal void SequencerFailed(TimeSpan now)
     {
-        switch (message)
-        {
-            case Canvass m: OnCanvass(from, m); return;
-            case CanvassReply m: OnCanvassReply(from, m); return;
-            case Refuse m: OnRefuse(from, m); return;
-            case Fetch m: OnFetch(from, m); return;
-            case Entries m: OnEntries(from, m); return;
-            case Compacted m: OnCompacted(from, m); return;
-            case FetchState m: OnFetchState(from, m); return;
-            case StatePage m: OnStatePage(from, m); return;
-        }
-
-        if (message.Epoch < _promised.Epoch && !Mutated(Mutations.NoEpochGate))
-        {
-            if (message is RequestPromise or Synchronize or InstallView or Append or Heartbeat)
-                Send(from.Node, new Refuse(message.Epoch, _promised.Epoch));
-            return;
-        }
-
-        switch (message)
-        {
-            case RequestPromise m: OnRequestPromise(from, m); break;
-            case Promise m: OnPromise(from, m); break;
-            case Synchronize m: OnSynchronize(from, m); break;
-            case Synchronized m: OnSynchronized(from, m); break;
-            case InstallView m: OnInstallView(from, m); break;
-            case AcceptedView m: OnAcceptedView(from, m); break;
-            case TailLost m: OnTailLost(m); break;
-            case Handover m: OnHandover(from, m); break;
-            case Leaving m: OnLeaving(from, m); break;
-            case ViewWanted m: OnViewWanted(from, m); break;
-            case Appended m: OnAppended(from, m); break;
-            case HeartbeatAck m: OnHeartbeatAck(from, m); break;
-            case Append m when InView(from, m): OnAppend(m); break;
-            case Commit m when InView(from, m): LearnCommitted(m.Committed); break;
-            case Heartbeat m when InView(from, m): OnHeartbeat(m); break;
-        }
+        if (Begin(now)) _parts.Election.SequencerEnded();
     }
 
-    // Whether the message comes from the sequencer of the accepted view, no higher epoch being promised. The sequencer
-    // of a view that was missed is asked for it.
-    private bool InView(MemberId from, PeerMessage message)
+    /// <summary>R3, R9: writes of a client, in the order of its calls. Each one is answered unless this replica
+    /// stops.</summary>
+    public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests)
     {
-        if (message.Epoch == _view.Epoch && from.Node == _view.Sequencer) return _leading is null;
-        if (message.Epoch == _view.Epoch && _view.Epoch > Epoch.Zero)
-        {
-            NoteOtherHistory(from, message.Epoch);
-            if (message is Heartbeat) Send(from.Node, new Refuse(message.Epoch, message.Epoch));
-        }
-
-        if (message.Epoch > _view.Epoch) Send(from.Node, new ViewWanted(message.Epoch));
-        return Mutated(Mutations.NoEpochGate) && message.Epoch <= _view.Epoch && _leading is null;
+        if (!Begin(now)) return;
+        if (_embedded?.TrySubmit(caller, requests) != true) _context.RedirectWrites(caller, requests);
+        Settle();
     }
 
-    // Messages to this replica itself take the same way as those of others, at the end of the input.
+    /// <summary>R5: reads that arrived together, each handled as if it had arrived alone.</summary>
+    public void Read(TimeSpan now, ICaller caller, ReadConsistency consistency, IReadOnlyList<Read> reads)
+    {
+        if (Begin(now)) _parts.Reads.Read(caller, consistency, reads.Items());
+    }
+
+    /// <summary>R5: a read. It is answered now, or when the writes that it must see are applied, or refused as soon as
+    /// this replica may not answer it.</summary>
+    public void Read(TimeSpan now, ICaller caller, ReadConsistency consistency, Read read)
+    {
+        if (Begin(now)) _parts.Reads.Read(caller, consistency, [read]);
+    }
+
+    /// <summary>R5: a page of a scan, as consistent as a read of all its keys.</summary>
+    public void Scan(TimeSpan now, ICaller caller, ScanRequest request)
+    {
+        if (Begin(now)) _parts.Reads.Scan(caller, request);
+    }
+
+    /// <summary>R13: a keep-alive, or another request about client leases.</summary>
+    public void Ask(TimeSpan now, ICaller caller, LeaseRequest request)
+    {
+        if (Begin(now)) _parts.ClientLeases.Ask(caller, request);
+    }
+
+    /// <summary>R14: begins a watch.</summary>
+    public void Watch(TimeSpan now, ICaller caller, WatchRequest request)
+    {
+        if (Begin(now)) _parts.Watches.Begin(caller, request);
+    }
+
+    /// <summary>R14: ends a watch.</summary>
+    public void CancelWatch(ICaller caller, long id) => _parts.Watches.Cancel(caller, id);
+
+    /// <summary>R14: a client is gone, and so are its watches.</summary>
+    public void EndWatches(ICaller caller) => _parts.Watches.End(caller);
+
+    /// <summary>R8: leaves gracefully. A sequencer hands over; another member gives up its read lease and waits for a
+    /// view without it. <see cref="Effect.Left"/> follows in any case, within a few lease times.</summary>
+    public void Leave(TimeSpan now)
+    {
+        if (!Begin(now)) return;
+        _parts.Departure.Begin();
+        Settle();
+    }
+
+    /// <summary>R4: the host's reply to <see cref="Effect.ApplyMore"/>.</summary>
+    internal void ApplyMore(TimeSpan now)
+    {
+        if (!Begin(now)) return;
+        _parts.Applier.ApplyMore();
+        Settle();
+    }
+
+    /// <summary>R6: the host has read journal events for a peer, which now gets its entries.</summary>
+    /// <param name="asked">What was to be read.</param>
+    /// <param name="facts">Those events that the journal still has, in order.</param>
+    public void JournalRead(Effect.ServeFromJournal asked, IReadOnlyList<Fact> facts) =>
+        _parts.Source.JournalRead(asked, facts);
+
+    /// <summary>R10: the host has written a part of a peer's checkpoint, or has failed to write or verify it.</summary>
+    internal void StateTaken(TimeSpan now, bool isWritten)
+    {
+        if (!Begin(now)) return;
+        _parts.Transfer.PartWritten(isWritten);
+        Settle();
+    }
+
+    /// <summary>Whether this replica's disk has space for more data.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="full">Why it has none, in a few words; null if it has.</param>
+    /// <param name="most">How large its checkpoint may become until the next call.</param>
+    public void DiskRoom(TimeSpan now, string? full, long most = long.MaxValue)
+    {
+        if (!Begin(now)) return;
+        _parts.Quota.DiskMeasured(full, most);
+        _parts.Leadership.ReportStatus();
+        Settle();
+    }
+
+    /// <summary>The journal waits for a disk that accepts no writes, or no longer does. No event is lost, but meanwhile
+    /// this replica votes for nobody and its node accepts no new writes.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="what">What is wrong, in a few words; null if the problem has ended.</param>
+    public void DiskTrouble(TimeSpan now, string? what)
+    {
+        if (!Begin(now)) return;
+        _parts.Service.DiskTrouble = what;
+        _parts.Leadership.ReportStatus();
+        Settle();
+    }
+
+    /// <summary>R11: the host has found that the disk lacks something that this replica wrote.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="reason">What it lacks, in a few words.</param>
+    public void DiskLost(TimeSpan now, string reason)
+    {
+        if (!Begin(now)) return;
+        _parts.Recovery.Withdraw(reason, isWarning: true);
+        Settle();
+    }
+
+    /// <summary>For tests: the replica fills its gaps only from these peers (R6), and tries again at once. Appends,
+    /// heartbeats and elections are not restricted.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="peers">Null for all.</param>
+    public void HealFrom(TimeSpan now, IReadOnlyCollection<NodeId>? peers)
+    {
+        if (_parts.Service.DataLoss is null && Begin(now)) _parts.Gaps.Restrict(peers);
+    }
+
+    // Begins an input; false if the replica has halted.
+    private bool Begin(TimeSpan now)
+    {
+        _context.Now = now;
+        return !_parts.Service.IsHalted;
+    }
+
+    // Ends an input: delivers the messages that this replica has sent to itself, and those of an embedded sequencer.
     private void Settle()
     {
-        while (_toSelf.TryDequeue(out var message))
+        while (true)
         {
-            _senderCluster = Cluster;
-            Dispatch(_self, message);
+            if (_embedded?.Next() is { } output) _dispatcher.Receive(output);
+            else if (_context.TakeOwnMessage() is { } message) _dispatcher.ReceiveOwn(message);
+            else return;
         }
     }
-
-    private void Send(NodeId to, PeerMessage message)
-    {
-        if (to == _self.Node) _toSelf.Enqueue(message);
-        else Effects.Add(new Effect.Send(to, message));
-    }
-
-    private void SendToOthers(PeerMessage message)
-    {
-        foreach (var node in _options.Nodes)
-            if (node != _self.Node) Send(node, message);
-    }
-
-    private long Journal(Fact fact)
-    {
-        Effects.Add(new Effect.Journal(++_facts, fact));
-        return _facts;
-    }
-
-    // Runs the action once all facts so far are on disk. It must check again whatever may have changed meanwhile.
-    private void WhenDurable(Action then)
-    {
-        if (_persisted == _facts || Mutated(Mutations.AcknowledgeBeforeDurable)) then();
-        else _whenDurable.Enqueue((_facts, then));
-    }
-
-    private void Notice(string text) => Effects.Add(new Effect.Notice(text));
-
-    private TimeSpan Jitter(TimeSpan upTo) =>
-        TimeSpan.FromTicks((long)(_random.NextUnit() * upTo.Ticks));
 }

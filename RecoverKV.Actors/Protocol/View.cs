@@ -66,9 +66,24 @@ public sealed record View
     /// <summary>Whether this replica, with this disk, must acknowledge writes.</summary>
     public bool IsInSync(MemberId member) => HasMember(member) && Array.IndexOf(InSync, member.Node) >= 0;
 
-    /// <summary>Whether two views of one epoch are of different histories.</summary>
+    /// <summary>Whether two views of one epoch belong to different histories.</summary>
     internal bool DiffersFrom(View other) => Sequencer != other.Sequencer || FirstUid != other.FirstUid
         || !InSync.SequenceEqual(other.InSync) || !Members.SequenceEqual(other.Members);
+
+    /// <summary>R11: whether another view cannot belong to the same history. An epoch has one view, and every later
+    /// view contains what was committed. This fails only if a majority of the disks went back to older
+    /// copies.</summary>
+    /// <param name="other">The other view.</param>
+    /// <param name="committed">The uid that is known to be committed in this view.</param>
+    internal bool IsContradictedBy(View other, Uid committed) => other.Epoch == Epoch
+        ? DiffersFrom(other)
+        : other.Epoch > Epoch
+            && (other.FirstUid <= committed || DisagreesWith(other, committed) || other.DisagreesWith(this, committed));
+
+    // A view says nothing about the uids before its epoch history begins.
+    private bool DisagreesWith(View other, Uid committed) => History.Any(tenure =>
+        tenure.FirstUid <= committed && other.History.Length > 0 && tenure.FirstUid >= other.History[0].FirstUid
+        && other.EpochAt(tenure.FirstUid) != tenure.Epoch);
 
     /// <summary>The epoch that the entry at <paramref name="uid"/> has in this view's log.</summary>
     public Epoch EpochAt(Uid uid)

@@ -55,7 +55,7 @@ internal sealed class Callers(int maxMessageBytes)
     private void Forget(Func<Caller, bool> isOld)
     {
         foreach (var (client, caller) in _callers)
-            if (caller.Share is { Watches: 0, Reads: 0 } && isOld(caller)) _callers.Remove(client);
+            if (caller.Share is { Watches: 0, Reads: 0, Lookups: 0 } && isOld(caller)) _callers.Remove(client);
     }
 
     /// <summary>A client is gone.</summary>

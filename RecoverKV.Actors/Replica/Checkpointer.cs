@@ -83,7 +83,7 @@ internal sealed class Checkpointer(
     public void Tick(TimeSpan now)
     {
         _policy.Measure(now, core.Applied);
-        if (_asking.Count > 0 && (_current is null || _isBlocked) && core.GivesState(now))
+        if (_asking.Count > 0 && (_current is null || _isBlocked) && core.RepairSource.IsCheckpointInUse(now))
         {
             // A new checkpoint would abort the transfer.
             Answer(
@@ -106,7 +106,8 @@ internal sealed class Checkpointer(
         else if (!core.TakesState && !core.IsPaused && now >= _claimedUntil
             && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsDue(now) || IsShrinkDue(now))))
         {
-            Begin(shrinks: !core.GivesState(now) && _shrink.Begin(now, _fileBytes, core.State));
+            Begin(shrinks: !core.RepairSource.IsCheckpointInUse(now)
+        && _shrink.Begin(now, _fileBytes, core.State));
         }
         else if (_hasKeptWal && !_policy.HasWriteLoad)
         {
@@ -118,7 +119,7 @@ internal sealed class Checkpointer(
     // The checkpoint cannot finish before the journal is writable again. Clients get an error instead of waiting.
     private void ReportJournalFailure()
     {
-        if (core.JournalTrouble is not { } trouble || !_isBlocked || core.MayFinish(_current!)) return;
+        if (core.JournalTrouble is not { } trouble || !_isBlocked || core.Checkpoints.MayFinish(_current!)) return;
         var why = $"the disk is not accepting writes: {trouble}";
         Answer(_waiting, false, why);
         Answer(_asking, false, why);
@@ -127,11 +128,11 @@ internal sealed class Checkpointer(
     // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
     private bool IsDue(TimeSpan now) => _policy.IsDue(
         Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
-        core.GivesState(now) ? _fileBytes : null, core.IsDiskFull);
+        core.RepairSource.IsCheckpointInUse(now) ? _fileBytes : null, core.IsDiskFull);
 
     // Under write load, the next regular checkpoint shrinks the file.
     private bool IsShrinkDue(TimeSpan now) =>
-        !_policy.HasWriteLoad && !core.GivesState(now) && _shrink.IsDue(now, _fileBytes, core.State);
+        !_policy.HasWriteLoad && !core.RepairSource.IsCheckpointInUse(now) && _shrink.IsDue(now, _fileBytes, core.State);
 
     // The writes and bytes applied since the last checkpoint began.
     private long Writes => core.Applied - _lastUid;
@@ -193,7 +194,7 @@ internal sealed class Checkpointer(
         if (_inFlight > 0) return;
         // The file was found damaged in the meantime, so the checkpoint must start again in a new file.
         if (_isDamaged && !core.IsPaused) Begin();
-        else if (_isDamaged || !core.MayFinish(current) || WouldAbortTransfer(now)) _isBlocked = true;
+        else if (_isDamaged || !core.Checkpoints.MayFinish(current) || WouldAbortTransfer(now)) _isBlocked = true;
         else
         {
             _hasKeptWal = _stopAction is null && IsOverdue && _policy.HasWriteLoad;
@@ -205,7 +206,8 @@ internal sealed class Checkpointer(
 
     // A peer is reading the existing checkpoint and would have to start over if it changed. The new one therefore
     // waits, unless it is urgent or the existing one is damaged.
-    private bool WouldAbortTransfer(TimeSpan now) => core.GivesState(now) && !IsDue(now) && !core.IsDiskFull && !_isAnew
+    private bool WouldAbortTransfer(TimeSpan now) =>
+        core.RepairSource.IsCheckpointInUse(now) && !IsDue(now) && !core.IsDiskFull && !_isAnew
         && _stopAction is null && _waiting.Count == 0;
 
     private bool IsOverdue => _policy.OverdueShare(Writes, Bytes) >= CatchUpShare;
@@ -225,7 +227,7 @@ internal sealed class Checkpointer(
         log.Info(
             "Checkpoint of {0} keys at uid {1}, {2} MiB", done.Head.Totals.Keys, done.Head.Base.Applied,
             done.Bytes >> 20);
-        core.CheckpointSaved(_current!);
+        core.Checkpoints.Saved(_current!);
         _shrink.Done(done.Bytes);
         (_current, _isAnew) = (null, false);
         if (!_isDamaged) Trouble = null;
@@ -245,7 +247,7 @@ internal sealed class Checkpointer(
     {
         var wasFull = _current?.State.IsAll ?? true;
         _shrink.Failed();
-        core.ForgetCheckpoint();
+        core.Checkpoints.Abandon();
         _current = null;
         // Try a full checkpoint. It does not depend on the existing file, which may be damaged or gone, and after large
         // deletions it may need less space.
@@ -278,8 +280,8 @@ internal sealed class Checkpointer(
 
     private void Begin(bool shrinks = false)
     {
-        if (_isDamaged || shrinks) core.ForgetCheckpoint();
-        _current = core.BeginCheckpoint();
+        if (_isDamaged || shrinks) core.Checkpoints.Abandon();
+        _current = core.Checkpoints.Begin();
         if (_current is null)
         {
             Answer(_asking, false, "this replica cannot trust the data on its disk; see `recoverkv status`");

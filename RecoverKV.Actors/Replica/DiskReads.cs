@@ -76,9 +76,9 @@ internal sealed class DiskReads(
         if (_forBackups >= MaxForBackups || core.TakesState) return;
         var (id, store, nothing) = (request.Id, folder.Store, new BackupPart(request.Id, -1, default));
         Uid? at = request.At < 0 ? null : new Uid(request.At);
-        if (at is null || at == core.CheckpointUid)
+        if (at is null || at == core.Checkpoints.SavedUid)
         {
-            core.GivesBackup(now, true);
+            core.RepairSource.BackupProgressed(now, true);
             _backups[client] = now;
         }
 
@@ -103,8 +103,8 @@ internal sealed class DiskReads(
     {
         _backups.Remove(client);
         foreach (var (other, at) in _backups)
-            if (now - at > core.BackupPatience) _backups.Remove(other);
-        if (_backups.Count == 0) core.GivesBackup(now, false);
+            if (now - at > core.RepairSource.BackupTimeout) _backups.Remove(other);
+        if (_backups.Count == 0) core.RepairSource.BackupProgressed(now, false);
     }
 
     /// <summary>Something was read, or could not be.</summary>

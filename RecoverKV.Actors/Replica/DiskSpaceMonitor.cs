@@ -37,7 +37,7 @@ internal sealed class DiskSpaceMonitor(
     {
         if (_isLooking) return;
         _isLooking = true;
-        var (bytes, hasCheckpoint) = (core.State.FileBytes, core.CheckpointUid > Uid.Zero);
+        var (bytes, hasCheckpoint) = (core.State.FileBytes, core.Checkpoints.SavedUid > Uid.Zero);
         OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file
                 ? new Seen(null, file)
                 : new Seen(

@@ -11,7 +11,9 @@ namespace RecoverKV.Actors.Replica;
 internal sealed class PeerLinks
 {
     private readonly Dictionary<NodeId, IActorRef> _peers = [];
-    private HashSet<NodeId>? _reachable;
+
+    /// <summary>For tests: the only nodes that can be reached; null means all.</summary>
+    public sealed record Restriction(IReadOnlyCollection<NodeId>? Reachable);
 
     /// <summary>Resolves the peers.</summary>
     public PeerLinks(ExtendedActorSystem system, NodeSettings settings)
@@ -26,11 +28,14 @@ internal sealed class PeerLinks
         }
     }
 
-    /// <summary>Limits the links to these nodes; null restores all.</summary>
-    public void Cut(IEnumerable<NodeId>? reachable) => _reachable = reachable?.ToHashSet();
+    /// <summary>The restriction in effect.</summary>
+    public Restriction Restricted { get; private set; } = new(Reachable: null);
+
+    /// <summary>Replaces the restriction.</summary>
+    public void Restrict(Restriction restriction) => Restricted = restriction;
 
     /// <summary>Whether messages pass between this node and the other one.</summary>
-    public bool IsOpen(NodeId peer) => _peers.ContainsKey(peer) && (_reachable is null || _reachable.Contains(peer));
+    public bool IsOpen(NodeId peer) => _peers.ContainsKey(peer) && Restricted.Reachable?.Contains(peer) != false;
 
     /// <summary>Whether a message that claims to be from a node is let in. One of a node that is not configured is the
     /// core's to refuse (R12).</summary>

@@ -6,6 +6,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
@@ -17,7 +18,7 @@ namespace RecoverKV.Actors.Replica;
 /// The host of a <see cref="ReplicaCore"/>: feeds it inputs, journals its facts through Akka.Persistence, carries out
 /// its effects. Facts are persisted without waiting for them: one request to the journal is under way, what comes
 /// meanwhile makes the next, and reads never wait for the disk. A failed or rejected write stops the actor; its
-/// supervisor starts it anew from what the disk has.
+/// supervisor starts it anew from what the disk has. While the node leads, a <see cref="SequencerActor"/> is its child.
 /// </summary>
 internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 {
@@ -47,6 +48,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private long _journalEnd;
     private readonly Callers _callers;
     private readonly PeerLinks _links;
+    private readonly SequencerLink _sequencer;
     private readonly MemberId _self;
     private readonly List<Fact> _facts = [];
     private TimeSpan _storeRetryAt = TimeSpan.MinValue;
@@ -103,6 +105,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             HistoryBytes = Math.Min(options.HistoryBytes, share),
             LogBytesInMemory = Math.Min(options.LogBytesInMemory, share),
             StepsOnTick = false,
+            EmbedsSequencer = false,
             Cluster = folder.Cluster,
             NewCluster = Guid.NewGuid(),
             IsSuccessor = folder.IsSuccessor,
@@ -114,6 +117,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             "store");
         _callers = new Callers(_core.Options.AnswerBytes);
         _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
+        _sequencer = new SequencerLink(Context, settings, _options, gateway, _links, () => ViewFor(0));
     }
 
     /// <inheritdoc/>
@@ -136,6 +140,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 // An exception means that the state can no longer be trusted: from the disk again, after the pause.
                 .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop))
                 .WithAutoReset(TimeSpan.FromSeconds(30)));
+
+    /// <inheritdoc/>
+    protected override SupervisorStrategy SupervisorStrategy() => SequencerLink.Supervision;
 
     /// <inheritdoc/>
     protected override void OnRecover(object message)
@@ -255,6 +262,17 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case PeerEnvelope envelope:
                 if (_links.LetsIn(envelope.Header.From.Node)) _core.Receive(Now, envelope.Header, envelope.Message);
                 break;
+            case SequencerOutput output:
+                _core.Receive(Now, output);
+                break;
+            case Terminated terminated when terminated.ActorRef.Equals(_sequencer.Current):
+                _log.Warning("The sequencer has failed; this node steps down, and an election follows");
+                _core.SequencerFailed(Now);
+                break;
+            case WriteBatch when _sequencer.Current is { } sequencer:
+                // The gateway had not heard of the sequencer yet.
+                sequencer.Forward(message);
+                break;
             case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest
                 when ClusterIdMismatch.Refusal(message, _folder.Cluster, () => ViewFor(0)) is { } refusal:
                 Sender.Tell(refusal, _gateway);
@@ -372,6 +390,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 case Effect.Send send:
                     Tell(send.To, send.Message);
                     break;
+                case Effect.ToSequencer local:
+                    _sequencer.Tell(local.Message);
+                    break;
                 case Effect.AnswerWrite write:
                     _callers.Answer(write.Caller, write.Answer);
                     break;
@@ -480,7 +501,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             return;
         }
 
-        if (!partition.Cut || !partition.HealingOnly) _links.Cut(reachable);
+        if (!partition.Cut || !partition.HealingOnly)
+        {
+            _links.Restrict(new PeerLinks.Restriction(reachable));
+            _sequencer.LinksChanged();
+        }
+
         if (!partition.Cut || partition.HealingOnly)
         {
             _folder.HealFrom = reachable;

@@ -26,7 +26,7 @@ public sealed partial class KeyValueState
     internal long LastAppliedChange => _paused?.Point ?? _keys.History.Last;
 
     private long AppliedPoint =>
-        _paused is null || Mutated(Mutations.PartialDeleteVisible) ? KeySpace.Newest : _paused.Point;
+        _paused is null || HasBug(InjectedBugs.PartialDeleteVisible) ? KeySpace.Newest : _paused.Point;
 
     /// <summary>Applies the request at the uid after <see cref="Applied"/>: at most once for each request
     /// (R9).</summary>

@@ -23,7 +23,7 @@ public sealed partial class KeyValueState
         var isAll = _keys.Changed.IsAll || Sessions.Changed.IsAll || _leases.IsAll;
         if (isAll) ForgetCapture();
         var leases = _leases.Capture();
-        if (Mutated(Mutations.EndedLeasesKept)) leases = leases.Where(l => l.Record is not null);
+        if (HasBug(InjectedBugs.EndedLeasesKept)) leases = leases.Where(l => l.Record is not null);
         var history = _keys.History.RowsBehind(_captured);
         _captured = _keys.History.Last;
         var capture = new StateCapture(

@@ -24,6 +24,7 @@ public sealed partial class KeyValueState
     private readonly KeySpace _keys;
     private readonly DirtyKeys _expected;
     private readonly RequestLimits _limits;
+    private readonly Func<Key, int> _storedLength;
 
     /// <summary>An empty state.</summary>
     public KeyValueState() : this(SessionLimits.Standard)
@@ -38,6 +39,7 @@ public sealed partial class KeyValueState
     {
         Sessions = new SessionTable(sessions, mostGone);
         _limits = requests ?? RequestLimits.None;
+        _storedLength = key => Find(key)?.Value.Length ?? 0;
         _leases = new LeaseTable(mostGone);
         _keys = new KeySpace(_leases, mostGone);
         _expected = new DirtyKeys(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
@@ -88,37 +90,7 @@ public sealed partial class KeyValueState
 
     /// <summary>By how much <see cref="Bytes"/> grows at most when the request is applied; 0 if it adds
     /// nothing.</summary>
-    public long RoomFor(WriteRequest request)
-    {
-        long room = 0;
-        foreach (var operation in request.Operations)
-        {
-            if (operation.Kind == OperationKind.Put)
-                room += KeyTable.MaxBytes(operation.Key, operation.Value.Length);
-            else if (operation.Kind == OperationKind.Increment)
-                room += KeyTable.MaxBytes(operation.Key, Counter.MaxBytes);
-        }
-
-        return room + request.Command switch
-        {
-            GrantLease => LeaseTable.BytesOfLease,
-            Transaction transaction => RoomFor(transaction),
-            _ => 0,
-        };
-    }
-
-    private long RoomFor(Transaction transaction) =>
-        Math.Max(transaction.Then.Sum(RoomFor), transaction.Else.Sum(RoomFor));
-
-    private long RoomFor(TransactionOperation operation) => operation switch
-    {
-        // A value that is kept comes to stand in history, too, and costs who asks nothing.
-        TransactionOperation.Put put =>
-            KeyTable.MaxBytes(put.Key, put.KeepValue ? Find(put.Key)?.Value.Length ?? 0 : put.Value.Length)
-            + (put.TimeToLive > 0 ? LeaseTable.BytesOfLease : 0),
-        TransactionOperation.Nested nested => RoomFor(nested.Transaction),
-        _ => 0,
-    };
+    public long RoomFor(WriteRequest request) => WriteSpace.Of(request, _storedLength);
 
     /// <summary>The version of a key, null if it is absent.</summary>
     public Version? Find(Key key) =>
@@ -166,7 +138,7 @@ public sealed partial class KeyValueState
         if (before < Compacted) return answer;
         var run = new TransactionRun(
             _keys, _leases, new Uid(answer.Uid), before + 1,
-            Mutated(Mutations.RetryReadsAnew) ? _keys.History.Last : _keys.History.LastOf(before), true, maxBytes);
+            HasBug(InjectedBugs.RetryReadsAnew) ? _keys.History.Last : _keys.History.LastOf(before), true, maxBytes);
         foreach (var _ in run.Steps(transaction, Compacted))
         {
             // A retry only reads, and the number of keys that it may look at is limited.

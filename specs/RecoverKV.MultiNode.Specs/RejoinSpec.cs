@@ -5,7 +5,7 @@ namespace RecoverKV.MultiNode.Specs;
 /// <summary>R6: a node that was away asks its peers for exactly what it missed.</summary>
 public sealed class RejoinSpec : MultiNodeSpec
 {
-    // Slow machines must not ask twice. But the chunk that an election overtakes comes again (HealingSpec), and a node
+    // Slow machines must not ask twice. But a chunk that an election overtakes comes again (GapRepairSpec), and a node
     // is taken in by one: so chunks are far smaller than what the node has already.
     internal const int Chunk = 25;
     internal static readonly string PatientFetches =

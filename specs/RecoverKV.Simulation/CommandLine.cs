@@ -23,7 +23,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private readonly Option<string?> _bug = new("--bug")
     {
-        Description = "Inject these bugs: " + string.Join(", ", Enum.GetNames<Mutations>()[1..]),
+        Description = "Inject these bugs: " + string.Join(", ", Enum.GetNames<InjectedBugs>()[1..]),
     };
 
     private readonly Option<string?> _faults = new("--faults")
@@ -104,7 +104,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
         if (mode == _mutations)
             return MutationReport.Run(Threads(options), output, Page(options, MutationReport.Section)) ? 0 : 1;
-        var mistakes = Names<Mutations>(options, _bug) ?? Mutations.None;
+        var mistakes = Names<InjectedBugs>(options, _bug) ?? InjectedBugs.None;
         var runner = new SeedRunner(mistakes, Names<Faults>(options, _faults));
         return mode == _trace ? Trace(options, runner) : Seeds(options, runner);
     }

@@ -63,4 +63,10 @@ public enum Faults
 
     /// <summary>A disk has no room for more data, says its host.</summary>
     FullDisk = 262144,
+
+    /// <summary>The sequencer actor fails, and the replica of its node goes on.</summary>
+    SequencerCrash = 524288,
+
+    /// <summary>Messages between the sequencer and the replica of its node are held up for a while.</summary>
+    MailboxStall = 1048576,
 }

@@ -18,7 +18,7 @@ internal static class MutationReport
     /// <returns>Whether every bug was found, each by a seed that passes without the bug.</returns>
     public static bool Run(int threads, TextWriter output, Action<string>? write)
     {
-        var all = new List<(Mutations Mistake, FoundMistake? Found)>();
+        var all = new List<(InjectedBugs Mistake, FoundMistake? Found)>();
         foreach (var mistake in MutationSearch.All)
         {
             var found = MutationSearch.Find(mistake, threads);
@@ -33,9 +33,9 @@ internal static class MutationReport
     }
 
     internal static string SpecLine(FoundMistake found) =>
-        $"        {{ nameof(Mutations.{found.Mistake}), {found.Seed}, \"{found.Property}\" }},";
+        $"        {{ nameof(InjectedBugs.{found.Mistake}), {found.Seed}, \"{found.Property}\" }},";
 
-    internal static string Text(IReadOnlyList<(Mutations Mistake, FoundMistake? Found)> all, int threads)
+    internal static string Text(IReadOnlyList<(InjectedBugs Mistake, FoundMistake? Found)> all, int threads)
     {
         var table = new StringBuilder("| Bug | Lowest seed | Violated property | Found after |\n|---|---|---|---|\n");
         foreach (var (mistake, found) in all)
@@ -65,7 +65,7 @@ internal static class MutationReport
             """);
     }
 
-    private static string Line(Mutations mistake, FoundMistake? found) => found is null
+    private static string Line(InjectedBugs mistake, FoundMistake? found) => found is null
         ? $"{mistake,-24} NOT FOUND in seeds 1 to {MutationSearch.LastSeed}"
         : $"{mistake,-24} seed {found.Seed,4}  {Seconds(found),8}  {What(found)}";
 

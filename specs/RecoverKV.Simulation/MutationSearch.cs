@@ -10,7 +10,7 @@ namespace RecoverKV.Simulation;
 /// <param name="WithoutIt">What is wrong with the same seed without the mistake: null, or the proof is none.</param>
 /// <param name="Elapsed">How long the search took.</param>
 internal sealed record FoundMistake(
-    Mutations Mistake, int Seed, string Property, ViolationException? WithoutIt, TimeSpan Elapsed);
+    InjectedBugs Mistake, int Seed, string Property, ViolationException? WithoutIt, TimeSpan Elapsed);
 
 /// <summary>Puts each known mistake back, alone, and looks for the lowest seed that meets it.</summary>
 internal static class MutationSearch
@@ -18,20 +18,20 @@ internal static class MutationSearch
     /// <summary>A mistake that no seed up to this one meets is not found.</summary>
     public const int LastSeed = 2000;
 
-    public static IReadOnlyList<Mutations> All { get; } =
-        [.. Enum.GetValues<Mutations>().Where(m => m != Mutations.None)];
+    public static IReadOnlyList<InjectedBugs> All { get; } =
+        [.. Enum.GetValues<InjectedBugs>().Where(m => m != InjectedBugs.None)];
 
     /// <returns>Null if no seed meets it.</returns>
-    public static FoundMistake? Find(Mutations mistake, int threads)
+    public static FoundMistake? Find(InjectedBugs mistake, int threads)
     {
         var watch = Stopwatch.StartNew();
         var lowest = Lowest(LastSeed, threads, seed => Run(seed, mistake));
         return lowest is var (seed, violation)
-            ? new FoundMistake(mistake, seed, violation.Property, Run(seed, Mutations.None), watch.Elapsed)
+            ? new FoundMistake(mistake, seed, violation.Property, Run(seed, InjectedBugs.None), watch.Elapsed)
             : null;
     }
 
-    public static ViolationException? Run(int seed, Mutations mistake) =>
+    public static ViolationException? Run(int seed, InjectedBugs mistake) =>
         SeedRunner.RunOne(Scenario.Draw((ulong)seed), mistake).Violation;
 
     /// <summary>The lowest seed of a run that finds something, whichever thread is the first to find one: seeds are

@@ -72,6 +72,9 @@ public sealed record Scenario
 
     public required TimeSpan MaxDiskDelay { get; init; }
 
+    /// <summary>The longest ordinary delay between a sequencer and the replica of its node.</summary>
+    public required TimeSpan MaxMailboxDelay { get; init; }
+
     /// <summary>R10; zero: nodes make no checkpoints.</summary>
     public required TimeSpan MeanBetweenCheckpoints { get; init; }
 
@@ -107,6 +110,7 @@ public sealed record Scenario
         {
             0 => Faults.SlowNode,
             1 => Faults.LostTail | Faults.CrashMany,
+            2 => Faults.SequencerCrash | Faults.MailboxStall | Faults.PartialCut,
             12 or 13 => Faults.Crash | Faults.OneWayCut,
             _ => drawn,
         };
@@ -170,6 +174,7 @@ public sealed record Scenario
             Duplication = random.OneOf(0, 0.01, 0.1),
             LateCopies = late,
             MaxDiskDelay = TimeSpan.FromMilliseconds(random.OneOf(0.5, 5, 30)),
+            MaxMailboxDelay = maxDelay * new Prng(seed ^ 0x3A11).OneOf(0, 0.01, 0.01, 0.1, 0.5),
             MeanBetweenCheckpoints = TimeSpan.FromMilliseconds(new Prng(seed ^ 0xC4EC).OneOf(0, 100, 500, 2000)),
             UnequalLeases = random.Chance(0.3),
             UnequalQuotas = room.Chance(0.3),

@@ -18,11 +18,12 @@ public sealed record SeedResult(
 internal sealed record Totals(Statistics Statistics, IReadOnlyList<SeedResult> Failures, TimeSpan Elapsed);
 
 /// <summary>Runs many seeds, each on one thread.</summary>
-internal sealed class SeedRunner(Mutations mutations = Mutations.None, Faults? faults = null)
+internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Faults? faults = null)
 {
     private readonly Lock _lock = new();
 
-    public static SeedResult RunOne(Scenario scenario, Mutations mutations = Mutations.None, TextWriter? trace = null)
+    public static SeedResult RunOne(
+        Scenario scenario, InjectedBugs mutations = InjectedBugs.None, TextWriter? trace = null)
     {
         var cluster = new SimulatedCluster(scenario, mutations, trace);
         ViolationException? violation = null;
@@ -108,7 +109,8 @@ internal sealed class SeedRunner(Mutations mutations = Mutations.None, Faults? f
         output.WriteLine($"seed {result.Seed}: {result.Violation!.Message}");
         if (result.Violation.InnerException is { } inner) output.WriteLine(inner.ToString());
         output.WriteLine("again: dotnet run --project specs/RecoverKV.Simulation -c Release -- --trace "
-            + $"{result.Seed} --build {BuildId.Value}" + (mutations == Mutations.None ? "" : $" --bug \"{mutations}\"")
+            + $"{result.Seed} --build {BuildId.Value}"
+            + (mutations == InjectedBugs.None ? "" : $" --bug \"{mutations}\"")
             + (faults is null ? "" : $" --faults \"{faults}\""));
         output.WriteLine();
     }

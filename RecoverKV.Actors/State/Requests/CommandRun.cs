@@ -52,7 +52,7 @@ internal sealed class CommandRun
                 return Run(uid, transaction, maxBytes);
             case EndLeases ended:
                 return ended.Leases.SelectMany(due => Leases.Find(due.Lease) is { } lease
-                    && (lease.Record.Granted == due.Granted || _state.Mutated(Mutations.EndOfAnotherLease))
+                    && (lease.Record.Granted == due.Granted || _state.HasBug(InjectedBugs.EndOfAnotherLease))
                         ? End(lease)
                         : []);
             case RevokeLease revoke:
@@ -88,7 +88,7 @@ internal sealed class CommandRun
     // unbounded step, so short runs are sorted and then merged.
     private IEnumerable<int> End(Lease lease)
     {
-        var slots = _state.Mutated(Mutations.KeysOutliveLease) ? null : lease.Slots;
+        var slots = _state.HasBug(InjectedBugs.KeysOutliveLease) ? null : lease.Slots;
         var order = Comparer<int>.Create((a, b) => Keys.Keys.Key(a).Span.SequenceCompareTo(Keys.Keys.Key(b).Span));
         var runs = new PriorityQueue<ArraySegment<int>, int>(order);
         foreach (var run in (slots ?? []).Chunk(SortedAtOnce))

@@ -112,7 +112,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
             && watch.Range.IsAtOrAboveFrom(highest.Bytes.Span) && watch.Range.IsBelowTo(lowest.Bytes.Span);
         if (from > state.Revision && !hasMissed) _present.Add(watch);
-        else BeLate(watch, History.LastOf(state.Mutated(Mutations.WatchBeginsLate) ? from : from - 1) + 1);
+        else BeLate(watch, History.LastOf(state.HasBug(InjectedBugs.WatchBeginsLate) ? from : from - 1) + 1);
     }
 
     /// <summary>Ends a watch; nothing, if there is none.</summary>
@@ -252,7 +252,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     {
         foreach (var (caller, own) in _watches)
         {
-            if (!own.Values.Any(w => w.IsLate) || state.Mutated(Mutations.ProgressOfLate))
+            if (!own.Values.Any(w => w.IsLate) || state.HasBug(InjectedBugs.ProgressOfLate))
                 tell(caller, new WatchAnswer(0, WatchStatus.Done, [], state.Revision));
             else
                 foreach (var watch in own.Values.Where(w => !w.IsLate))
@@ -282,7 +282,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         foreach (var watch in _found)
         {
             if (change.Revision < watch.From || !watch.Wants(after is not null)) continue;
-            var takes = state.Mutated(Mutations.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
+            var takes = state.HasBug(InjectedBugs.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
             if (watch.IsLate && (watch.Next > number || !takes)) continue;
             watch.Changes.Add(watch.Tailored(told));
             _told.Add(watch);
@@ -303,7 +303,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             bytes += WatchesCodec.SizeOf(changes[i]);
             all += WatchesCodec.SizeOf(changes[i]);
             if (i == begin || bytes <= maxBytes) continue;
-            var isTorn = state.Mutated(Mutations.TornRevision);
+            var isTorn = state.HasBug(InjectedBugs.TornRevision);
             tell(watch.Caller, new WatchAnswer(
                 watch.Id, WatchStatus.Done, changes[begin..i], changes[i].Item.ModRevision - (isTorn ? 0 : 1)));
             (begin, bytes) = (i, WatchesCodec.SizeOf(changes[i]));

@@ -23,7 +23,7 @@ internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int 
         ArgumentOutOfRangeException.ThrowIfNegative(bump);
         if (bump == 0) return this;
         // A node that starts with an empty disk refuses uids above UidsAhead. Half of that is left for future writes.
-        var room = Math.Max(0, WellFormed.UidsAhead / 2 - At.Value);
+        var room = Math.Max(0, MessageValidator.UidsAhead / 2 - At.Value);
         if (bump > room)
             throw new BadBackupException($"the data is at uid {At}, so its revision can be bumped by at most {room}");
         var revision = Totals.Revision + bump;

@@ -22,7 +22,7 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
         // Seldom while a peer takes the one that there is; never once the faults have ended, as that must come to an
         // end.
         if (core.TakesState
-            || core.GivesState(node.Clock)
+            || core.RepairSource.IsCheckpointInUse(node.Clock)
                 && (random.Chance(0.9) || cluster.Scheduler.Now > cluster.Scenario.FaultsEnd))
         {
             Plan();
@@ -30,7 +30,7 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
         }
 
         _parts.Clear();
-        _checkpoint = core.BeginCheckpoint();
+        _checkpoint = core.Checkpoints.Begin();
         if (_checkpoint is null) Plan();
         else Later(Pause, Step);
     }
@@ -39,17 +39,17 @@ internal sealed class Checkpointing(SimulatedCluster cluster, SimulatedNode node
     {
         if (random.Chance(0.01))
         {
-            core.ForgetCheckpoint();
+            core.Checkpoints.Abandon();
             Plan();
             return;
         }
 
         // Parts are small here, so that writes come between them.
         if (_checkpoint!.State.Next(random.Between(1, 2), 1_000_000) is { } part) _parts.Add(part);
-        else if (core.MayFinish(_checkpoint))
+        else if (core.Checkpoints.MayFinish(_checkpoint))
         {
             node.Disk.Save(node.Disk.Saved.With(_checkpoint, _parts));
-            core.CheckpointSaved(_checkpoint);
+            core.Checkpoints.Saved(_checkpoint);
             cluster.Statistics.Checkpoints++;
             cluster.Trace.Add(
                 cluster.Scheduler.Now, "saved", node.Id.Name, "",

@@ -18,8 +18,8 @@ internal sealed class LeaseAsk(LeaseHolder holder, int grant, LeaseRequest reque
 
     public Share Share { get; } = new();
 
-    /// <summary>Everything up to this uid had been answered to somebody when it reached a node.</summary>
-    public long Floor { get; set; }
+    /// <summary>Everything up to this uid had been applied by some replica when it first reached a node.</summary>
+    public long? Floor { get; set; }
 }
 
 /// <summary>Gets a lease for its client, keeps it alive for a while, and then gives it back or forgets it. While it has

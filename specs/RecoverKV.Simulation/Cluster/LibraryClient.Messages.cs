@@ -26,7 +26,7 @@ internal sealed partial class LibraryClient
                 Attempt[] writes = [.. batch.Requests.Select(r => Attempt(r, link.Node))];
                 Deliver(link, batch, core =>
                 {
-                    foreach (var attempt in writes) Submit(link.Node, core, attempt);
+                    foreach (var attempt in writes) Submit(link.Node, attempt);
                 });
                 break;
             case ReadBatch batch:
@@ -55,10 +55,10 @@ internal sealed partial class LibraryClient
         }
     }
 
-    private void Submit(SimulatedNode node, ReplicaCore core, Attempt attempt)
+    private void Submit(SimulatedNode node, Attempt attempt)
     {
         foreach (var property in _cluster.Properties) property.OnRequest(attempt);
-        core.Submit(node.Clock, attempt, [attempt.Request!]);
+        node.Submit(attempt);
     }
 
     private void CheckSize(WireWriter bytes)

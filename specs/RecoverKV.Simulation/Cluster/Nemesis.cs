@@ -125,6 +125,13 @@ internal sealed class Nemesis
                 Count(kind, "old words", node.Id.Name);
                 SpeakLate(node, hearer);
                 break;
+            case Faults.SequencerCrash when Leader()?.Sequencer is { } sequencer:
+                Count(kind, "sequencer", Leader()!.Id.Name, "crashes");
+                sequencer.Crash();
+                break;
+            case Faults.MailboxStall when Leader()?.Sequencer is { } sequencer:
+                StallMailboxes(sequencer);
+                break;
             case Faults.Succession:
                 if (Leader() is not { } leader || _cluster.Nodes.Length == 1) return;
                 Depose(leader, _random.Between(1, 4));
@@ -138,6 +145,15 @@ internal sealed class Nemesis
                 BeSlow(node, _slowUntil, ofDisk: _random.Chance(0.4));
                 break;
         }
+    }
+
+    private void StallMailboxes(SimulatedSequencer sequencer)
+    {
+        var lease = _cluster.Scenario.Options.Lease.TotalMilliseconds;
+        var time = _random.Milliseconds(1, _random.OneOf(0.3, 1, 3) * lease);
+        var (toSequencer, toReplica) = _random.OneOf((true, false), (false, true), (true, true));
+        Count(Faults.MailboxStall, "mailbox", Leader()!.Id.Name, $"{time} in {toSequencer} out {toReplica}");
+        sequencer.Stall(time, toSequencer, toReplica);
     }
 
     private static void Restore(SimulatedNode node)

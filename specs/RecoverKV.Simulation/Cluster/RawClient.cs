@@ -178,7 +178,7 @@ internal sealed partial class RawClient(SimulatedCluster cluster, int number, Pr
             foreach (var attempt in attempts)
             {
                 foreach (var property in cluster.Properties) property.OnRequest(attempt);
-                core.Submit(node.Clock, attempt, [attempt.Request!]);
+                node.Submit(attempt);
             }
         }));
     }

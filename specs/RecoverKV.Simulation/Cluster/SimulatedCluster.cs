@@ -10,10 +10,10 @@ internal sealed class SimulatedCluster
 {
     private readonly Nemesis _nemesis;
 
-    public SimulatedCluster(Scenario scenario, Mutations mutations = Mutations.None, TextWriter? trace = null)
+    public SimulatedCluster(Scenario scenario, InjectedBugs mutations = InjectedBugs.None, TextWriter? trace = null)
     {
         Scenario = scenario;
-        Mutations = mutations;
+        InjectedBugs = mutations;
         Trace = new Trace { Writer = trace };
         Scheduler = new Scheduler();
         Committed = new CommittedLog(scenario.Options.Sessions);
@@ -28,7 +28,7 @@ internal sealed class SimulatedCluster
 
     public Scenario Scenario { get; }
 
-    public Mutations Mutations { get; }
+    public InjectedBugs InjectedBugs { get; }
 
     public Trace Trace { get; }
 

@@ -76,6 +76,9 @@ internal sealed class SimulatedNode
     /// <summary>Null while the process is down.</summary>
     public ReplicaCore? Core { get; private set; }
 
+    /// <summary>The sequencer of its current tenure; null if it has none.</summary>
+    public SimulatedSequencer? Sequencer { get; private set; }
+
     public bool IsUp => Core is not null;
 
     public bool IsPaused => _pausedUntil > _cluster.Scheduler.Now;
@@ -111,12 +114,13 @@ internal sealed class SimulatedNode
             IsSuccessor = _isSuccessor,
             NewCluster = _random.Guid(),
             Agreed = Settings,
+            EmbedsSequencer = false,
         };
         var saved = Disk.Saved;
         Appended = Disk.ImageOf(Disk.Facts.Count);
         var state = ReplicaCore.NewState(options);
         saved.RestoreTo(state);
-        Core = new ReplicaCore(options, saved.Base, state) { Mutations = _cluster.Mutations };
+        Core = new ReplicaCore(options, saved.Base, state) { InjectedBugs = _cluster.InjectedBugs };
         // What a journal has lost is in the checkpoint: the state as a whole is compared, not its entries.
         Compared = Disk.Facts.Count < saved.Base.Fact ? saved.Base.Applied.Value : 0;
         Step(core =>
@@ -146,7 +150,7 @@ internal sealed class SimulatedNode
     {
         if (!IsUp) return;
         _cluster.Trace.Add(_cluster.Scheduler.Now, failedWrite ? "disk fail" : "crash", Id.Name);
-        Core = null;
+        (Core, Sequencer) = (null, null);
         _endedAt = _cluster.Scheduler.Now;
         _life++;
         _inbox.Clear();
@@ -213,6 +217,36 @@ internal sealed class SimulatedNode
         else Step(input);
     }
 
+    /// <summary>Runs the action now, or when the pause is over.</summary>
+    public void WhenRunning(Action action)
+    {
+        if (IsPaused) _inbox.Enqueue(action);
+        else action();
+    }
+
+    /// <summary>Within an input: passes a write on as the gateway does.</summary>
+    public void Submit(Attempt attempt)
+    {
+        if (Sequencer is not null) Sequencer.Submit(attempt);
+        else Core!.Submit(Clock, attempt, [attempt.Request!]);
+    }
+
+    /// <summary>Its replica or its sequencer sends a message to another node.</summary>
+    public void Send(Header header, PeerMessage message)
+    {
+        _cluster.Trace.Add(_cluster.Scheduler.Now, "send", Id.Name, header.To.Name, message);
+        if (!IsForeign) foreach (var property in _cluster.Properties) property.OnSend(this, message);
+        _cluster.Deliver(this, header, message);
+    }
+
+    /// <summary>Its replica or its sequencer answers a write.</summary>
+    public void Answer(Attempt attempt, WriteAnswer answer)
+    {
+        _cluster.Trace.Add(_cluster.Scheduler.Now, "answer", Id.Name, attempt.Operation.Client.Name, answer);
+        foreach (var property in _cluster.Properties) property.OnWriteAnswer(this, attempt, answer);
+        attempt.Operation.Client.Answer(this, Core!, attempt, answer);
+    }
+
     private void Tick(int life)
     {
         if (life != _life) return;
@@ -258,9 +292,16 @@ internal sealed class SimulatedNode
                 Disk.Append(journal.Number, journal.Fact);
                 break;
             case Effect.Send send:
-                _cluster.Trace.Add(now, "send", Id.Name, send.To.Name, send.Message);
-                if (!IsForeign) foreach (var property in _cluster.Properties) property.OnSend(this, send.Message);
-                _cluster.Deliver(this, core.HeaderTo(send.To, send.Message), send.Message);
+                Send(core.HeaderTo(send.To, send.Message), send.Message);
+                break;
+            case Effect.ToSequencer(var message) when core == Core:
+                if (message is SequencerInput.Lead { IsFirst: true })
+                    Sequencer = new SimulatedSequencer(_cluster, this, core.Options, _random.Fork());
+                Sequencer!.Tell(message);
+                if (message is SequencerInput.Resign) Sequencer = null;
+                break;
+            case Effect.ToSequencer:
+                // An earlier effect has ended the process.
                 break;
             case Effect.ApplyMore:
                 After(() => Input(next => next.ApplyMore(Clock)));
@@ -285,9 +326,7 @@ internal sealed class SimulatedNode
                 After(() => Install(install));
                 break;
             case Effect.AnswerWrite { Caller: Attempt attempt, Answer: var answer }:
-                _cluster.Trace.Add(now, "answer", Id.Name, attempt.Operation.Client.Name, answer);
-                foreach (var property in _cluster.Properties) property.OnWriteAnswer(this, attempt, answer);
-                attempt.Operation.Client.Answer(this, core, attempt, answer);
+                Answer(attempt, answer);
                 break;
             case Effect.AnswerRead { Caller: Attempt attempt, Answer: var answer }:
                 _cluster.Trace.Add(now, "answer", Id.Name, attempt.Operation.Client.Name, answer);

@@ -38,7 +38,5 @@ internal sealed class AnsweredUids(SimulatedCluster cluster) : Property(cluster)
         if (attempt.Operation.Floor < 0) attempt.Operation.Floor = Now;
     }
 
-    public override void OnRequest(LeaseAsk ask) => ask.Floor = Now;
-
     public override void OnRequest(ClientWatch watch) => watch.Floor = Now;
 }

@@ -54,8 +54,9 @@ internal sealed class LeasesExpireInTime(SimulatedCluster cluster) : Property(cl
         var now = Cluster.Scheduler.Now;
         if ((now - _steppedAt).TotalMilliseconds > MaxGapBetweenSteps) _window = null;
         _steppedAt = now;
-        if (core.LastProposed is not { } proposed || core.Mode(node.Clock) != NodeMode.Alive
-            || Cluster.Committed.State.LeaseClock == 0)
+        if (!core.CanExpireLeases || core.Mode(node.Clock) != NodeMode.Alive || Cluster.Committed.State.LeaseClock == 0
+            || node.Sequencer is not { Sequencer.LastQueued: { } proposed } sequencer
+            || sequencer.Lag.TotalMilliseconds > MaxGapBetweenSteps)
         {
             _window = null;
             return;

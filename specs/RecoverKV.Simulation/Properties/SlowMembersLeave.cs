@@ -34,7 +34,7 @@ internal sealed class SlowMembersLeave(SimulatedCluster cluster) : Property(clus
 
         _lookedAt = Cluster.Scheduler.Now;
         // Whom it does not reach it can make no view with.
-        if (node.Clock - core.MajorityHeardAt > _patience) return;
+        if (!(node.Clock - node.Sequencer?.Sequencer.MajorityHeardAt <= _patience)) return;
         var inSync = Cluster.Nodes.Where(n => core.View.IsInSync(n.Member)).ToArray();
         if (inSync.Length < core.View.InSync.Length) return;
         var held = inSync.Select(Reached).OrderDescending().ElementAtOrDefault(core.View.Majority - 1);

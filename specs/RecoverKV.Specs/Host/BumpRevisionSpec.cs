@@ -83,7 +83,7 @@ public sealed class BumpRevisionSpec : IDisposable
     [Fact]
     public void Repeated_bumps_cannot_reach_uids_that_a_node_with_an_empty_disk_would_refuse()
     {
-        var info = Backup.Verify(BackupFile) with { At = U(WellFormed.UidsAhead / 2 - 5) };
+        var info = Backup.Verify(BackupFile) with { At = U(MessageValidator.UidsAhead / 2 - 5) };
         Assert.EndsWith(
             "at most 5", Assert.Throws<BadBackupException>(() => info.Bumped(6)).Message, StringComparison.Ordinal);
     }

@@ -300,11 +300,12 @@ public sealed class AppendsSpec
     }
 
     [Fact]
-    public void R3_what_is_not_on_the_own_disk_is_not_sent_again()
+    public void R3_a_batch_is_sent_again_without_waiting_for_the_own_disk()
     {
         var kit = Sequencer();
         kit.Submit(Ann, R(1), R(2));
-        Assert.DoesNotContain(kit.Wait(500), Sends<Append>);
+        kit.Receive(2, Appended(2, 2));
+        kit.Wait(250).Where(Sends<Append>).ToArray().Exactly(To(3, Append(2, 1, 2)));
     }
 
     [Fact]

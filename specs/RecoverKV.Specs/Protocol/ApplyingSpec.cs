@@ -81,7 +81,7 @@ public sealed class ApplyingSpec
         Assert.NotNull(ValueOf(_kit.Read(Ann, "config")));
         Assert.NotNull(ValueOf(_kit.Read(Ann, Bulk(0), consistency: ReadConsistency.Stale)));
         Assert.Equal(digest, _kit.Core.Digest);
-        Assert.Null(_kit.Core.BeginCheckpoint());
+        Assert.Null(_kit.Core.Checkpoints.Begin());
         // Another replica may have completed it, and its client may have been answered.
         _kit.Read(Ann, Bulk(Keys - 1)).Nothing();
         Assert.Null(ValueOf(Finish([new Effect.ApplyMore()])));

@@ -24,10 +24,10 @@ internal sealed class CoreKit
     private long _onDisk;
 
     private CoreKit(
-        ProtocolOptions options, Fact[] journal, Mutations mutations, string? lost, int silent,
+        ProtocolOptions options, Fact[] journal, InjectedBugs mutations, string? lost, int silent,
         Action<ReplicaCore>? before)
     {
-        Core = new ReplicaCore(options) { Mutations = mutations };
+        Core = new ReplicaCore(options) { InjectedBugs = mutations };
         before?.Invoke(Core);
         foreach (var fact in journal)
         {
@@ -44,8 +44,8 @@ internal sealed class CoreKit
     private CoreKit(CoreKit before)
     {
         Now = before.Now;
-        var from = before.Core.BeginCheckpoint()!.Base;
-        before.Core.ForgetCheckpoint();
+        var from = before.Core.Checkpoints.Begin()!.Base;
+        before.Core.Checkpoints.Abandon();
         Core = new ReplicaCore(before.Core.Options, from, before.Core.State);
         _journal.AddRange(before._journal);
         foreach (var fact in _journal.Skip((int)from.ReplayFrom - 1)) Core.Replay(fact);
@@ -69,7 +69,7 @@ internal sealed class CoreKit
     /// <param name="before">What the host does before the start.</param>
     public static CoreKit Start(
         int node, int of, Fact[] journal, Func<ProtocolOptions, ProtocolOptions>? options = null, int incarnation = 0,
-        Mutations mutations = Mutations.None, string? lost = null, int silent = 0,
+        InjectedBugs mutations = InjectedBugs.None, string? lost = null, int silent = 0,
         Action<ReplicaCore>? before = null)
     {
         var made = new ProtocolOptions
@@ -226,7 +226,8 @@ internal sealed class CoreKit
         return Take();
     }
 
-    private Effect[] Take()
+    /// <summary>The effects since the last step.</summary>
+    public Effect[] Take()
     {
         var effects = Core.Effects.ToArray();
         Core.Effects.Clear();

@@ -91,9 +91,9 @@ public sealed class InSyncSetSpec
         var kit = Sequencer(inSync: [1, 2], log: 10, options: Forgetful);
         kit.Submit(Ann, R(11));
         kit.AllAcknowledge(11);
-        var checkpoint = kit.Core.BeginCheckpoint()!;
+        var checkpoint = kit.Core.Checkpoints.Begin()!;
         while (checkpoint.State.Next(1000, 1_000_000) is not null) { }
-        kit.Core.CheckpointSaved(checkpoint);
+        kit.Core.Checkpoints.Saved(checkpoint);
         Assert.Equal(U(10), Assert.IsType<Effect.Forget>(Assert.Single(kit.Core.Effects)).To);
         kit.Core.Effects.Clear();
         Assert.DoesNotContain(kit.Run(500, contiguous: 9, 3), Sends<Canvass>);

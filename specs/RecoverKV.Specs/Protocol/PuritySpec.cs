@@ -28,6 +28,12 @@ public sealed partial class PuritySpec
     [GeneratedRegex(@"\b(ReplicaCore|ProtocolOptions|Effect|Epoch|View|NodeId|MemberId|Fact|PeerMessage|EntryLog)\b")]
     private static partial Regex OfAgreement();
 
+    [GeneratedRegex(@"\b(KeyValueState|(?<!I)StateMachine)\b")]
+    private static partial Regex OfConcreteState();
+
+    [GeneratedRegex(@"\b(ReplicaCore|ReplicaParts|ReplicaLog|EntryLog|Journal|IStateMachine|ServiceState|Quota)\b")]
+    private static partial Regex OfReplica();
+
     private static string[] Violations(string source, Regex rule) =>
         [.. rule.Matches(CommentOrText().Replace(source, "")).Select(m => m.Value)];
 
@@ -58,6 +64,21 @@ public sealed partial class PuritySpec
     {
         Assert.Empty(Found("State", OfAgreement()));
         Assert.NotEmpty(Found("Protocol", OfAgreement()));
+    }
+
+    [Fact]
+    public void Only_the_facade_sees_behind_the_interface_of_the_state_machine()
+    {
+        var found = Found("Protocol", OfConcreteState());
+        Assert.NotEmpty(found);
+        Assert.All(found, line => Assert.Contains("ReplicaCore.", line, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_sequencer_has_no_access_to_the_replica()
+    {
+        Assert.Empty(Found(Path.Combine("Protocol", "Sequencing"), OfReplica()));
+        Assert.NotEmpty(Found(Path.Combine("Protocol", "Replication"), OfReplica()));
     }
 
     [Fact]

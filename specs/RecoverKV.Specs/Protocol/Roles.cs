@@ -11,7 +11,7 @@ internal static class Roles
     public static CoreKit Follower(
         int node = 2, long log = 0, long committed = 0, View? view = null,
         Func<ProtocolOptions, ProtocolOptions>? options = null,
-        Mutations mutations = Mutations.None)
+        InjectedBugs mutations = InjectedBugs.None)
     {
         view ??= View1();
         var journal = log > 0 ? Journal(view, Batch(1, 1, log)) : Journal(view);

@@ -265,9 +265,9 @@ public sealed class TransfersSpec
         var kit = CoreKit.Start(
             2, 3, Journal(View1(1, 2), log), o => o with { LogBytesInMemory = 0, LogBytesKept = 1, PieceBytes = 1 });
         kit.Receive(1, Beat(1, kit.Now, 3000));
-        var checkpoint = kit.Core.BeginCheckpoint()!;
+        var checkpoint = kit.Core.Checkpoints.Begin()!;
         while (checkpoint.State.Next(1000, 1_000_000) is not null) { }
-        kit.Core.CheckpointSaved(checkpoint);
+        kit.Core.Checkpoints.Saved(checkpoint);
         var forget = Assert.IsType<Effect.Forget>(Assert.Single(kit.Core.Effects, e => e is not Effect.Notice));
         kit.Core.Effects.Clear();
         Assert.True(forget.To > Uid.Zero && forget.Before > 1, $"{forget}");
@@ -275,24 +275,24 @@ public sealed class TransfersSpec
         kit.Receive(3, new FetchState(E(1), 6, U(2999), null)).Exactly(To(3, new StatePage(E(1), 6, null)));
         kit.Receive(3, new FetchState(E(1), 7, U(3000), null)).Exactly(
             new Effect.ServeState(Node(3), new FetchState(E(1), 7, U(3000), null)));
-        Assert.True(kit.Core.GivesState(kit.Now));
+        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         kit.Later(299_000);
-        Assert.True(kit.Core.GivesState(kit.Now));
+        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         // As long as it asks for what came behind the checkpoint, that must stay in the log.
         kit.Receive(3, new Fetch(E(1), 8, Range(2999, 3000)));
         kit.Later(299_000);
-        Assert.True(kit.Core.GivesState(kit.Now));
+        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         // Where the disk is full, a new checkpoint makes room.
         kit.Core.DiskRoom(kit.Now, "full");
-        Assert.False(kit.Core.GivesState(kit.Now));
+        Assert.False(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         kit.Core.DiskRoom(kit.Now, null);
         kit.Later(2_000);
-        Assert.False(kit.Core.GivesState(kit.Now));
+        Assert.False(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         // Once it is in service it needs the log behind the checkpoint no more.
         kit.Receive(3, new FetchState(E(1), 7, U(3000), null));
-        Assert.True(kit.Core.GivesState(kit.Now));
+        Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         kit.Receive(1, new InstallView(View(2, 1, 3, [1, 3], (1, 1), (2, 3001))));
-        Assert.False(kit.Core.GivesState(kit.Now));
+        Assert.False(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         // What is behind is in the journal as before.
         Assert.IsType<Effect.ServeFromJournal>(
             Assert.Single(kit.Receive(3, new Fetch(E(1), 8, new UidRange(forget.To.Next, forget.To.Next)))));

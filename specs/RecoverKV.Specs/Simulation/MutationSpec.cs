@@ -11,67 +11,67 @@ public class MutationSpec
 {
     public static TheoryData<string, int, string> Found { get; } = new()
     {
-        { nameof(Mutations.NoLeaseCheck), 3, "Leases end before others commit" },
-        { nameof(Mutations.LeaseFromArrival), 3, "Leases end before others commit" },
-        { nameof(Mutations.NoEpochGate), 21, "Only a damaged disk is given up" },
-        { nameof(Mutations.VotesForgotten), 57, "Only a damaged disk is given up" },
-        { nameof(Mutations.AcknowledgeBeforeDurable), 1, "In-sync members hold what is committed" },
-        { nameof(Mutations.PendingReadsServed), 1, "Reads see what was answered before" },
-        { nameof(Mutations.OrphansKept), 7, "Committed prefixes are equal" },
-        { nameof(Mutations.OrphanAcknowledged), 11, "Only a damaged disk is given up" },
-        { nameof(Mutations.LateSynchronization), 41, "A committed entry is never dropped" },
-        { nameof(Mutations.ShrinkWithoutMajority), 3, "In-sync is a majority of the members" },
-        { nameof(Mutations.NoWaitForLease), 3, "Leases end before others commit" },
-        { nameof(Mutations.SessionsNotReplicated), 1, "Equal uids, equal states" },
-        { nameof(Mutations.AmnesiaTrusted), 46, "A committed entry is never dropped" },
-        { nameof(Mutations.HealBeyondCommitted), 4, "A committed entry is never dropped" },
-        { nameof(Mutations.PromiseUnderLease), 11, "Leases end before others commit" },
-        { nameof(Mutations.AnyClusterTrusted), 1, "Stores stay apart" },
-        { nameof(Mutations.LeaseOfEachNode), 11, "Leases end before others commit" },
-        { nameof(Mutations.OlderRunBelieved), 845, "Leases end before others commit" },
-        { nameof(Mutations.HistoryTrimmedTooFar), 129, "Committed prefixes are equal" },
-        { nameof(Mutations.SlowMemberKept), 218, "Slow members do not stay in-sync" },
-        { nameof(Mutations.LossIgnored), 71, "Journal numbers" },
-        { nameof(Mutations.CaptureMovesOn), 3, "Checkpoints are whole" },
-        { nameof(Mutations.SessionOrderLost), 29, "A request takes effect at most once" },
-        { nameof(Mutations.CheckpointBeforeJournal), 7, "Only a damaged disk is given up" },
-        { nameof(Mutations.CheckpointCommitsEarly), 318, "Replay gives back the durable state" },
-        { nameof(Mutations.CompactedTooFar), 3, "What is needed is kept" },
-        { nameof(Mutations.TransferWithoutTail), 3, "Replay gives back the durable state" },
-        { nameof(Mutations.QuotaIgnored), 8, "The quota is kept" },
-        { nameof(Mutations.LeaseTimesKept), 2, "Leases last" },
-        { nameof(Mutations.KeepAliveWithoutLease), 40, "Answers about leases are true" },
-        { nameof(Mutations.EndingKeptAlive), 24, "Leases last" },
-        { nameof(Mutations.EndOfAnotherLease), 2, "A request takes effect at most once" },
-        { nameof(Mutations.KeysOutliveLease), 2, "Replicas have the same history" },
-        { nameof(Mutations.EndedLeasesKept), 7, "Checkpoints are whole" },
-        { nameof(Mutations.CompactedOutOfOrder), 1, "Replicas have the same history" },
-        { nameof(Mutations.PagesMoveOn), 11, "Scans see what was answered before" },
-        { nameof(Mutations.RetryReadsAnew), 11, "Transactions are answered truly" },
-        { nameof(Mutations.WatchWithoutWait), 24, "Watches tell of every change" },
-        { nameof(Mutations.WatchBeginsLate), 1, "Watches tell of every change" },
-        { nameof(Mutations.EndedWatchBegins), 2, "Watches tell of every change" },
-        { nameof(Mutations.TakesSomeChanges), 1, "Watches tell of every change" },
-        { nameof(Mutations.TornRevision), 1, "Watches tell of every change" },
-        { nameof(Mutations.ProgressOfLate), 1, "Watches tell of every change" },
-        { nameof(Mutations.WatchesLeftBehind), 2, "Who watches is not left behind" },
-        { nameof(Mutations.SilentBeforeStart), 79, "Leases end before others commit" },
-        { nameof(Mutations.PartialDeleteVisible), 356, "Reads see what was answered before" },
-        { nameof(Mutations.LeaseAgesIgnored), 5, "Leases expire in time" },
-        { nameof(Mutations.RenewalNotLogged), 2, "Leases expire in time" },
+        { nameof(InjectedBugs.NoLeaseCheck), 3, "Leases end before others commit" },
+        { nameof(InjectedBugs.LeaseFromArrival), 3, "Leases end before others commit" },
+        { nameof(InjectedBugs.NoEpochGate), 21, "Only a damaged disk is given up" },
+        { nameof(InjectedBugs.VotesForgotten), 57, "Only a damaged disk is given up" },
+        { nameof(InjectedBugs.AcknowledgeBeforeDurable), 1, "In-sync members hold what is committed" },
+        { nameof(InjectedBugs.PendingReadsServed), 1, "Reads see what was answered before" },
+        { nameof(InjectedBugs.OrphansKept), 7, "Committed prefixes are equal" },
+        { nameof(InjectedBugs.OrphanAcknowledged), 11, "Only a damaged disk is given up" },
+        { nameof(InjectedBugs.LateSynchronization), 41, "A committed entry is never dropped" },
+        { nameof(InjectedBugs.ShrinkWithoutMajority), 3, "In-sync is a majority of the members" },
+        { nameof(InjectedBugs.NoWaitForLease), 3, "Leases end before others commit" },
+        { nameof(InjectedBugs.SessionsNotReplicated), 1, "Equal uids, equal states" },
+        { nameof(InjectedBugs.AmnesiaTrusted), 46, "A committed entry is never dropped" },
+        { nameof(InjectedBugs.HealBeyondCommitted), 4, "A committed entry is never dropped" },
+        { nameof(InjectedBugs.PromiseUnderLease), 11, "Leases end before others commit" },
+        { nameof(InjectedBugs.AnyClusterTrusted), 1, "Stores stay apart" },
+        { nameof(InjectedBugs.LeaseOfEachNode), 11, "Leases end before others commit" },
+        { nameof(InjectedBugs.OlderRunBelieved), 845, "Leases end before others commit" },
+        { nameof(InjectedBugs.HistoryTrimmedTooFar), 129, "Committed prefixes are equal" },
+        { nameof(InjectedBugs.SlowMemberKept), 218, "Slow members do not stay in-sync" },
+        { nameof(InjectedBugs.LossIgnored), 71, "Journal numbers" },
+        { nameof(InjectedBugs.CaptureMovesOn), 3, "Checkpoints are whole" },
+        { nameof(InjectedBugs.SessionOrderLost), 29, "A request takes effect at most once" },
+        { nameof(InjectedBugs.CheckpointBeforeJournal), 7, "Only a damaged disk is given up" },
+        { nameof(InjectedBugs.CheckpointCommitsEarly), 318, "Replay gives back the durable state" },
+        { nameof(InjectedBugs.CompactedTooFar), 3, "What is needed is kept" },
+        { nameof(InjectedBugs.TransferWithoutTail), 3, "Replay gives back the durable state" },
+        { nameof(InjectedBugs.QuotaIgnored), 8, "The quota is kept" },
+        { nameof(InjectedBugs.LeaseTimesKept), 2, "Leases last" },
+        { nameof(InjectedBugs.KeepAliveWithoutLease), 40, "Answers about leases are true" },
+        { nameof(InjectedBugs.EndingKeptAlive), 24, "Leases last" },
+        { nameof(InjectedBugs.EndOfAnotherLease), 2, "A request takes effect at most once" },
+        { nameof(InjectedBugs.KeysOutliveLease), 2, "Replicas have the same history" },
+        { nameof(InjectedBugs.EndedLeasesKept), 7, "Checkpoints are whole" },
+        { nameof(InjectedBugs.CompactedOutOfOrder), 1, "Replicas have the same history" },
+        { nameof(InjectedBugs.PagesMoveOn), 11, "Scans see what was answered before" },
+        { nameof(InjectedBugs.RetryReadsAnew), 11, "Transactions are answered truly" },
+        { nameof(InjectedBugs.WatchWithoutWait), 24, "Watches tell of every change" },
+        { nameof(InjectedBugs.WatchBeginsLate), 1, "Watches tell of every change" },
+        { nameof(InjectedBugs.EndedWatchBegins), 2, "Watches tell of every change" },
+        { nameof(InjectedBugs.TakesSomeChanges), 1, "Watches tell of every change" },
+        { nameof(InjectedBugs.TornRevision), 1, "Watches tell of every change" },
+        { nameof(InjectedBugs.ProgressOfLate), 1, "Watches tell of every change" },
+        { nameof(InjectedBugs.WatchesLeftBehind), 2, "Who watches is not left behind" },
+        { nameof(InjectedBugs.SilentBeforeStart), 79, "Leases end before others commit" },
+        { nameof(InjectedBugs.PartialDeleteVisible), 356, "Reads see what was answered before" },
+        { nameof(InjectedBugs.LeaseAgesIgnored), 5, "Leases expire in time" },
+        { nameof(InjectedBugs.RenewalNotLogged), 2, "Leases expire in time" },
     };
 
     [Theory]
     [MemberData(nameof(Found))]
     public void A_known_mistake_is_found(string mistake, int seed, string property)
     {
-        var violation = MutationSearch.Run(seed, Enum.Parse<Mutations>(mistake));
+        var violation = MutationSearch.Run(seed, Enum.Parse<InjectedBugs>(mistake));
         Assert.True(violation?.Property == property,
             $"with {mistake}, seed {seed} does not break \"{property}\", but: {violation?.Message ?? "nothing"}\n"
             + $"If core or simulator changed since, the seeds have moved: run\n  {MutationReport.Command}\n"
             + $"and put the lines that it prints into the table of {MutationReport.Spec}.");
 
-        var without = MutationSearch.Run(seed, Mutations.None);
+        var without = MutationSearch.Run(seed, InjectedBugs.None);
         Assert.True(without is null, $"without {mistake}, seed {seed} breaks a property, too: {without}");
     }
 
@@ -102,17 +102,17 @@ public class MutationSpec
     [Fact]
     public void What_was_found_is_printed_as_a_line_of_the_table()
     {
-        var found = new FoundMistake(Mutations.NoEpochGate, 6, "Liveness", null, TimeSpan.FromSeconds(2));
-        Assert.Equal("        { nameof(Mutations.NoEpochGate), 6, \"Liveness\" },", MutationReport.SpecLine(found));
+        var found = new FoundMistake(InjectedBugs.NoEpochGate, 6, "Liveness", null, TimeSpan.FromSeconds(2));
+        Assert.Equal("        { nameof(InjectedBugs.NoEpochGate), 6, \"Liveness\" },", MutationReport.SpecLine(found));
     }
 
     [Fact]
     public void The_report_tells_what_was_not_found_and_what_is_no_proof()
     {
-        var found = new FoundMistake(Mutations.NoEpochGate, 6, "Liveness", null, TimeSpan.FromSeconds(2.34));
+        var found = new FoundMistake(InjectedBugs.NoEpochGate, 6, "Liveness", null, TimeSpan.FromSeconds(2.34));
         var noProof = found with { WithoutIt = new ViolationException("Answers", "wrong") };
         var text = MutationReport.Text(
-            [(Mutations.NoEpochGate, found), (Mutations.OrphansKept, null), (Mutations.NoLeaseCheck, noProof)],
+            [(InjectedBugs.NoEpochGate, found), (InjectedBugs.OrphansKept, null), (InjectedBugs.NoLeaseCheck, noProof)],
             threads: 2);
         Assert.Contains("**1 of 3 found**", text, StringComparison.Ordinal);
         Assert.Contains("| NoEpochGate | 6 | Liveness | 2.3 s |", text, StringComparison.Ordinal);

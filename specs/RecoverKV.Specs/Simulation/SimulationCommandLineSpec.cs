@@ -83,7 +83,7 @@ public class SimulationCommandLineSpec
     [Fact]
     public void The_section_names_the_seeds_that_failed()
     {
-        var failed = SeedRunner.RunOne(Scenario.Draw(1), Mutations.AcknowledgeBeforeDurable);
+        var failed = SeedRunner.RunOne(Scenario.Draw(1), InjectedBugs.AcknowledgeBeforeDurable);
         var text = RunReport.Text(1, 3, 2, new Totals(failed.Statistics, [failed], TimeSpan.FromSeconds(1)));
         Assert.Contains("| Outcome | **1 with a violation** |", text, StringComparison.Ordinal);
         Assert.Contains($"| 1 | {failed.Violation!.Property}: ", text, StringComparison.Ordinal);

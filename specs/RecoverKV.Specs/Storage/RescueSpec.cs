@@ -55,7 +55,7 @@ public sealed class RescueSpec : IDisposable
     {
         var core = new ReplicaCore(new ProtocolOptions { Self = member, Nodes = [member.Node], Run = 1, Seed = 0 });
         foreach (var fact in facts) core.Replay(fact);
-        var made = core.BeginCheckpoint()!;
+        var made = core.Checkpoints.Begin()!;
         using var file = CheckpointFile.Open(path);
         file.Begin(all: true);
         while (made.State.Next(100, 10_000) is { } part) file.Write(part);

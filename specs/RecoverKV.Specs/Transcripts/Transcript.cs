@@ -39,6 +39,7 @@ internal sealed partial class Transcript
             Duplication = 0,
             LateCopies = TimeSpan.Zero,
             MaxDiskDelay = TimeSpan.FromMilliseconds(0.1),
+            MaxMailboxDelay = TimeSpan.Zero,
             MeanBetweenCheckpoints = checkpoints,
             UnequalLeases = false,
             UnequalQuotas = false,
@@ -133,7 +134,7 @@ internal sealed partial class Transcript
         var attempt = new Attempt(operation, Node(node)) { Request = request };
         _client.Last = null;
         foreach (var property in _cluster.Properties) property.OnRequest(attempt);
-        Node(node).Input(core => core.Submit(Node(node).Clock, attempt, [request]));
+        Node(node).Input(_ => Node(node).Submit(attempt));
     }
 
     private sealed class TranscriptClient() : SimulatedClient(1)

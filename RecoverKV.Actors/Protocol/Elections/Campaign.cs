@@ -1,0 +1,232 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>Why a replica wants a new view.</summary>
+/// <param name="Wanted">R8: the nodes that should be in-sync if they promise; null means all members.</param>
+/// <param name="Handover">The epoch of the view whose sequencer handed over; zero if none did.</param>
+/// <param name="JoinDelay">How many extra resend intervals to wait for a wanted node's promise.</param>
+/// <param name="SlowPredecessor">The node that handed over because it was slow, if any.</param>
+internal sealed record ElectionPurpose(
+    NodeId[]? Wanted = null, Epoch Handover = default, double JoinDelay = 0, NodeId? SlowPredecessor = null);
+
+/// <summary>
+/// R2: one attempt to create a view, from the request for promises until the view is active. It has three phases:
+/// collecting promises, bringing a majority to exactly the donor's log, and installing the view. Not thread-safe.
+/// </summary>
+internal sealed class Campaign(
+    ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose)
+{
+    private readonly ProtocolOptions _options = context.Options;
+    private readonly TimeSpan _startedAt = context.Now;
+    private readonly Dictionary<MemberId, Promise> _promises = [];
+    private readonly HashSet<MemberId> _lostData = [];
+    private readonly Dictionary<MemberId, Uid> _synchronized = [];
+    private readonly HashSet<MemberId> _accepted = [];
+    private TimeSpan _progressAt = context.Now;
+    private TimeSpan _sentAt = context.Now;
+
+    // Set with Base, when the promises suffice.
+    private Synchronize? _synchronize;
+    private TimeSpan _synchronizingSince;
+    private MemberId[] _members = [];
+    private MemberId[] _targets = [];
+
+    // Set when enough targets have the donor's log.
+    private View? _view;
+
+    /// <summary>The epoch of the new view.</summary>
+    public Epoch Epoch { get; } = epoch;
+
+    /// <summary>Why it is wanted.</summary>
+    public ElectionPurpose Purpose { get; } = purpose;
+
+    /// <summary>Whether the candidate was the sequencer when the campaign began.</summary>
+    public bool ContinuesTenure { get; } = leadership.HasSequencer;
+
+    /// <summary>The promises so far.</summary>
+    public IReadOnlyDictionary<MemberId, Promise> Promises => _promises;
+
+    /// <summary>R11: the in-sync members whose promises show less than what is committed.</summary>
+    public IReadOnlyCollection<MemberId> LostData => _lostData;
+
+    /// <summary>The highest committed uid that any promise reports.</summary>
+    public Uid Committed => _promises.Values.Max(promise => promise.Committed);
+
+    /// <summary>The newest view among the promises; null until they suffice.</summary>
+    public View? Base => _synchronize?.Base;
+
+    /// <summary>Why the campaign cannot succeed; null while it can.</summary>
+    public string? Failure { get; private set; }
+
+    /// <summary>Whether the view is active: every in-sync member has accepted it on disk. If an incarnation is
+    /// replaced, majorities of the old and the new members need not intersect. A majority of the old members must
+    /// therefore accept it too, so that they cannot hold a later election among themselves.</summary>
+    public bool HasSucceeded =>
+        _view is { } view && log.View.Epoch == Epoch
+        && view.Members.Where(view.IsInSync).All(_accepted.Contains)
+        && (Base!.Members.Length == 0 || Base.Members.Count(_accepted.Contains) >= Base.Majority);
+
+    /// <summary>The nodes that have responded in the current phase.</summary>
+    public IEnumerable<NodeId> Responsive =>
+        (_view is not null ? _accepted : Promises.Keys).Select(member => member.Node);
+
+    private int Majority => _members.Length / 2 + 1;
+
+    /// <summary>Time has passed: checks the timeouts, and repeats unanswered requests.</summary>
+    public void Tick()
+    {
+        // A sequencer that continues holds up the waiting writes, and can retry without the members that are silent.
+        if (context.Now - _progressAt > (ContinuesTenure ? _options.CampaignTimeout / 2 : _options.CampaignTimeout))
+            Failure = "no progress";
+        else if (Base is null) ChooseDonor();
+        else if (_view is null) CreateView();
+        if (Failure is null && context.Now - _sentAt >= _options.ResendInterval) SendRequests();
+    }
+
+    /// <summary>A replica has promised the epoch.</summary>
+    public void OnPromise(MemberId from, Promise promise)
+    {
+        if (Base is not null || !_promises.TryAdd(from, promise)) return;
+        _progressAt = context.Now;
+        ChooseDonor();
+    }
+
+    /// <summary>A replica reports how much of the donor's log it has.</summary>
+    public void OnSynchronized(MemberId from, Uid contiguous)
+    {
+        if (_synchronize is null || _view is not null || !_targets.Contains(from)) return;
+        if (contiguous > _synchronized.GetValueOrDefault(from) || contiguous == _synchronize.Target)
+            _progressAt = context.Now;
+        _synchronized[from] = contiguous;
+        CreateView();
+    }
+
+    /// <summary>A replica has the view on disk.</summary>
+    public void OnAccepted(MemberId from)
+    {
+        if (_view is null) return;
+        _accepted.Add(from);
+        _progressAt = context.Now;
+    }
+
+    // Sends the request of the current phase to those that have not answered it.
+    private void SendRequests()
+    {
+        _sentAt = context.Now;
+        if (_synchronize is not null && _view is null)
+        {
+            foreach (var member in _targets)
+            {
+                if (!_synchronized.TryGetValue(member, out var uid) || uid < _synchronize.Target)
+                    context.Send(member.Node, _synchronize);
+            }
+
+            return;
+        }
+
+        foreach (var node in _options.Nodes.Except(Responsive))
+            context.Send(node, _view is null ? new RequestPromise(Epoch, Purpose.Handover) : new InstallView(_view));
+    }
+
+    private void ChooseDonor()
+    {
+        if (!_promises.ContainsKey(context.Self)) return;
+        var newest = _promises.Values.MaxBy(promise => promise.View.Epoch)!.View;
+        if (newest.Epoch == Epoch.Zero)
+        {
+            // The first view needs all configured nodes, and records their incarnations.
+            if (!_options.Nodes.All(HasPromised)) return;
+            _members = [.. _options.Nodes.Select(node => _promises.Keys.First(member => member.Node == node))];
+            BeginSynchronizing(new Synchronize(Epoch, newest, Uid.Zero, context.Self.Node));
+            return;
+        }
+
+        FindLostData(newest);
+        var voters = _promises.Keys.Where(member => newest.HasMember(member) && !_lostData.Contains(member)).ToArray();
+        if (!IsMajority(voters.Length, newest.Majority)) return;
+        if (!newest.HasMember(context.Self)) Failure = $"it is not a member of {newest}";
+        var donors = voters.Where(newest.IsInSync).ToArray();
+        if (Failure is not null || ExpectsMorePromises(newest) || donors.Length == 0) return;
+        // The others can repair these members, so they may start over.
+        foreach (var member in _lostData) context.Send(member.Node, new TailLost(Epoch, member, Committed));
+        _members = [.. newest.Members.Select(CurrentIncarnation)];
+        var donor = donors.MaxBy(member => _promises[member].Contiguous);
+        BeginSynchronizing(new Synchronize(Epoch, newest, _promises[donor].Contiguous, donor.Node));
+    }
+
+    // R11: an in-sync member has everything that is committed. One that does not may have lost promises and views too,
+    // so it is neither donor, voter nor target.
+    private void FindLostData(View newest)
+    {
+        _lostData.Clear();
+        if (context.HasBug(InjectedBugs.AmnesiaTrusted)) return;
+        var committed = Committed;
+        foreach (var (member, promise) in _promises)
+            if (newest.IsInSync(member) && promise.Contiguous < committed) _lostData.Add(member);
+    }
+
+    // A wanted member's promise may arrive a little later than those of the majority.
+    private bool ExpectsMorePromises(View newest)
+    {
+        var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
+        var wait = Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
+        return context.Now - _startedAt < wait
+            && !(Purpose.Wanted ?? _options.Nodes.Where(node => node != newest.Sequencer)).All(HasPromised);
+    }
+
+    // R11: a wanted node's new incarnation takes the place of its old one.
+    private MemberId CurrentIncarnation(MemberId member) => Purpose.Wanted?.Contains(member.Node) == true
+        ? _promises.Keys.FirstOrDefault(other => other.Node == member.Node && other != member, member)
+        : member;
+
+    private void BeginSynchronizing(Synchronize synchronize)
+    {
+        (_synchronize, _synchronizingSince) = (synchronize, context.Now);
+        var promised = _members.Where(member => _promises.ContainsKey(member) && !_lostData.Contains(member)).ToArray();
+        var wanted = promised
+            .Where(member => member == context.Self || Purpose.Wanted?.Contains(member.Node) != false).ToArray();
+        _targets = IsMajority(wanted.Length, Majority) ? wanted : promised;
+        SendRequests();
+    }
+
+    private void CreateView()
+    {
+        var (from, last) = (_synchronize!.Base, _synchronize.Target);
+        var ready = _targets.Where(member => _synchronized.TryGetValue(member, out var uid) && uid == last).ToArray();
+        if (!IsMajority(ready.Length, Majority) || !ready.Contains(context.Self)) return;
+        // The other targets get a moment, so that a single view admits them all.
+        if (ready.Length < _targets.Length && context.Now - _synchronizingSince < _options.ResendInterval) return;
+        var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));
+        // A shorter lease time needs an election for which a majority has waited out the longer one.
+        var hasWaited = !ContinuesTenure && Purpose.Handover == Epoch.Zero;
+        _view = new View
+        {
+            Epoch = Epoch,
+            Sequencer = context.Self.Node,
+            Members = _members,
+            InSync = [.. ready.Select(member => member.Node)],
+            FirstUid = last.Next,
+            History = history,
+            TrimmedAt = history[0].FirstUid > from.History.FirstOrDefault().FirstUid ? from.Epoch : from.TrimmedAt,
+            Cluster = from.Cluster != Guid.Empty ? from.Cluster : _options.NewCluster,
+            Lease = hasWaited ? _options.Lease : Times.Max(_options.Lease, log.LeaseTimeOf(from)),
+            FrameSize = Math.Max(from.FrameSize, _options.FrameSize),
+        };
+        _progressAt = context.Now;
+        SendRequests();
+    }
+
+    // R7: up to this uid every member has the committed entries, so no epoch history is needed below it. Only the
+    // sequencer of the previous view knows that, from its acknowledgements.
+    private Uid TrimPoint(View previous)
+    {
+        if (leadership.LastView is not { } led || led.Epoch != previous.Epoch) return Uid.Zero;
+        return context.HasBug(InjectedBugs.HistoryTrimmedTooFar)
+            ? log.Applicable
+            : Uid.Min(log.Applicable, _members.Min(member => led.Progress.GetValueOrDefault(member)));
+    }
+
+    private bool HasPromised(NodeId node) => _promises.Keys.Any(member => member.Node == node);
+
+    private bool IsMajority(int count, int majority) =>
+        count >= majority || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && count > 0 && ContinuesTenure);
+}

@@ -1,0 +1,42 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R8: a graceful shutdown. A sequencer hands over. Any other member gives up its read lease and says so, and
+/// is then removed without a wait. Not thread-safe.</summary>
+internal sealed class Departure(
+    ProtocolContext context, ServiceState service, ReplicaLog log, ReadService reads, Leadership leadership,
+    Election election)
+{
+    private TimeSpan _begunAt;
+    private TimeSpan _announcedAt = Times.Never;
+    private bool _hasLeft;
+
+    /// <summary>Begins to leave. <see cref="Effect.Left"/> follows within two lease times.</summary>
+    public void Begin()
+    {
+        if (service.IsLeaving) return;
+        (service.IsLeaving, _begunAt) = (true, context.Now);
+        reads.EndLease();
+        leadership.ReportStatus();
+        Tick();
+    }
+
+    /// <summary>Time has passed.</summary>
+    public void Tick()
+    {
+        if (!service.IsLeaving || _hasLeft) return;
+        if (context.Options.Nodes.Length == 1 || !log.IsInSync || service.DataLoss is not null
+            || context.Now - _begunAt > 2 * log.LeaseTime)
+        {
+            election.StepDown();
+            _hasLeft = true;
+            context.Emit(new Effect.Left());
+        }
+        else if (context.Now - _announcedAt > context.Options.ResendInterval)
+        {
+            _announcedAt = context.Now;
+            if (leadership.IsLeading) leadership.HandOver();
+            else if (!election.IsCampaigning && log.IsViewCurrent)
+                context.Send(log.View.Sequencer, new Leaving(log.View.Epoch, context.Options.Run));
+        }
+    }
+}

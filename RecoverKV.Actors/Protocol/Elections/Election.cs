@@ -1,0 +1,203 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R1, R2: the candidate's side of an election. It canvasses, runs a <see cref="Campaign"/> if a majority
+/// would promise, and starts the sequencer when the view is active. The other side is <see cref="Voter"/>. Not
+/// thread-safe.</summary>
+internal sealed class Election(
+    ProtocolContext context, ServiceState service, ReplicaLog log, ElectionTimer timer, Diagnostics diagnostics,
+    Leadership leadership, Voter voter)
+{
+    private readonly ProtocolOptions _options = context.Options;
+
+    // At most one of the two is set. During a canvass the replica still leads or follows.
+    private Canvassing? _canvass;
+    private Campaign? _campaign;
+
+    // The highest epoch that any replica is known to have promised.
+    private Epoch _highestSeen;
+
+    private sealed record Canvassing(Epoch Epoch, ElectionPurpose Purpose, TimeSpan StartedAt)
+    {
+        public HashSet<MemberId> Responded { get; } = [];
+        public HashSet<MemberId> WouldPromise { get; } = [];
+    }
+
+    /// <summary>Whether a campaign is in progress.</summary>
+    public bool IsCampaigning => _campaign is not null;
+
+    private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
+
+    /// <summary>Time has passed.</summary>
+    public void Tick()
+    {
+        if (_canvass is { } canvass && context.Now - canvass.StartedAt >= _options.ResendInterval)
+        {
+            _canvass = null;
+            if (!leadership.IsLeading)
+            {
+                diagnostics.NoteFailedCanvass(canvass.Responded, canvass.WouldPromise);
+                timer.RetryWithin(_options.ElectionJitter);
+            }
+        }
+
+        _campaign?.Tick();
+        ReviewCampaign();
+        if (!timer.IsDue || leadership.IsLeading) return;
+        // Only an in-sync member is a candidate, so that a sequencer always runs beside a complete replica.
+        if (log.HasView ? log.IsInSync && !timer.IsBound : !voter.RefusesFirstView) Canvass(new ElectionPurpose());
+    }
+
+    /// <summary>Asks all nodes whether they would promise a new epoch, unless an election is in progress or the node is
+    /// leaving.</summary>
+    public void Canvass(ElectionPurpose purpose)
+    {
+        if (_canvass is not null || _campaign is not null || service.IsLeaving) return;
+        _canvass = new Canvassing(NextEpoch, purpose, context.Now);
+        var question = new Canvass(_canvass.Epoch, purpose.Handover, log.View.Epoch);
+        foreach (var node in _options.Nodes) context.Send(node, question);
+    }
+
+    /// <summary>The sequencer of another node is alive, so no election is needed unless it has handed over.</summary>
+    public void SequencerHeard()
+    {
+        if (_canvass?.Purpose.Handover == Epoch.Zero) _canvass = null;
+        timer.Reset();
+    }
+
+    /// <summary>Stops leading or campaigning.</summary>
+    public void StepDown()
+    {
+        if (_campaign is null && !leadership.HasSequencer) return;
+        (_campaign, _canvass) = (null, null);
+        leadership.Resign();
+    }
+
+    /// <summary>This node's sequencer has resigned or failed. Its record of the read leases is gone, so this replica
+    /// waits a lease time before it may be a candidate again.</summary>
+    public void SequencerEnded()
+    {
+        StepDown();
+        timer.Reset();
+    }
+
+    /// <summary>R8: the sequencer asks this replica to take over.</summary>
+    public void OnHandover(MemberId from, Handover message)
+    {
+        var view = log.View;
+        if (message.Epoch != view.Epoch || from.Node != view.Sequencer || !log.IsInSync || leadership.IsLeading) return;
+        Canvass(new ElectionPurpose(
+            [.. view.InSync.Where(node => node != from.Node)], message.Epoch,
+            SlowPredecessor: message.Slow ? from.Node : null));
+    }
+
+    /// <summary>A replica has answered the canvass.</summary>
+    public void OnCanvassReply(MemberId from, CanvassReply message)
+    {
+        _highestSeen = Epoch.Max(_highestSeen, message.Promised);
+        if (_canvass is not { } canvass || message.Epoch != canvass.Epoch) return;
+        if (message.Promised >= canvass.Epoch)
+        {
+            // The epoch is taken, so ask for a higher one.
+            _canvass = null;
+            Canvass(canvass.Purpose);
+            return;
+        }
+
+        canvass.Responded.Add(from);
+        if (!message.Would) return;
+        canvass.WouldPromise.Add(from);
+        if (!IsEnough(canvass.WouldPromise)) return;
+        _canvass = null;
+        // This replica may have promised to another candidate meanwhile.
+        if (canvass.Epoch > log.Promised.Epoch) BeginCampaign(canvass.Epoch, canvass.Purpose);
+    }
+
+    /// <summary>A replica has rejected a message because of its epoch.</summary>
+    public void OnRefuse(MemberId from, Refuse message)
+    {
+        _highestSeen = Epoch.Max(_highestSeen, message.Promised);
+        if (leadership.Leads(message.Epoch))
+        {
+            if (message.Promised == message.Epoch) diagnostics.NoteOtherHistory(from, message.Epoch);
+            // A member has come back with a higher promise, and can only follow a view above it.
+            else if (message.Promised > message.Epoch && context.Now >= leadership.Status?.OpensAt)
+                Canvass(new ElectionPurpose([.. log.View.InSync]));
+        }
+        // A sequencer that continues needs only a majority, and its canvass has found one.
+        else if (_campaign is { ContinuesTenure: false } campaign && message.Epoch == campaign.Epoch
+            && message.Promised > campaign.Epoch)
+        {
+            Abandon(campaign, $"{from} has promised epoch {message.Promised}");
+        }
+    }
+
+    /// <summary>A <see cref="Promise"/>, <see cref="Synchronized"/> or <see cref="AcceptedView"/>.</summary>
+    public void OnCampaignResponse(MemberId from, PeerMessage message)
+    {
+        if (_campaign is not { } campaign || message.Epoch != campaign.Epoch) return;
+        switch (message)
+        {
+            case Promise promise: campaign.OnPromise(from, promise); break;
+            case Synchronized progress: campaign.OnSynchronized(from, progress.Contiguous); break;
+            case AcceptedView: campaign.OnAccepted(from); break;
+        }
+
+        ReviewCampaign();
+    }
+
+    private bool IsEnough(HashSet<MemberId> voters)
+    {
+        if (!voters.Contains(context.Self)) return false;
+        if (!log.HasView) return voters.DistinctBy(member => member.Node).Count() == _options.Nodes.Length;
+        return voters.Count(log.View.HasMember) >= log.View.Majority
+            || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && leadership.HasSequencer);
+    }
+
+    private void BeginCampaign(Epoch epoch, ElectionPurpose purpose)
+    {
+        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose);
+        var request = new RequestPromise(epoch, purpose.Handover);
+        // Its own promise comes first. From then on it acknowledges nothing in the old view, which so commits no more.
+        voter.OnRequestPromise(context.Self, log.Cluster, request);
+        leadership.Suspend();
+        if (log.Promised.Epoch == epoch) context.SendToOthers(request);
+        else Abandon(campaign, "it cannot promise the epoch to itself yet");
+    }
+
+    private void ReviewCampaign()
+    {
+        if (_campaign is not { } campaign) return;
+        if (campaign.Failure is { } failure) Abandon(campaign, failure);
+        else if (campaign.HasSucceeded)
+        {
+            _campaign = null;
+            leadership.Lead(campaign, ForeignLeasesEndAt(campaign));
+        }
+    }
+
+    // R8: after a handover only the previous sequencer knows which read leases it granted, so they are waited out
+    // unless every holder has promised. An ordinary election follows a lease time of silence and need not wait.
+    private TimeSpan ForeignLeasesEndAt(Campaign campaign)
+    {
+        var previous = campaign.Base!;
+        var mustWait = !campaign.ContinuesTenure && campaign.Purpose.Handover > Epoch.Zero
+            && !previous.Members.Where(previous.IsInSync).All(campaign.Promises.ContainsKey);
+        return mustWait ? context.Now + log.LeaseTimeOf(previous) : context.Now;
+    }
+
+    private void Abandon(Campaign campaign, string reason)
+    {
+        context.Notice($"{context.Self} abandoned its campaign for epoch {campaign.Epoch}: {reason}");
+        diagnostics.NoteFailedCampaign(campaign);
+        if (context.Now - leadership.LastView?.QuorumAt <= 2 * log.LeaseTime)
+        {
+            // One member's trouble does not end the tenure. Try again without those that did not respond.
+            NodeId[] wanted = [.. (campaign.Purpose.Wanted ?? _options.Nodes).Intersect(campaign.Responsive)];
+            BeginCampaign(NextEpoch, campaign.Purpose with { Wanted = wanted, JoinDelay = 0 });
+            return;
+        }
+
+        StepDown();
+        timer.RetryWithin(_options.CampaignTimeout / 2);
+    }
+}

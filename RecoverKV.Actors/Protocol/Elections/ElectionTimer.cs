@@ -1,0 +1,52 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R1: for how long this replica is bound to its sequencer, and when it becomes a candidate. Not
+/// thread-safe.</summary>
+internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
+{
+    private readonly ProtocolOptions _options = context.Options;
+    private SplitMix64 _random = new(context.Options.Seed);
+    private TimeSpan _dueAt;
+
+    /// <summary>When this replica last acknowledged a heartbeat or accepted a view, or an earlier process may
+    /// have.</summary>
+    public TimeSpan LastHeartbeat { get; private set; }
+
+    /// <summary>Whether read leases may still run that this replica helped to grant.</summary>
+    public bool IsBound => context.Now - LastHeartbeat < log.LeaseTime;
+
+    /// <summary>Whether it is this replica's turn to canvass.</summary>
+    public bool IsDue => context.Now >= _dueAt;
+
+    /// <summary>The replica starts.</summary>
+    /// <param name="silentSince">Since when no earlier process has acknowledged anything.</param>
+    public void Start(TimeSpan silentSince)
+    {
+        LastHeartbeat = context.HasBug(InjectedBugs.SilentBeforeStart) ? context.Now - log.LeaseTime : silentSince;
+        Reset();
+        // The other members have been waiting meanwhile.
+        if (log.HasView) _dueAt -= Times.Min(context.Now - LastHeartbeat, log.LeaseTime);
+    }
+
+    /// <summary>This replica is bound for another lease time.</summary>
+    public void HeartbeatAcknowledged() => LastHeartbeat = context.Now;
+
+    /// <summary>Starts the wait again. The nodes that follow the sequencer in the configuration go first, so that
+    /// candidates rarely collide.</summary>
+    public void Reset()
+    {
+        var nodes = _options.Nodes;
+        var distance = Array.IndexOf(nodes, context.Self.Node) - Array.IndexOf(nodes, log.View.Sequencer) - 1;
+        var rank = (distance + 2 * nodes.Length) % nodes.Length;
+        // Before the first view, only a campaign in progress is worth waiting for.
+        var wait = log.HasView ? log.LeaseTime
+            : log.Promised.Epoch > Epoch.Zero ? _options.CampaignTimeout
+            : TimeSpan.Zero;
+        RetryWithin(_options.ElectionJitter);
+        _dueAt += wait + rank * _options.ElectionRankDelay;
+    }
+
+    /// <summary>Becomes due after a random part of this time.</summary>
+    public void RetryWithin(TimeSpan time) =>
+        _dueAt = context.Now + TimeSpan.FromTicks((long)(_random.NextUnit() * time.Ticks));
+}

@@ -1,0 +1,154 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R1, R2: a replica's side of an election. It promises an epoch, matches the donor's log and accepts the
+/// view. The candidate's side is <see cref="Election"/>. Not thread-safe.</summary>
+internal sealed class Voter(
+    ProtocolContext context, ServiceState service, IReplicaControl control, Journal journal, ReplicaLog log,
+    ElectionTimer timer, Diagnostics diagnostics, ReadService reads, Leadership leadership, Applier applier,
+    Synchronization synchronization, GapRepair gaps)
+{
+    /// <summary>R11: whether this replica lost its data, and must therefore not help to create a first view.</summary>
+    public bool RefusesFirstView => !log.HasView && (context.Options.IsSuccessor || log.Cluster != Guid.Empty);
+
+    /// <summary>Says whether this replica would promise the epoch.</summary>
+    /// <param name="from">The potential candidate.</param>
+    /// <param name="cluster">Its cluster id.</param>
+    /// <param name="message">The question.</param>
+    public void OnCanvass(MemberId from, Guid cluster, Canvass message)
+    {
+        // R11: in a cluster that has a view, a candidate without one has lost its data.
+        var isEligible = message.View > Epoch.Zero || (!log.HasView && !RefusesFirstView);
+        var would = isEligible && service.DiskTrouble is null
+            && MayPromise(from, cluster, message.Epoch, message.Handover);
+        context.Send(from.Node, new CanvassReply(message.Epoch, would, log.Promised.Epoch));
+    }
+
+    /// <summary>Promises the epoch if R1 allows it, and responds once the promise is on disk.</summary>
+    /// <param name="from">The candidate.</param>
+    /// <param name="cluster">Its cluster id.</param>
+    /// <param name="message">The request.</param>
+    public void OnRequestPromise(MemberId from, Guid cluster, RequestPromise message)
+    {
+        var epoch = message.Epoch;
+        if (epoch != log.Promised.Epoch)
+        {
+            if (!MayPromise(from, cluster, epoch, message.Handover)) return;
+            LeaveEpoch(from);
+            log.Promise(epoch, from.Node);
+            timer.Reset();
+        }
+        else if (log.Promised.Candidate != from.Node || log.IsViewCurrent) return;
+
+        journal.WhenDurable(() =>
+        {
+            if (log.Promised.Epoch == epoch && !log.IsViewCurrent)
+                context.Send(from.Node, new Promise(epoch, log.View, log.Acknowledgeable, log.Committed));
+        });
+    }
+
+    /// <summary>Begins or continues to match the donor's log.</summary>
+    public void OnSynchronize(MemberId from, Synchronize message)
+    {
+        if (log.Promised != new Promised(message.Epoch, from.Node)) return;
+        // Once the view is accepted, a late duplicate must not touch the log.
+        if (log.IsViewCurrent && !context.HasBug(InjectedBugs.LateSynchronization)) return;
+        if (log.Contradicts(message.Base))
+        {
+            // It drops nothing for another history. The others continue without it.
+            diagnostics.NoteOtherHistory(from, message.Base.Epoch);
+            return;
+        }
+
+        if (synchronization.Goal is null)
+        {
+            gaps.ForgetFetches();
+            synchronization.Begin(message);
+            applier.LearnCommitted(message.Base.CommittedBefore);
+        }
+
+        if (context.HasBug(InjectedBugs.OrphanAcknowledged)) synchronization.ReportProgress();
+        else journal.WhenDurable(synchronization.ReportProgress);
+        gaps.Continue();
+    }
+
+    /// <summary>Accepts a view from its sequencer, and responds once it is on disk.</summary>
+    public void OnInstallView(MemberId from, View view)
+    {
+        if (from.Node == view.Sequencer && log.Contradicts(view))
+        {
+            diagnostics.NoteOtherHistory(from, view.Epoch);
+            context.Send(from.Node, new Refuse(view.Epoch, view.Epoch));
+        }
+        else if (view.Epoch > log.View.Epoch)
+        {
+            if (from.Node == view.Sequencer && MayAccept(view)) Accept(from, view);
+        }
+        else if (view.Epoch == log.View.Epoch && from.Node == log.View.Sequencer)
+        {
+            // A duplicate; the first response may have been lost.
+            ConfirmView();
+        }
+    }
+
+    /// <summary>Sends the view: as its sequencer to a replica that missed it, or as a member to one that lost data
+    /// (R11).</summary>
+    public void OnViewWanted(MemberId from, ViewWanted message)
+    {
+        if (message.Epoch == log.View.Epoch && log.IsViewCurrent && log.IsInSync && log.IsViewDurable)
+            context.Send(from.Node, new InstallView(log.View));
+    }
+
+    // An epoch is promised once, and not while a read lease may run that this replica helped to grant. The sequencer
+    // knows which leases it granted and waits for them itself, so it, or its chosen successor, may be promised at once.
+    private bool MayPromise(MemberId candidate, Guid cluster, Epoch epoch, Epoch handover)
+    {
+        if (epoch <= log.Promised.Epoch) return false;
+        // R12: a replica that lost its data knows its cluster, and does not create a new one with nodes that do not.
+        if (!log.HasView) return log.Cluster == Guid.Empty || cluster == log.Cluster;
+        var isSequencer = candidate == context.Self
+            ? leadership.HasSequencer
+            : candidate.Node == log.View.Sequencer && log.View.HasMember(candidate);
+        if (isSequencer || handover == log.View.Epoch) return true;
+        return !leadership.IsLeading && (!timer.IsBound || context.HasBug(InjectedBugs.PromiseUnderLease));
+    }
+
+    // A view that has this replica in-sync relies on its promise and its log, which were on disk at that time.
+    private bool MayAccept(View view)
+    {
+        if (!view.IsInSync(context.Self)) return true;
+        if (view.Epoch == log.Promised.Epoch && log.Promised.Candidate != view.Sequencer) return false;
+        if (view.Epoch == log.Promised.Epoch && log.Contiguous >= view.FirstUid.Previous) return true;
+        control.Withdraw($"{view} relies on a promise and on writes that are no longer on the disk");
+        return false;
+    }
+
+    private void Accept(MemberId sequencer, View view)
+    {
+        LeaveEpoch(sequencer);
+        gaps.ForgetFetches();
+        log.Accept(view);
+        applier.ApplyCommitted();
+        log.ExpectDurable();
+        timer.HeartbeatAcknowledged();
+        timer.Reset();
+        context.Notice($"{context.Self} accepted {view}{(log.IsInSync ? "" : ", not in-sync")}");
+        ConfirmView();
+    }
+
+    private void LeaveEpoch(MemberId nextLeader)
+    {
+        if (nextLeader != context.Self) control.StepDown();
+        reads.EndLease();
+        synchronization.End();
+    }
+
+    private void ConfirmView()
+    {
+        var view = log.View;
+        journal.WhenDurable(() =>
+        {
+            if (log.View.Epoch == view.Epoch && log.IsViewCurrent)
+                context.Send(view.Sequencer, new AcceptedView(view.Epoch));
+        });
+    }
+}

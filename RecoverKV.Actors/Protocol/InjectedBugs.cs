@@ -1,0 +1,170 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// Bugs that specs inject to prove that the simulator would find them. Only specs can set them.
+/// </summary>
+[Flags]
+internal enum InjectedBugs : long
+{
+    None = 0,
+
+    /// <summary>R5: reads are answered without a lease.</summary>
+    NoLeaseCheck = 1 << 0,
+
+    /// <summary>R5: a lease counts from when the heartbeat arrives.</summary>
+    LeaseFromArrival = 1 << 1,
+
+    /// <summary>R1, R3: messages of older epochs are taken.</summary>
+    NoEpochGate = 1 << 2,
+
+    /// <summary>R1: promises are not journalled.</summary>
+    VotesForgotten = 1 << 3,
+
+    /// <summary>R3: acknowledgements do not wait for the disk.</summary>
+    AcknowledgeBeforeDurable = 1 << 4,
+
+    /// <summary>R5: reads do not wait for uncommitted writes to their keys.</summary>
+    PendingReadsServed = 1 << 5,
+
+    /// <summary>R7: orphans stay in the log.</summary>
+    OrphansKept = 1 << 6,
+
+    /// <summary>R3: an orphan whose drop is not on disk counts in acknowledgements.</summary>
+    OrphanAcknowledged = 1 << 7,
+
+    /// <summary>R2: a synchronisation of an epoch that is already accepted is carried out.</summary>
+    LateSynchronization = 1 << 8,
+
+    /// <summary>R8: the in-sync set shrinks without the promises of a majority.</summary>
+    ShrinkWithoutMajority = 1 << 9,
+
+    /// <summary>R8: commits do not wait for the lease of a dropped member.</summary>
+    NoWaitForLease = 1 << 10,
+
+    /// <summary>R9: a new sequencer does not know which requests were executed.</summary>
+    SessionsNotReplicated = 1 << 11,
+
+    /// <summary>R11: a member whose disk lost its tail is trusted.</summary>
+    AmnesiaTrusted = 1 << 12,
+
+    /// <summary>R6: gaps beyond the committed uid are filled, from anybody and with whatever epoch.</summary>
+    HealBeyondCommitted = 1 << 13,
+
+    /// <summary>R1: a member that acknowledged a heartbeat promises another epoch at once.</summary>
+    PromiseUnderLease = 1 << 14,
+
+    /// <summary>R12: messages of another store are taken.</summary>
+    AnyClusterTrusted = 1 << 15,
+
+    /// <summary>R5: each node goes by its own setting of the lease.</summary>
+    LeaseOfEachNode = 1 << 16,
+
+    /// <summary>R8: a late copy of an earlier run's acknowledgement is taken for the present run's.</summary>
+    OlderRunBelieved = 1 << 17,
+
+    /// <summary>R7: the history of views is cut at what is committed, whoever lacks it.</summary>
+    HistoryTrimmedTooFar = 1 << 18,
+
+    /// <summary>R8: a member that is slow but not silent stays in-sync, and a slow sequencer leads on.</summary>
+    SlowMemberKept = 1 << 19,
+
+    /// <summary>R11: what counts the facts beside the journal is not looked at.</summary>
+    LossIgnored = 1 << 20,
+
+    /// <summary>R10: a key that changes while a checkpoint is made is in it as it is then, not as it was at the
+    /// checkpoint's uid.
+    /// </summary>
+    CaptureMovesOn = 1 << 21,
+
+    /// <summary>R10: a checkpoint does not tell in which order sessions were used.</summary>
+    SessionOrderLost = 1 << 22,
+
+    /// <summary>R10: a checkpoint counts before the journal has the facts that it has seen.</summary>
+    CheckpointBeforeJournal = 1 << 23,
+
+    /// <summary>R10: what a checkpoint knows to be committed is applied while its log is still being
+    /// replayed.</summary>
+    CheckpointCommitsEarly = 1 << 24,
+
+    /// <summary>R10: the journal forgets all that a checkpoint has seen, also what is not in it.</summary>
+    CompactedTooFar = 1 << 25,
+
+    /// <summary>R10: a replica that took a peer's state gives up what its log had beyond it.</summary>
+    TransferWithoutTail = 1 << 26,
+
+    /// <summary>What adds data is taken without a look at the room that there is.</summary>
+    QuotaIgnored = 1 << 27,
+
+    /// <summary>R13: a new sequencer does not give leases their whole time again.</summary>
+    LeaseTimesKept = 1 << 28,
+
+    /// <summary>R13: who was the sequencer and has no lease any more keeps leases alive.</summary>
+    KeepAliveWithoutLease = 1 << 29,
+
+    /// <summary>R13: a lease is kept alive although its end is on its way through the log.</summary>
+    EndingKeptAlive = 1 << 30,
+
+    /// <summary>R13: the end of a lease ends also the next one that has its id.</summary>
+    EndOfAnotherLease = 1L << 31,
+
+    /// <summary>R13: the keys of a lease that ends stay.</summary>
+    KeysOutliveLease = 1L << 32,
+
+    /// <summary>R10: a checkpoint does not tell which leases have ended since the one before.</summary>
+    EndedLeasesKept = 1L << 33,
+
+    /// <summary>R13: the sequencer gives up history by itself, before the log says so.</summary>
+    CompactedOutOfOrder = 1L << 34,
+
+    /// <summary>R13: of a scan as of a revision only the first page is of that revision.</summary>
+    PagesMoveOn = 1L << 35,
+
+    /// <summary>R9: a transaction that is sent again is told what there is now.</summary>
+    RetryReadsAnew = 1L << 36,
+
+    /// <summary>R14: who begins to watch does not wait for what may be committed elsewhere.</summary>
+    WatchWithoutWait = 1L << 37,
+
+    /// <summary>R14: who goes on with a watch misses the first revision that it asks for.</summary>
+    WatchBeginsLate = 1L << 38,
+
+    /// <summary>R14: a watch that was ended while it waited begins all the same.</summary>
+    EndedWatchBegins = 1L << 39,
+
+    /// <summary>R14: whether a client takes changes is looked up at each change that is read from history.</summary>
+    TakesSomeChanges = 1L << 40,
+
+    /// <summary>R14: a message that has a part of a revision says that it has all of it.</summary>
+    TornRevision = 1L << 41,
+
+    /// <summary>R14: who is late is told to have all that there is, as if it was not.</summary>
+    ProgressOfLate = 1L << 42,
+
+    /// <summary>R14: a replica that has had no lease for long keeps its watches.</summary>
+    WatchesLeftBehind = 1L << 43,
+
+    /// <summary>R1: a replica that starts promises at once, as if no run before it had just acknowledged a
+    /// heartbeat.</summary>
+    SilentBeforeStart = 1L << 44,
+
+    /// <summary>R4: reads see the keys that a partly applied request has changed so far.</summary>
+    PartialDeleteVisible = 1L << 45,
+
+    /// <summary>R13: a new sequencer gives every lease its full time to live, whatever the lease clock says.</summary>
+    LeaseAgesIgnored = 1L << 46,
+
+    /// <summary>R13: a keep-alive is answered although the log goes on counting the age of its lease.</summary>
+    RenewalNotLogged = 1L << 47,
+
+    /// <summary>R5: a heartbeat round grants read leases although the sequencer's own replica has not acknowledged
+    /// it.</summary>
+    RoundWithoutOwnReplica = 1L << 48,
+
+    /// <summary>R1, R3: a replica takes batches from its own node's sequencer after it has promised a higher
+    /// epoch.</summary>
+    OwnSequencerNotFenced = 1L << 49,
+
+    /// <summary>R13: a request about leases does not wait for writes that the sequencer may have committed without the
+    /// replica knowing yet.</summary>
+    LeaseAnswerBeforeCommit = 1L << 50,
+}

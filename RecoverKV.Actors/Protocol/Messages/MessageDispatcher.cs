@@ -1,0 +1,109 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>Passes each message to the part that handles it. This is the one place where stale epochs are fenced (R1),
+/// both for other nodes and for this node's own sequencer. Not thread-safe.</summary>
+internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts parts)
+{
+    private readonly ReplicaLog _log = parts.Log;
+    private readonly Leadership _leadership = parts.Leadership;
+
+    /// <summary>A message from another node, not checked yet.</summary>
+    public void Receive(Header header, PeerMessage message)
+    {
+        if (!parts.Identity.Accepts(header, message)) return;
+        if (!_log.HasGap) parts.Isolation.Reached();
+        if (parts.Service.DataLoss is not null) parts.Recovery.Receive(header.From, message);
+        else Dispatch(header.From, header.Cluster, message);
+    }
+
+    /// <summary>A message that this replica has sent to itself.</summary>
+    public void ReceiveOwn(PeerMessage message) => Dispatch(context.Self, _log.Cluster, message);
+
+    /// <summary>A message from this node's sequencer, which may be of an earlier view or tenure.</summary>
+    public void Receive(SequencerOutput message)
+    {
+        if (!_leadership.IsOfTenure(message)) return;
+        switch (message)
+        {
+            case SequencerOutput.LookUp lookUp: _leadership.OnLookUp(lookUp); return;
+            case SequencerOutput.Suspended suspended: _leadership.OnSuspended(suspended); return;
+            case SequencerOutput.DiskTooTight: parts.Quota.WriteDidNotFit(); return;
+            case SequencerOutput.Resigned: parts.Election.SequencerEnded(); return;
+        }
+
+        if (!_leadership.Leads(message.Epoch)
+            && !(context.HasBug(InjectedBugs.OwnSequencerNotFenced) && message is SequencerOutput.Replicate))
+            return;
+        switch (message)
+        {
+            case SequencerOutput.Replicate replicate:
+                if (replicate.Message is Append append) parts.Upkeep.OnOwnBatch(append.Batch);
+                parts.Follower.OnOwn(replicate.Message);
+                break;
+            case SequencerOutput.Status status:
+                if (_leadership.Status is null) parts.Upkeep.BeginView(status.OpensAt);
+                _leadership.OnStatus(status);
+                break;
+            case SequencerOutput.ChangeView change:
+                parts.Election.Canvass(new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay));
+                break;
+            case SequencerOutput.ProposalDropped dropped: parts.Upkeep.OnProposalDropped(dropped.Number); break;
+            case SequencerOutput.DigestAgreed agreed: parts.Follower.CheckDigest(agreed.Mark); break;
+            case SequencerOutput.DigestsDiffer differ: parts.Diagnostics.NoteDigestsDiffer(differ.Text); break;
+        }
+    }
+
+    private void Dispatch(MemberId from, Guid cluster, PeerMessage message)
+    {
+        // These pass whatever their epoch. Canvasses and refusals change no log, and what fills a gap is checked entry
+        // by entry, or by the uid of the checkpoint.
+        switch (message)
+        {
+            case Canvass m: parts.Voter.OnCanvass(from, cluster, m); return;
+            case CanvassReply m: parts.Election.OnCanvassReply(from, m); return;
+            case Refuse m: parts.Election.OnRefuse(from, m); return;
+            case Fetch m: parts.Source.OnFetch(from, m); return;
+            case FetchState m: parts.Source.OnFetchState(from, m); return;
+            case Entries m: parts.Gaps.OnEntries(from.Node, m); return;
+            case Compacted m: parts.Gaps.OnCompacted(from.Node, m); return;
+            case StatePage m: parts.Transfer.OnStatePage(from.Node, m); return;
+        }
+
+        if (message.Epoch < _log.Promised.Epoch && !context.HasBug(InjectedBugs.NoEpochGate))
+        {
+            if (message is RequestPromise or Synchronize or InstallView or Append or Heartbeat)
+                context.Send(from.Node, new Refuse(message.Epoch, _log.Promised.Epoch));
+            return;
+        }
+
+        switch (message)
+        {
+            case Appended or HeartbeatAck or Leaving: _leadership.Forward(from, message); break;
+            case Append m when IsFromSequencer(from, m): parts.Follower.OnAppend(m); break;
+            case Commit m when IsFromSequencer(from, m): parts.Follower.LearnCommitted(m.Committed); break;
+            case Heartbeat m when IsFromSequencer(from, m): parts.Follower.OnHeartbeat(m); break;
+            case RequestPromise m: parts.Voter.OnRequestPromise(from, cluster, m); break;
+            case Synchronize m: parts.Voter.OnSynchronize(from, m); break;
+            case InstallView m: parts.Voter.OnInstallView(from, m.View); break;
+            case ViewWanted m: parts.Voter.OnViewWanted(from, m); break;
+            case Promise or Synchronized or AcceptedView: parts.Election.OnCampaignResponse(from, message); break;
+            case Handover m: parts.Election.OnHandover(from, m); break;
+            case TailLost m: parts.Recovery.OnTailLost(m); break;
+        }
+    }
+
+    // Whether the message belongs to the accepted view. The sequencer of a view that was missed is asked for it.
+    private bool IsFromSequencer(MemberId from, PeerMessage message)
+    {
+        var view = _log.View;
+        if (message.Epoch == view.Epoch && from.Node == view.Sequencer) return !_leadership.IsLeading;
+        if (message.Epoch == view.Epoch && _log.HasView)
+        {
+            parts.Diagnostics.NoteOtherHistory(from, message.Epoch);
+            if (message is Heartbeat) context.Send(from.Node, new Refuse(message.Epoch, message.Epoch));
+        }
+
+        if (message.Epoch > view.Epoch) context.Send(from.Node, new ViewWanted(message.Epoch));
+        return context.HasBug(InjectedBugs.NoEpochGate) && message.Epoch <= view.Epoch && !_leadership.IsLeading;
+    }
+}

@@ -1,0 +1,191 @@
+using System.IO.Hashing;
+using System.Text;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R12: rejects messages of another cluster, for another node, or from a node with other settings, before any
+/// rule sees them. Both sides report the reason. Not thread-safe.</summary>
+internal sealed class PeerIdentity(ProtocolContext context, ServiceState service, ReplicaLog log)
+{
+    // The shortest interval between two replies to a rejected peer, and between two different warnings about it.
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(1);
+
+    // For how long after a rejected message its reason appears in the status.
+    private static readonly TimeSpan ShownFor = TimeSpan.FromSeconds(3);
+
+    private readonly ProtocolOptions _options = context.Options;
+    private readonly MemberId _self = context.Self;
+    private readonly ulong _settings = Fingerprint(context.Options.Agreed);
+
+    // Bounded by the configured nodes, because all other senders share one entry.
+    private readonly Dictionary<NodeId, RejectedPeer> _rejected = [];
+    private readonly HashSet<NodeId> _sentMalformed = [];
+    private readonly HashSet<NodeId> _heardBeforeFirstView = [];
+
+    private sealed class RejectedPeer
+    {
+        public Header Header { get; set; }
+        public string? Reason { get; set; }
+        public TimeSpan HeardAt { get; set; }
+        public TimeSpan WarnedAt { get; set; } = Times.Never;
+        public TimeSpan RepliedAt { get; set; } = Times.Never;
+    }
+
+    /// <summary>The other nodes that have not been heard from, while there is no view.</summary>
+    public NodeId[] Unheard =>
+        [.. _options.Nodes.Where(node => node != _self.Node && !_heardBeforeFirstView.Contains(node))];
+
+    /// <summary>The fingerprint of the settings that must be equal on all nodes.</summary>
+    public static ulong Fingerprint(IReadOnlyList<Setting> settings) =>
+        XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(string.Concat(settings.Select(s => $"{s.Name}={s.Value}\n"))));
+
+    /// <summary>Names a cluster, for a message.</summary>
+    public static string Describe(Guid cluster) =>
+        cluster == Guid.Empty ? "a cluster without an id" : $"cluster {cluster.ToString("N")[..8]}";
+
+    /// <summary>The header of a message to a node.</summary>
+    public Header HeaderTo(NodeId to, int version = Header.OldestVersion) =>
+        new(_self, to, log.Cluster, _settings, version);
+
+    /// <summary>Why a peer was recently rejected; null if none was.</summary>
+    public string? RecentRejection(TimeSpan now) =>
+        _rejected.Values.FirstOrDefault(peer => peer.Reason is not null && now - peer.HeardAt < ShownFor)?.Reason;
+
+    /// <summary>Takes the replica out of the protocol if its data directory does not fit the configuration.</summary>
+    public void CheckOwnData()
+    {
+        if (!log.HasView) return;
+        var (view, cluster) = (log.View, Describe(log.Cluster));
+        var nodes = view.Members.Select(member => member.Node).ToArray();
+        if (!nodes.ToHashSet().SetEquals(_options.Nodes))
+        {
+            service.Mismatch = $"the data of {_self.Node} belongs to {cluster} with the nodes "
+                + $"{string.Join(", ", nodes)}, but recoverkv.members lists {string.Join(", ", _options.Nodes)}. "
+                + "Membership is fixed when a cluster is created. Correct recoverkv.members. To change the nodes, "
+                + "restore a backup into a new cluster";
+        }
+        else if (view.FrameSize > _options.FrameSize)
+        {
+            service.Mismatch = $"recoverkv.frame-size is {_options.FrameSize} bytes, but {cluster} may hold writes "
+                + $"that need {view.FrameSize} bytes; the frame size can be raised but not lowered";
+        }
+
+        if (service.Mismatch is not null) context.Warn($"{_self} cannot join the cluster: {service.Mismatch}");
+    }
+
+    /// <summary>Whether a message is meant for this replica and is well formed.</summary>
+    public bool Accepts(Header header, PeerMessage message)
+    {
+        var reason = ReasonToReject(header, message);
+        if (message is Hello hello)
+        {
+            if (header.IsReadable && header.To == _self.Node) reason ??= Difference(header, hello);
+            if (reason is not null) Reject(header, reason);
+            return false;
+        }
+
+        if ((reason ?? service.Mismatch) is { } rejection)
+        {
+            Reject(header, rejection);
+            return false;
+        }
+
+        if (_rejected.Count > 0) _rejected.Remove(header.From.Node);
+        if (!log.HasView) _heardBeforeFirstView.Add(header.From.Node);
+        return IsWellFormed(header.From, message);
+    }
+
+    private bool IsWellFormed(MemberId from, PeerMessage message)
+    {
+        var highest = Uid.Max(Uid.Max(log.Entries.Held.Highest, log.Committed), log.View.FirstUid);
+        if (new MessageValidator(log.Promised.Epoch, highest).Check(message)) return true;
+        if (_sentMalformed.Add(from.Node))
+            context.Notice($"{_self} rejected a malformed {message.GetType().Name} from {from}");
+        return false;
+    }
+
+    // Null if nothing is wrong. Empty if the settings differ, and the peer's Hello has to say how.
+    private string? ReasonToReject(Header header, PeerMessage message)
+    {
+        if (!header.IsReadable)
+        {
+            return $"{header.From} uses peer protocol version {header.Version}, but this node supports "
+                + $"{Header.OldestVersion} to {Header.NewestVersion}; upgrade the older node";
+        }
+
+        if (header.To != _self.Node)
+        {
+            return $"{header.From} sent a message for {header.To} to this node, {_self.Node}; check the addresses in "
+                + "recoverkv.members on both nodes";
+        }
+
+        if (header.From.Node == _self.Node)
+            return $"another node, {header.From}, has the same id as this one; check recoverkv.node";
+        if (!_options.Nodes.Contains(header.From.Node)) return $"{header.From} is not in recoverkv.members";
+        if (header.Cluster != log.Cluster && !BelongsToCluster(header, message)
+            && !context.HasBug(InjectedBugs.AnyClusterTrusted))
+        {
+            return $"{header.From} belongs to {Describe(header.Cluster)}, but {_self} belongs to "
+                + $"{Describe(log.Cluster)}, so they ignore each other; check the data directories and addresses of "
+                + "both nodes";
+        }
+
+        return header.Settings == _settings || message is Hello ? null : "";
+    }
+
+    // An incarnation is as unique as a cluster id, so a member is recognized whatever id it sends. A cluster that was
+    // created without an id gets one with its next view.
+    private bool BelongsToCluster(Header header, PeerMessage message)
+    {
+        if (log.View.HasMember(header.From)) return true;
+        if (log.Cluster == Guid.Empty) return !log.HasView;
+        return header.Cluster == Guid.Empty && ClaimsNothing(message);
+    }
+
+    // The messages of a replica that has no view yet. None of them counts until a view admits it (R11).
+    private static bool ClaimsNothing(PeerMessage message) => message switch
+    {
+        Canvass m => m.View == Epoch.Zero,
+        Promise m => m.View.Epoch == Epoch.Zero,
+        CanvassReply or Refuse or HeartbeatAck or Appended or ViewWanted or AcceptedView or Fetch or Synchronized
+            or Leaving or Hello => true,
+        _ => false,
+    };
+
+    private string? Difference(Header header, Hello hello)
+    {
+        foreach (var (name, value) in _options.Agreed)
+        {
+            var other = hello.Settings.FirstOrDefault(setting => setting.Name == name).Value;
+            if (other != value)
+            {
+                return $"{header.From} has {name} = {other ?? "(none)"}, but {_self} has {value}; this setting must be "
+                    + "the same on all nodes";
+            }
+        }
+
+        return header.Settings == _settings ? null : $"the settings of {header.From} differ from those of {_self}";
+    }
+
+    private void Reject(Header header, string reason)
+    {
+        var now = context.Now;
+        var isConfigured = header.From.Node != _self.Node && _options.Nodes.Contains(header.From.Node);
+        var node = isConfigured ? header.From.Node : NodeId.None;
+        if (!_rejected.TryGetValue(node, out var peer)) _rejected.Add(node, peer = new RejectedPeer());
+        var text = reason.Length > 0 ? reason : peer.Header == header ? peer.Reason : null;
+        var interval = text != peer.Reason ? MinInterval : ReminderInterval;
+        (peer.Header, peer.Reason, peer.HeardAt) = (header, text, now);
+        if (text is not null && text != service.Mismatch && now - peer.WarnedAt >= interval)
+        {
+            peer.WarnedAt = now;
+            context.Warn(text);
+        }
+
+        // Only configured nodes get a reply, at their configured addresses.
+        if (!isConfigured || now - peer.RepliedAt < MinInterval) return;
+        peer.RepliedAt = now;
+        context.Send(node, new Hello([.. _options.Agreed]));
+    }
+}

@@ -1,0 +1,81 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>What all parts of a replica, or of a sequencer, have in common: the options, the time of the current input,
+/// and the list of effects. A replica and a sequencer each have their own. Not thread-safe.</summary>
+/// <param name="options">The options.</param>
+internal sealed class ProtocolContext(ProtocolOptions options)
+{
+    private readonly Queue<PeerMessage> _toSelf = new();
+
+    /// <summary>The options.</summary>
+    public ProtocolOptions Options { get; } = options;
+
+    /// <summary>This node's replica.</summary>
+    public MemberId Self { get; } = options.Self;
+
+    /// <summary>The local monotonic clock at the current input.</summary>
+    public TimeSpan Now { get; set; }
+
+    /// <summary>The bugs that a spec has injected.</summary>
+    public InjectedBugs Bugs { get; set; }
+
+    /// <summary>What the host must carry out.</summary>
+    public List<Effect> Effects { get; } = [];
+
+    /// <summary>Whether a spec has injected this bug.</summary>
+    public bool HasBug(InjectedBugs bug) => (Bugs & bug) != 0;
+
+    /// <summary>Adds an effect.</summary>
+    public void Emit(Effect effect) => Effects.Add(effect);
+
+    /// <summary>Logs a message for the operator.</summary>
+    public void Notice(string text) => Emit(new Effect.Notice(text));
+
+    /// <summary>Logs a problem that only an operator can solve.</summary>
+    public void Warn(string text) => Emit(new Effect.Warning(text));
+
+    /// <summary>Sends a message to a node. A replica handles its messages to itself at the end of the input, like those
+    /// of any other.</summary>
+    public void Send(NodeId to, PeerMessage message)
+    {
+        if (to == Self.Node) _toSelf.Enqueue(message);
+        else Emit(new Effect.Send(to, message));
+    }
+
+    /// <summary>Sends a message to every configured node but this one.</summary>
+    public void SendToOthers(PeerMessage message)
+    {
+        foreach (var node in Options.Nodes)
+            if (node != Self.Node) Send(node, message);
+    }
+
+    /// <summary>The oldest message that the replica has sent to itself; null if there is none.</summary>
+    public PeerMessage? TakeOwnMessage() => _toSelf.TryDequeue(out var message) ? message : null;
+
+    /// <summary>For a sequencer: sends a message to the replica of any node, its own included.</summary>
+    public void Replicate(NodeId to, PeerMessage message)
+    {
+        if (to == Self.Node) TellReplica(new SequencerOutput.Replicate(message));
+        else Send(to, message);
+    }
+
+    /// <summary>For a sequencer: sends a message to the replica of its own node.</summary>
+    public void TellReplica(SequencerOutput message) => Emit(new Effect.ToReplica(message));
+
+    /// <summary>Answers a write without a result.</summary>
+    public void Refuse(ICaller caller, WriteRequest request, WriteStatus status, string? reason = null) =>
+        Emit(new Effect.AnswerWrite(caller, new WriteAnswer(request.Session, request.Number, status, 0, [], reason)));
+
+    /// <summary>Tells a client that this node is not the sequencer, unless a write is invalid anyway.</summary>
+    public void RedirectWrites(ICaller caller, IReadOnlyList<WriteRequest> requests)
+    {
+        var limits = Options.RequestLimits;
+        foreach (var request in requests.Items())
+        {
+            var invalid = limits.Check(request);
+            Refuse(caller, request, invalid is null ? WriteStatus.NotSequencer : WriteStatus.Invalid, invalid);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R5: this replica's read lease. The sequencer echoes readings of the replica's own clock. From them the
+/// replica knows until when it may answer linearizable reads, and how old its state is at most. Not
+/// thread-safe.</summary>
+internal sealed class ReadLease(ProtocolContext context, ServiceState service, ReplicaLog log, IStateMachine machine)
+{
+    // The share of the lease time that may be used. The rest covers clocks that run at different rates.
+    private const double UsablePart = 0.9;
+
+    private TimeSpan? _until;
+
+    // The applied state has everything that was committed at _freshAt. The other field is the next such time, which
+    // holds once its uid is applied.
+    private TimeSpan? _freshAt;
+    private (TimeSpan At, Uid Committed)? _freshWhenApplied;
+
+    /// <summary>Whether this replica may answer linearizable reads at the time of the current input.</summary>
+    public bool IsValid => IsValidAt(context.Now);
+
+    /// <summary>An upper bound on the age of the state, in milliseconds; -1 if none is known.</summary>
+    public long Age => _freshAt is { } at ? (long)Math.Ceiling((context.Now - at).TotalMilliseconds) : -1;
+
+    /// <summary>Whether this replica may answer linearizable reads at this time.</summary>
+    public bool IsValidAt(TimeSpan now) =>
+        log.IsViewCurrent && log.IsInSync && log.Applicable == log.Committed
+        && service is { IsLeaving: false, IsHalted: false }
+        && (now < _until || context.HasBug(InjectedBugs.NoLeaseCheck));
+
+    /// <summary>Takes the echo of a heartbeat. At the echoed time the sequencer had the authority of a majority, and
+    /// nothing above the heartbeat's committed uid was committed. An older echo never shortens the lease.</summary>
+    public void TakeEcho(Heartbeat heartbeat)
+    {
+        if (heartbeat.LeaseRun != context.Options.Run) return;
+        // Until a new sequencer has committed its predecessor's last uids, it does not know which of them were.
+        if (heartbeat.Committed >= log.View.FirstUid.Previous)
+            _freshWhenApplied ??= (heartbeat.LeaseFrom, heartbeat.Committed);
+        Applied(machine.Applied);
+        if (!log.IsInSync) return;
+        var from = context.HasBug(InjectedBugs.LeaseFromArrival) ? context.Now : heartbeat.LeaseFrom;
+        _until = Times.Max(from + log.LeaseTime * UsablePart, _until);
+    }
+
+    /// <summary>The state has reached this uid.</summary>
+    public void Applied(Uid applied)
+    {
+        if (_freshWhenApplied is not { } fresh || fresh.Committed > applied) return;
+        _freshAt = Times.Max(fresh.At, _freshAt);
+        _freshWhenApplied = null;
+    }
+
+    /// <summary>Gives the lease up.</summary>
+    public void End() => _until = null;
+}

@@ -1,0 +1,90 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R6: fetches exactly the entries that this replica lacks: up to the committed uid from the in-sync peers, or
+/// during an election up to the donor's last uid from the donor. Not thread-safe.</summary>
+internal sealed class GapRepair(
+    ProtocolContext context, Journal journal, ReplicaLog log, Synchronization synchronization, Isolation isolation,
+    FetchTracker fetches, StateTransfer transfer, Acknowledger acknowledger)
+{
+    /// <summary>How many entries peers have sent since the start.</summary>
+    public long FetchedUids { get; private set; }
+
+    private bool FetchesTooMuch => context.HasBug(InjectedBugs.HealBeyondCommitted);
+
+    /// <summary>Asks the next peer for some of the missing entries, if any are missing and a fetch is due.</summary>
+    public void Continue()
+    {
+        fetches.Expire(context.Now);
+        if (transfer.IsActive || !fetches.MayAsk(context.Now) || journal.IsBacklogged) return;
+        if (!log.HasGap && synchronization.Goal is null && !FetchesTooMuch) return;
+        if (Goal() is not { } goal) return;
+        var peers = goal.Peers.Where(node => node != context.Self.Node).ToArray();
+        if (peers.Length == 0 || transfer.IsNeeded(peers, goal.Target)) return;
+        if (fetches.Ask(context.Now, log.Entries.Held, goal.Target, peers) is var (peer, id, range))
+            context.Send(peer, new Fetch(log.Promised.Epoch, id, range));
+    }
+
+    /// <summary>The log that was being fetched has been replaced; responses to earlier fetches are ignored.</summary>
+    public void ForgetFetches() => fetches.ForgetFetches();
+
+    /// <summary>For tests: fetches only from these peers, or from all if null, and starts again at once.</summary>
+    public void Restrict(IReadOnlyCollection<NodeId>? peers)
+    {
+        isolation.Allow(peers);
+        fetches.ForgetFetches();
+        fetches.ForgetFailures();
+        transfer.Abandon();
+        Continue();
+    }
+
+    /// <summary>A peer has sent entries. Each is appended only if its epoch matches the epoch history.</summary>
+    public void OnEntries(NodeId from, Entries message)
+    {
+        if (fetches.Answered(from, message) is not { } asked) return;
+        if (message.Batches.Length > 0) isolation.Reached();
+        FetchedUids += message.Batches.Sum(batch => batch.Requests.Count);
+        var (isUseful, isUseless) = (false, message.Batches.Length == 0);
+        if (Goal() is { } goal)
+        {
+            var last = Uid.Min(goal.Target, asked.Last);
+            foreach (var batch in message.Batches)
+            {
+                isUseful |= log.Append(
+                    batch,
+                    uid => uid >= asked.First && uid <= last && (goal.View.Holds(uid, batch.Epoch) || FetchesTooMuch));
+            }
+
+            isUseless |= !isUseful && !log.Entries.Held.Contains(asked.First);
+        }
+
+        if (isUseful)
+        {
+            fetches.Gave(context.Now, from);
+            if (synchronization.Goal is null) acknowledger.AcknowledgeWhenDurable();
+        }
+        else if (isUseless)
+        {
+            // Asking again at once would get the same response.
+            fetches.Failed(context.Now, from);
+            return;
+        }
+
+        Continue();
+    }
+
+    /// <summary>A peer has truncated the entries from its journal.</summary>
+    public void OnCompacted(NodeId from, Compacted message)
+    {
+        if (fetches.Answered(context.Now, from, message)) Continue();
+    }
+
+    // Up to which uid, of which view's log, and from whom; null while no log is defined.
+    private (Uid Target, View View, NodeId[] Peers)? Goal()
+    {
+        if (synchronization.Goal is { } goal) return (goal.Target, goal.Base, [goal.Donor]);
+        if (!log.IsViewCurrent || !log.HasView) return null;
+        return FetchesTooMuch
+            ? (Uid.Max(log.Committed, log.Entries.Held.Highest + 3), log.View, context.Options.Nodes)
+            : (log.Committed, log.View, isolation.Peers);
+    }
+}

@@ -1,0 +1,224 @@
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// R10: copies a peer's checkpoint, part by part, when no peer has the missing entries any more. The copy is written
+/// beside this replica's own checkpoint, and replaces it once it is complete and verified. Equal uids mean equal
+/// states, so a transfer can resume from another peer, except within the key history, whose numbering differs between
+/// replicas. Not thread-safe.
+/// </summary>
+internal sealed class StateTransfer(
+    ProtocolContext context, ServiceState service, IReplicaControl control, Journal journal, ReplicaLog log,
+    Isolation isolation, FetchTracker fetches)
+{
+    /// <summary>After this many fetch timeouts without a part, the sender counts as gone. It may restart
+    /// meanwhile.</summary>
+    public const int PartTimeouts = 30;
+
+    // The same for the first part.
+    private const int FirstPartTimeouts = 10;
+
+    // The longest pause after a copy could not be written, in fetch timeouts.
+    private const int MaxPauseTimeouts = 600;
+
+    private readonly TimeSpan _fetchTimeout = context.Options.FetchTimeout;
+    private Transfer? _transfer;
+    private TimeSpan _startedAt;
+
+    // The incomplete copy on disk, and its sender; no sender if an earlier process wrote it.
+    private TakenState? _partial;
+    private NodeId? _partialFrom;
+
+    private TimeSpan _notBefore = Times.Never;
+    private int _pauseTimeouts = PartTimeouts;
+
+    /// <summary>Whether a checkpoint is being copied.</summary>
+    public bool IsActive => _transfer is not null;
+
+    /// <summary>The replica starts.</summary>
+    public void Start() => _startedAt = context.Now;
+
+    /// <summary>An earlier process left an incomplete copy.</summary>
+    public void Resume(TakenState partial) => _partial = partial;
+
+    /// <summary>The progress or the failure of a transfer, for the status; null if there is neither.</summary>
+    public string? Describe(TimeSpan now) =>
+        _transfer?.Progress(now)
+        ?? (now < _notBefore && log.HasGap
+            ? "the state transfer from a peer could not be written to disk; retrying"
+            : null);
+
+    /// <summary>Whether fetching entries is pointless, because every peer has truncated them or does not respond. If
+    /// so, a transfer begins when it can.</summary>
+    /// <param name="peers">The peers that may be asked.</param>
+    /// <param name="target">The last uid that is wanted. Only a checkpoint up to it is known to be committed.</param>
+    public bool IsNeeded(NodeId[] peers, Uid target)
+    {
+        Uid? CheckpointOf(NodeId peer) => fetches.CheckpointOf(context.Now, peer, log.Entries.Held.Contiguous);
+        var others = peers.Where(peer => CheckpointOf(peer) is null).ToArray();
+        if (others.Length == peers.Length) return false;
+        if (!others.All(peer => fetches.HasFailed(context.Now, peer) && !HasSentEntriesRecently(peer))) return false;
+        var senders = peers.Where(peer => CheckpointOf(peer) <= target).ToArray();
+        if (context.Now < _notBefore || senders.Length == 0) return true;
+        var sender = senders.FirstOrDefault(peer => CheckpointOf(peer) == _partial?.At, senders.MaxBy(CheckpointOf));
+        Begin(sender, CheckpointOf(sender)!.Value);
+        return true;
+    }
+
+    /// <summary>A part has arrived. One part is written while the next is in flight.</summary>
+    public void OnStatePage(NodeId from, StatePage message)
+    {
+        if (_transfer is not { IsGivenUp: false, Id: > 0 } transfer) return;
+        if (message.Id != transfer.Id || from != transfer.Donor) return;
+        isolation.Reached();
+        (transfer.Id, transfer.SilentSince) = (0, context.Now);
+        if (message.Chunk is not { } chunk)
+        {
+            context.Notice($"{context.Self}: {from} no longer has the checkpoint at uid {transfer.At}");
+            Abandon();
+        }
+        else if (transfer.Writing is null) Write(transfer, chunk);
+        else transfer.Ahead = chunk;
+    }
+
+    /// <summary>The host has written a part, or has failed to write or verify it.</summary>
+    public void PartWritten(bool isWritten)
+    {
+        if (_transfer is not { Writing: { } chunk } transfer) return;
+        transfer.Writing = null;
+        if (transfer.IsGivenUp) _transfer = null;
+        if (!isWritten)
+        {
+            (_transfer, _partial, _notBefore) = (null, null, context.Now + _pauseTimeouts * _fetchTimeout);
+            _pauseTimeouts = Math.Min(2 * _pauseTimeouts, MaxPauseTimeouts);
+            return;
+        }
+
+        transfer.SilentSince = context.Now;
+        transfer.Keys += chunk.Part.Keys.Count;
+        transfer.Bytes += chunk.Part.Bytes;
+        if (chunk.Next is null)
+        {
+            Finish(transfer);
+            return;
+        }
+
+        transfer.After = chunk.Next;
+        _partial = new TakenState(transfer.At, chunk.Next, transfer.Keys, transfer.Bytes);
+        _partialFrom = transfer.Donor;
+        if (transfer.IsGivenUp || transfer.Ahead is not { } ahead) return;
+        transfer.Ahead = null;
+        Write(transfer, ahead);
+    }
+
+    /// <summary>Time has passed.</summary>
+    public void Tick()
+    {
+        if (_transfer is null && log.Contiguous >= _partial?.At) Discard();
+        if (_transfer is not { IsComplete: false, IsGivenUp: false } transfer) return;
+        var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * _fetchTimeout;
+        if (log.Contiguous >= transfer.At) Abandon();
+        // Without an open request, everything that has arrived waits for the disk.
+        else if (transfer.Id == 0) return;
+        else if (context.Now - transfer.SilentSince > timeout)
+        {
+            fetches.Failed(context.Now, transfer.Donor);
+            Abandon();
+        }
+        else if (context.Now - transfer.SentAt > transfer.Wait)
+        {
+            transfer.Wait *= 2;
+            SendRequest(transfer);
+        }
+    }
+
+    /// <summary>Stops the transfer. The incomplete copy is kept, so that a later transfer can resume it.</summary>
+    public void Abandon()
+    {
+        if (_transfer is not { IsComplete: false } transfer) return;
+        if (transfer.Writing is null) _transfer = null;
+        else transfer.IsGivenUp = true;
+    }
+
+    // A peer that has the entries may only be late, and waiting costs less than a transfer. After a start from a
+    // checkpoint, which may have been a peer's, every peer counts as having just sent entries.
+    private bool HasSentEntriesRecently(NodeId peer)
+    {
+        var sentAt = fetches.GaveAt(peer) ?? (log.Base.Applied > Uid.Zero ? _startedAt : null);
+        return context.Now - sentAt <= FirstPartTimeouts * _fetchTimeout;
+    }
+
+    private void Begin(NodeId sender, Uid at)
+    {
+        fetches.ForgetFetches();
+        fetches.ForgetCheckpoints();
+        var resumed = _partial?.At == at && (_partial.After.Kind != StateKind.History || _partialFrom == sender)
+            ? _partial
+            : null;
+        _transfer = new Transfer
+        {
+            Donor = sender,
+            At = at,
+            BegunAt = context.Now,
+            SilentSince = context.Now,
+            After = resumed?.After,
+            Keys = resumed?.Keys ?? 0,
+            Bytes = resumed?.Bytes ?? 0,
+            Before = resumed,
+        };
+        context.Notice(
+            $"{context.Self} needs uid {log.Entries.Held.Contiguous.Next}, which its peers have truncated from their "
+            + $"journals, and copies the state at uid {at} from {sender} "
+            + $"instead{(resumed is null ? "" : ", resuming an earlier transfer")}");
+        RequestAfter(_transfer, _transfer.After);
+    }
+
+    // A request is repeated under the same id, so a response that takes longer than expected still counts.
+    private void RequestAfter(Transfer transfer, StateCursor? after)
+    {
+        (transfer.Id, transfer.AskedAfter, transfer.Wait) = (fetches.NextId(), after, _fetchTimeout);
+        SendRequest(transfer);
+    }
+
+    private void SendRequest(Transfer transfer)
+    {
+        transfer.SentAt = context.Now;
+        context.Send(transfer.Donor, new FetchState(log.Promised.Epoch, transfer.Id, transfer.At, transfer.AskedAfter));
+    }
+
+    private void Write(Transfer transfer, StateChunk chunk)
+    {
+        (transfer.Writing, transfer.Totals) = (chunk, chunk.Totals);
+        context.Emit(new Effect.TakeState(transfer.At, transfer.After is null, chunk));
+        if (chunk.Next is not null) RequestAfter(transfer, chunk.Next);
+    }
+
+    private void Finish(Transfer transfer)
+    {
+        // The missing entries may have arrived after all. The log then reaches beyond the copy, and may be truncated.
+        if (log.Entries.Held.Contiguous >= transfer.At)
+        {
+            Discard();
+            return;
+        }
+
+        if (transfer.IsGivenUp) return;
+        transfer.IsComplete = true;
+        var from = log.TransferBase(transfer.At);
+        // As for its own checkpoint, the events that the base covers must be in the journal first. The replica then
+        // restarts from the copy.
+        journal.WhenDurable(() =>
+        {
+            if (service.IsHalted || service.DataLoss is not null) return;
+            control.Halt();
+            context.Emit(new Effect.InstallState(from, transfer.Totals!));
+        });
+    }
+
+    private void Discard()
+    {
+        (_transfer, _partial) = (null, null);
+        context.Emit(new Effect.DropState());
+    }
+}

@@ -1,0 +1,130 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+// What a host can read. Nothing here changes the replica.
+public sealed partial class ReplicaCore
+{
+    /// <summary>The options that it was created with.</summary>
+    public ProtocolOptions Options => _context.Options;
+
+    /// <summary>What the host must carry out, in order, and then clear.</summary>
+    public List<Effect> Effects => _context.Effects;
+
+    /// <summary>The accepted view; <see cref="View.None"/> before the first.</summary>
+    public View View => _parts.Log.View;
+
+    /// <summary>Whether the accepted view is on disk.</summary>
+    public bool IsViewDurable => _parts.Log.IsViewDurable;
+
+    /// <summary>The highest epoch promised.</summary>
+    public Epoch PromisedEpoch => _parts.Log.Promised.Epoch;
+
+    /// <summary>Whether this node leads now.</summary>
+    public bool IsSequencer => _parts.Leadership.IsLeading;
+
+    /// <summary>Every uid up to this one is on disk.</summary>
+    public Uid Contiguous => _parts.Log.Contiguous;
+
+    /// <summary>Every write up to this uid is known to be committed.</summary>
+    public Uid Committed => _parts.Log.Committed;
+
+    /// <summary>The uid of the last write in the state.</summary>
+    public Uid Applied => State.Applied;
+
+    /// <summary>How many uids up to the committed one are missing.</summary>
+    public long Gap => _parts.Log.Entries.Held.CountMissing(new UidRange(Applied.Next, Committed));
+
+    /// <summary>How many entries peers have sent to this replica since its start, to fill its gaps.</summary>
+    public long FetchedUids => _parts.Gaps.FetchedUids;
+
+    /// <summary>The number of the last journal event that was written or replayed.</summary>
+    public long FactCount => _parts.Journal.Last;
+
+    /// <summary>How many keys the state has.</summary>
+    public long KeyCount => State.Count;
+
+    /// <summary>A digest of the state: <see cref="KeyValueState.Digest"/>.</summary>
+    public ulong Digest => State.Digest;
+
+    /// <summary>How many watches this replica serves.</summary>
+    public int WatchCount => _machine.Watches.Count;
+
+    /// <summary>The cluster id; empty while none is known.</summary>
+    public Guid Cluster => _parts.Log.Cluster;
+
+    /// <summary>The cluster id for clients: empty until a view is known to have been active. A first view that only
+    /// some nodes accepted may be abandoned, and the next election then creates a different id.</summary>
+    public Guid FoundedCluster => _parts.Follower.HasBeenLed || Committed > Uid.Zero ? Cluster : Guid.Empty;
+
+    /// <summary>The applied state.</summary>
+    internal KeyValueState State { get; }
+
+    /// <summary>Whether a request is partly applied. No checkpoint can begin meanwhile.</summary>
+    internal bool IsPaused => State.IsPaused;
+
+    /// <summary>Whether the disk has no space, or too little for a recent write.</summary>
+    internal bool IsDiskFull => _parts.Quota.IsDiskFull;
+
+    /// <summary>Why the journal waits for the disk; null if it does not.</summary>
+    internal string? JournalTrouble => _parts.Service.DiskTrouble;
+
+    /// <summary>R10: whether a peer's checkpoint is being copied, which makes one of its own pointless.</summary>
+    internal bool TakesState => _parts.Transfer.IsActive;
+
+    /// <summary>R13: whether this node leads, and can log the passing of time and expire leases now.</summary>
+    internal bool CanExpireLeases => _parts.Upkeep.CanExpireLeases;
+
+    /// <summary>R13: the time that a client lease has left, while this node leads.</summary>
+    internal TimeSpan TimeLeft(Lease lease) => _machine.Leases.TimeLeft(lease);
+
+    /// <summary>The entry at the uid if it is in memory.</summary>
+    internal LogEntry? EntryAt(Uid uid) => _parts.Log.Entries.Find(uid);
+
+    /// <summary>R12: the header of a message to a node.</summary>
+    public Header HeaderTo(NodeId to, PeerMessage? message = null) =>
+        _parts.Identity.HeaderTo(to, message is null ? Header.OldestVersion : Header.VersionOf(message));
+
+    /// <summary>The node that leads, as far as this replica has heard within a lease time; null if none does.</summary>
+    public NodeId? KnownSequencer(TimeSpan now)
+    {
+        var (log, self) = (_parts.Log, _context.Self.Node);
+        if (_parts.Leadership.HasSequencer) return self;
+        var isHeard = now - _parts.ElectionTimer.LastHeartbeat < log.LeaseTime;
+        return isHeard && log.HasView && log.IsViewCurrent && View.Sequencer != self ? View.Sequencer : null;
+    }
+
+    /// <summary>What this replica may do now.</summary>
+    public NodeMode Mode(TimeSpan now) =>
+        !_parts.Log.IsInSync || _parts.Service is not { Mismatch: null, DataLoss: null } ? NodeMode.Zombie
+        : _parts.Lease.IsValidAt(now) ? NodeMode.Alive
+        : NodeMode.Ready;
+
+    /// <summary>R5: whether reads that allow it are answered from whatever this replica has applied. Such a response
+    /// has an age that is not zero.</summary>
+    public bool AnswersAlone(TimeSpan now) => _parts.Reads.AnswersAlone(now);
+
+    /// <summary>Why this replica or one of its peers is not in service, in one line for the operator; null if there is
+    /// nothing to report.</summary>
+    public string? Reason(TimeSpan now)
+    {
+        var (service, diagnostics) = (_parts.Service, _parts.Diagnostics);
+        return service.Mismatch
+            ?? _parts.Identity.RecentRejection(now)
+            ?? service.DataLoss
+            ?? (service.DiskTrouble is { } trouble ? $"its disk is not accepting writes: {trouble}" : null)
+            ?? diagnostics.Disagreement
+            ?? (KnownSequencer(now) is null ? diagnostics.WhyNoSequencer(now, _parts.Voter.RefusesFirstView) : null)
+            ?? _parts.Transfer.Describe(now)
+            ?? (_parts.Log.HasView ? SpaceReason() : FirstStartReason());
+    }
+
+    private string? SpaceReason() => IsSequencer
+        ? _parts.Quota.Report.DescribeCluster(_parts.Leadership.Status?.Shortages ?? [])
+        : _parts.Quota.Report.DescribeNode();
+
+    private string? FirstStartReason() => _parts.Identity.Unheard is { Length: > 0 } nodes
+        ? $"the first start of a cluster needs all nodes; still waiting for {string.Join(", ", nodes)}"
+        : null;
+}

@@ -1,0 +1,99 @@
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// Creates the parts of a replica. Each part owns its fields, and its constructor lists every other part that it may
+/// call. A part is given only parts that were created before it; the exceptions are the three calls of
+/// <see cref="IReplicaControl"/>.
+/// </summary>
+internal sealed class ReplicaParts : IReplicaControl
+{
+    /// <param name="context">The replica's context.</param>
+    /// <param name="from">The log as of the checkpoint that the replica starts from.</param>
+    /// <param name="machine">The state machine, with the state of that checkpoint.</param>
+    /// <param name="tellSequencer">Delivers a message to this node's sequencer.</param>
+    public ReplicaParts(
+        ProtocolContext context, LogBase from, IStateMachine machine, Action<SequencerInput> tellSequencer)
+    {
+        // Durable state, and what is measured locally.
+        Journal = new Journal(context, from.ReplayFrom - 1);
+        Log = new ReplicaLog(context, Journal, machine, from);
+        Quota = new Quota(context, machine);
+        Checkpoints = new Checkpoints(context, Service, Journal, Log, machine, Quota);
+        Identity = new PeerIdentity(context, Service, Log);
+        Ticks = new TickMonitor(context);
+        var timer = ElectionTimer = new ElectionTimer(context, Log);
+        Isolation = new Isolation(context, Log);
+        Diagnostics = new Diagnostics(context, Log, timer);
+
+        // Serving clients, and applying what is committed.
+        var blocked = new BlockedReads(context.Options);
+        var integrity = new IntegrityCheck(machine);
+        Lease = new ReadLease(context, Service, Log, machine);
+        Watches = new WatchService(context, Log, machine, Lease, blocked);
+        Reads = new ReadService(context, Log, machine, Lease, Isolation, blocked, Watches);
+        Leadership = new Leadership(Service, Log, machine, Quota, Ticks, Identity, tellSequencer);
+        ClientLeases = new LeaseService(context, Log, machine, Lease, Leadership);
+        Upkeep = new Upkeep(context, Service, Log, machine, Quota, Leadership, ClientLeases);
+        Applier = new Applier(context, Log, machine, Lease, Reads, ClientLeases, integrity, Leadership);
+
+        // Repair.
+        var fetches = new FetchTracker(context.Options);
+        Acknowledger = new Acknowledger(context, Journal, Log, Leadership);
+        Synchronization = new Synchronization(context, Journal, Log);
+        Source = new RepairSource(context, Log, Checkpoints, Quota);
+        Transfer = new StateTransfer(context, Service, this, Journal, Log, Isolation, fetches);
+        Gaps = new GapRepair(context, Journal, Log, Synchronization, Isolation, fetches, Transfer, Acknowledger);
+        Recovery = new DataLossRecovery(context, Service, this, Log, Reads, Watches, Synchronization, Gaps);
+
+        // Roles.
+        Voter = new Voter(
+            context, Service, this, Journal, Log, timer, Diagnostics, Reads, Leadership, Applier, Synchronization,
+            Gaps);
+        Election = new Election(context, Service, Log, timer, Diagnostics, Leadership, Voter);
+        Departure = new Departure(context, Service, Log, Reads, Leadership, Election);
+        Follower = new Follower(
+            context, Service, Journal, Log, Quota, Ticks, timer, Isolation, Lease, integrity, Leadership, Applier,
+            Acknowledger, Gaps, Recovery, Election);
+    }
+
+    public ServiceState Service { get; } = new();
+    public Journal Journal { get; }
+    public ReplicaLog Log { get; }
+    public Quota Quota { get; }
+    public Checkpoints Checkpoints { get; }
+    public PeerIdentity Identity { get; }
+    public TickMonitor Ticks { get; }
+    public ElectionTimer ElectionTimer { get; }
+    public Isolation Isolation { get; }
+    public Diagnostics Diagnostics { get; }
+    public ReadLease Lease { get; }
+    public WatchService Watches { get; }
+    public ReadService Reads { get; }
+    public Leadership Leadership { get; }
+    public LeaseService ClientLeases { get; }
+    public Upkeep Upkeep { get; }
+    public Applier Applier { get; }
+    public Acknowledger Acknowledger { get; }
+    public Synchronization Synchronization { get; }
+    public RepairSource Source { get; }
+    public StateTransfer Transfer { get; }
+    public GapRepair Gaps { get; }
+    public DataLossRecovery Recovery { get; }
+    public Voter Voter { get; }
+    public Election Election { get; }
+    public Departure Departure { get; }
+    public Follower Follower { get; }
+
+    void IReplicaControl.StepDown() => Election.StepDown();
+
+    void IReplicaControl.Withdraw(string reason) => Recovery.Withdraw(reason);
+
+    void IReplicaControl.Halt()
+    {
+        Service.IsHalted = true;
+        Election.StepDown();
+        Reads.EndLease();
+    }
+}

@@ -1,0 +1,141 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// The replica's end of its link to the <see cref="Sequencer"/> of its own node. It begins and ends tenures, sends the
+/// sequencer what it needs to know, and keeps what the sequencer last reported. Not thread-safe.
+/// </summary>
+/// <remarks>A tenure goes through <see cref="Lead"/>, then any number of <see cref="Suspend"/> and <see cref="Lead"/>,
+/// and ends with <see cref="Resign"/>.</remarks>
+internal sealed class Leadership(
+    ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota, TickMonitor ticks, PeerIdentity identity,
+    Action<SequencerInput> tell)
+{
+    // The epoch of the tenure's first view; null outside a tenure.
+    private Epoch? _firstEpoch;
+    private ReplicaStatus _reported;
+    private StateSlice? _comparedSlice;
+
+    /// <summary>Whether this node leads the accepted view.</summary>
+    public bool IsLeading { get; private set; }
+
+    /// <summary>Whether this node leads, or campaigns to lead the next view too.</summary>
+    public bool HasSequencer => _firstEpoch is not null;
+
+    /// <summary>Whether the view that this node leads directly follows another one that it led.</summary>
+    public bool FollowsOwnView { get; private set; }
+
+    /// <summary>The sequencer's status in the view that this node leads; null until it has reported one.</summary>
+    public SequencerOutput.Status? Status { get; private set; }
+
+    /// <summary>What the sequencer knew about its last view; null unless it is suspended and has said so.</summary>
+    public SequencerOutput.Suspended? LastView { get; private set; }
+
+    /// <summary>The epoch of the latest view that this node has led.</summary>
+    public Epoch LedEpoch { get; private set; }
+
+    /// <summary>The accepted view has become active, with this node as its sequencer.</summary>
+    /// <param name="campaign">The campaign that made it.</param>
+    /// <param name="notBefore">Until when read leases that another sequencer granted may run.</param>
+    public void Lead(Campaign campaign, TimeSpan notBefore)
+    {
+        var view = log.View;
+        var inherited = new WriteRequest[view.FirstUid.Previous - machine.Applied];
+        for (var i = 0; i < inherited.Length; i++) inherited[i] = log.Entries[machine.Applied.Next + i].Request;
+        var isFirst = !HasSequencer;
+        FollowsOwnView = !isFirst && campaign.Base?.Epoch == LedEpoch;
+        _firstEpoch ??= view.Epoch;
+        (IsLeading, LedEpoch, Status, LastView, _comparedSlice) = (true, view.Epoch, null, null, null);
+        tell(new SequencerInput.Lead
+        {
+            View = view,
+            IsFirst = isFirst,
+            Header = identity.HeaderTo(NodeId.None),
+            LeaseTime = log.LeaseTime,
+            NotBefore = notBefore,
+            Committed = log.Committed,
+            Inherited = inherited,
+            InheritedSpace = [.. inherited.Select(machine.SpaceFor)],
+            Promised = [.. campaign.Promises.Keys],
+            Wanted = campaign.Purpose.Wanted ?? [],
+            SlowPredecessor = campaign.Purpose.SlowPredecessor,
+            Slice = NextSlice(),
+            Status = TakeStatus(),
+        });
+    }
+
+    /// <summary>This replica has promised itself a higher epoch.</summary>
+    public void Suspend()
+    {
+        if (!IsLeading) return;
+        (IsLeading, Status) = (false, null);
+        tell(new SequencerInput.Suspend());
+    }
+
+    /// <summary>Ends the tenure, if there is one.</summary>
+    public void Resign()
+    {
+        if (!HasSequencer) return;
+        (_firstEpoch, IsLeading, Status, LastView) = (null, false, null, null);
+        tell(new SequencerInput.Resign());
+    }
+
+    /// <summary>Whether a message comes from the sequencer of the current tenure.</summary>
+    public bool IsOfTenure(SequencerOutput message) => message.Epoch >= _firstEpoch;
+
+    /// <summary>Whether this node leads the view with this epoch now.</summary>
+    public bool Leads(Epoch epoch) => IsLeading && epoch == LedEpoch;
+
+    /// <summary>The sequencer has reported its status in the view that this node leads.</summary>
+    public void OnStatus(SequencerOutput.Status status) => Status = status;
+
+    /// <summary>The sequencer has stopped working in a view.</summary>
+    public void OnSuspended(SequencerOutput.Suspended suspended)
+    {
+        if (!IsLeading && suspended.Epoch == LedEpoch) LastView = suspended;
+    }
+
+    /// <summary>Answers the sequencer's question about writes.</summary>
+    public void OnLookUp(SequencerOutput.LookUp lookUp) => tell(new SequencerInput.LookedUp(
+        [.. lookUp.Requests.Select(request => new WriteLookup(machine.AnswerTo(request), machine.SpaceFor(request)))],
+        TakeStatus()));
+
+    /// <summary>Passes on an acknowledgement, or a member's notice that it is leaving, if this node leads its
+    /// view.</summary>
+    public void Forward(MemberId from, PeerMessage message)
+    {
+        if (Leads(message.Epoch)) tell(new SequencerInput.FromMember(from, message));
+    }
+
+    /// <summary>R11: chooses the slice that the round after this one compares.</summary>
+    public void ChooseSliceAfter(Heartbeat heartbeat)
+    {
+        _comparedSlice = heartbeat.Slice ?? _comparedSlice;
+        if (NextSlice() is { } slice) tell(new SequencerInput.NextSlice(slice));
+    }
+
+    /// <summary>R4: passes on the responses to requests that have been applied.</summary>
+    public void Applied(List<WriteAnswer> answers) => tell(new SequencerInput.Applied(answers, TakeStatus()));
+
+    /// <summary>R13: asks the sequencer to log requests that no client sent.</summary>
+    public void Propose(IReadOnlyList<WriteRequest> requests) => tell(new SequencerInput.Propose(requests));
+
+    /// <summary>R8: asks the sequencer to find a successor.</summary>
+    public void HandOver() => tell(new SequencerInput.HandOver());
+
+    /// <summary>Sends the replica's status if it has changed.</summary>
+    public void ReportStatus()
+    {
+        if (!HasSequencer) return;
+        var before = _reported;
+        if (TakeStatus() != before) tell(new SequencerInput.StatusChanged(_reported));
+    }
+
+    private ReplicaStatus TakeStatus() => _reported = new ReplicaStatus(
+        quota.Report, log.Entries.Compacted, service.DiskTrouble, machine.Compaction.LacksPast, service.IsLeaving,
+        ticks.Lateness.IsSlow);
+
+    private StateSlice? NextSlice() => machine.IsPaused ? null : machine.SliceAfter(_comparedSlice);
+}

@@ -1,0 +1,126 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// Decides whether a write enters the queue. A write is refused before it has a uid, so the replicas need not agree on
+/// the reason; everything that has a uid is stored and applied. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// <para>Most writes are admitted at once. Three kinds are first looked up in the state machine, by a message to the
+/// replica: a write that may be a retry, one whose size depends on the stored data, and one that would be refused. The
+/// last matters for safety, because a retry of an executed write must get its response and not "not applied". The first
+/// is an optimization, because the state machine ignores a request that is logged twice (R9).</para>
+/// <para>A lookup cannot miss a write that is being applied. The replica's messages arrive in order, so a write is
+/// either still open here when the result arrives, or it was applied before the lookup.</para>
+/// </remarks>
+/// <param name="context">The sequencer's context.</param>
+/// <param name="queue">Where admitted writes go.</param>
+internal sealed class Admission(ProtocolContext context, WriteQueue queue)
+{
+    private readonly RequestLimits _limits = context.Options.RequestLimits;
+    private readonly Queue<(ICaller Caller, List<WriteRequest> Requests)> _lookups = new();
+
+    /// <summary>What admission depends on.</summary>
+    /// <param name="Epoch">The epoch of the latest view.</param>
+    /// <param name="View">The active view; null between two views.</param>
+    /// <param name="Status">The status of this node's replica.</param>
+    /// <param name="Blocked">Why no write can be committed for now; null if writes can be.</param>
+    public sealed record Conditions(Epoch Epoch, LedView? View, ReplicaStatus Status, string? Blocked)
+    {
+        /// <summary>The other in-sync members that are out of space.</summary>
+        public MemberShortage[] Shortages { get; } = View?.Followers.Shortages ?? [];
+    }
+
+    /// <summary>Handles the writes of one client in order. Returns false if some wait for a lookup.</summary>
+    public bool Submit(ICaller caller, IReadOnlyList<WriteRequest> requests, Conditions conditions)
+    {
+        List<WriteRequest>? unknown = null;
+        foreach (var request in requests.Items())
+        {
+            if (_limits.Check(request) is { } invalid) context.Refuse(caller, request, WriteStatus.Invalid, invalid);
+            else if (unknown is not null || !TryAdmit(caller, request, conditions)) (unknown ??= []).Add(request);
+        }
+
+        if (unknown is null) return true;
+        caller.Share.Lookups++;
+        _lookups.Enqueue((caller, unknown));
+        context.TellReplica(new SequencerOutput.LookUp(conditions.Epoch, unknown));
+        return false;
+    }
+
+    /// <summary>Decides on the writes of the oldest lookup.</summary>
+    public void LookedUp(WriteLookup[] results, Conditions conditions)
+    {
+        var (caller, requests) = _lookups.Dequeue();
+        caller.Share.Lookups--;
+        for (var i = 0; i < results.Length; i++)
+        {
+            var (request, (answer, space)) = (requests[i], results[i]);
+            if (answer is not null) context.Emit(new Effect.AnswerWrite(caller, answer));
+            else if (queue.TryTakeOver(caller, request)) continue;
+            else if (Refusal(caller, request, space, conditions) is not var (status, reason))
+                Admit(caller, request, space, conditions);
+            else
+            {
+                context.Refuse(caller, request, status, reason);
+                if (conditions.Status.Space.IsDiskTooTight(space))
+                    context.TellReplica(new SequencerOutput.DiskTooTight(conditions.Epoch));
+            }
+        }
+    }
+
+    /// <summary>Redirects the writes that wait for a lookup.</summary>
+    public void RedirectAll()
+    {
+        while (_lookups.TryDequeue(out var lookup))
+        {
+            lookup.Caller.Share.Lookups--;
+            context.RedirectWrites(lookup.Caller, lookup.Requests);
+        }
+    }
+
+    private bool TryAdmit(ICaller caller, WriteRequest request, Conditions conditions)
+    {
+        var share = caller.Share;
+        // A client's writes must not overtake those that wait for a lookup.
+        if (share.Lookups > 0) return false;
+        if (request.Session != share.LastWrite.Session || request.Number <= share.LastWrite.Number) return false;
+        if (queue.TryTakeOver(caller, request)) return true;
+        if (WriteSpace.OfRequestAlone(request) is not { } space) return false;
+        if (Refusal(caller, request, space, conditions) is not null) return false;
+        Admit(caller, request, space, conditions);
+        return true;
+    }
+
+    // Between two views a write only becomes open; the next view queues it.
+    private void Admit(ICaller caller, WriteRequest request, long space, Conditions conditions)
+    {
+        caller.Share.LastWrite = (request.Session, request.Number);
+        queue.Open(caller, request, space);
+        if (conditions.View is not null) queue.Enqueue(request);
+    }
+
+    private (WriteStatus Status, string? Reason)? Refusal(
+        ICaller caller, WriteRequest request, long space, Conditions conditions)
+    {
+        if (request.NeedsNewBuild)
+        {
+            // The members of the next view are not known yet, or the log has yet to say where key history begins.
+            if (conditions.View is null || conditions.Status.LacksPast) return (WriteStatus.Busy, null);
+            if (conditions.View.Followers.OlderMember is { } older)
+            {
+                return (WriteStatus.Busy,
+                    $"{older} runs an older version that does not support this request; upgrade it first");
+            }
+        }
+
+        if (space > 0 && !context.HasBug(InjectedBugs.QuotaIgnored)
+            && conditions.Status.Space.Refusal(space, queue.ReservedSpace, conditions.Shortages) is { } noSpace)
+            return noSpace;
+        return conditions.Blocked is not null || queue.IsFull(caller.Share)
+            ? (WriteStatus.Busy, conditions.Blocked)
+            : null;
+    }
+}

@@ -1,0 +1,117 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R3, R4: assigns uids to queued requests, broadcasts them in batches, keeps each batch for resending until
+/// it is committed, and owns the commit point. Not thread-safe.</summary>
+/// <param name="context">The sequencer's context.</param>
+/// <param name="view">The view whose uids are assigned.</param>
+/// <param name="queue">The requests that wait for a uid.</param>
+/// <param name="followers">The receivers.</param>
+/// <param name="committed">The committed uid that is known at the activation of the view.</param>
+internal sealed class BatchPipeline(
+    ProtocolContext context, View view, WriteQueue queue, FollowerSet followers, Uid committed)
+{
+    // The slowest link that is assumed at first, in bytes per millisecond. Each resend halves the assumption.
+    private const int MinLinkRate = 1024;
+
+    private readonly ProtocolOptions _options = context.Options;
+
+    // Invariant: these are consecutive, end at Last, and cover every uid of this view above Committed.
+    private readonly Queue<(Batch Batch, long Bytes)> _inFlight = new();
+    private long _bytesInFlight;
+
+    /// <summary>The last uid that has been assigned, in this view or before it.</summary>
+    public Uid Last { get; private set; } = view.FirstUid.Previous;
+
+    /// <summary>The commit point.</summary>
+    public Uid Committed { get; private set; } = committed;
+
+    /// <summary>Sends as many batches as may be sent now.</summary>
+    public void Send()
+    {
+        while (MaySend())
+        {
+            var (requests, bytes) = queue.DequeueBatch();
+            var batch = new Batch(view.Epoch, Last.Next, requests);
+            var append = new Append(view.Epoch, batch, Committed);
+            _inFlight.Enqueue((batch, bytes));
+            _bytesInFlight += bytes;
+            // This node's disk is given the batch first, because it has no network to hide its latency behind.
+            context.Replicate(followers.Own.Member.Node, append);
+            foreach (var follower in followers.All)
+            {
+                follower.SendingAfter(context.Now, Last);
+                if (follower != followers.Own && (!follower.HasLeft || follower.IsInSync))
+                    context.Send(follower.Member.Node, append);
+            }
+
+            Last = batch.Last;
+        }
+    }
+
+    // A batch is sent at once if none is in flight, and otherwise when it has at least half as many requests as are in
+    // flight. Each batch costs every replica an fsync, so batches grow with the load, and nothing waits without load.
+    private bool MaySend()
+    {
+        if (!queue.TryPeek(out var first) || _inFlight.Count >= _options.BatchesInFlight) return false;
+        if (_inFlight.Count == 0) return true;
+        var bytes = Math.Max(first.Encoded.Length, Math.Min(queue.Bytes, _options.BatchBytes));
+        if (_bytesInFlight + bytes > (long)_options.BatchBytes * _options.BatchesInFlight) return false;
+        return 2L * queue.Count >= Last - Committed
+            || queue.Count >= _options.BatchRequests || queue.Bytes >= _options.BatchBytes;
+    }
+
+    /// <summary>R4: moves the commit point to a uid that every in-sync member has on disk.</summary>
+    public void Commit(Uid heldByAll)
+    {
+        var committed = Uid.Min(heldByAll, Last);
+        if (committed <= Committed) return;
+        Committed = committed;
+        while (_inFlight.TryPeek(out var oldest) && oldest.Batch.Last <= committed)
+            _bytesInFlight -= _inFlight.Dequeue().Bytes;
+
+        // This node's replica produces the responses, so it is always notified at once. The others learn the commit
+        // point from the next batch if there will be one.
+        var commit = new Commit(view.Epoch, committed);
+        context.Replicate(followers.Own.Member.Node, commit);
+        if (queue.Count > 0)
+        {
+            Send();
+            return;
+        }
+
+        foreach (var follower in followers.All)
+            if (follower != followers.Own && !follower.HasLeft) context.Send(follower.Member.Node, commit);
+    }
+
+    /// <summary>Sends again what an in-sync member on another node has not acknowledged in time. It cannot fetch
+    /// uncommitted entries from anyone else (R6).</summary>
+    public void Resend()
+    {
+        foreach (var follower in followers.InSync)
+        {
+            if (follower == followers.Own || !IsOverdue(follower)) continue;
+            follower.Resending(context.Now);
+            var missing = new UidRange(follower.Contiguous.Next, Last);
+            foreach (var batch in EntryRun.Select(missing, EntryAt, _options.FetchEntries, _options.FetchBytes))
+                context.Send(follower.Member.Node, new Append(view.Epoch, batch, Committed));
+        }
+    }
+
+    // Entries that may still be crossing a slow link are not sent again, because that would delay them further.
+    private bool IsOverdue(FollowerProgress follower)
+    {
+        if (follower.Contiguous >= Last) return false;
+        var inTransit = TimeSpan.FromMilliseconds((_bytesInFlight << follower.Resends) / MinLinkRate);
+        var timeout = _options.ResendInterval + inTransit;
+        var hasGap = follower.Highest > follower.Contiguous;
+        return context.Now - follower.ResentAt >= timeout
+            && context.Now - follower.ProgressAt >= (hasGap ? inTransit : timeout);
+    }
+
+    private LogEntry? EntryAt(Uid uid)
+    {
+        foreach (var (batch, _) in _inFlight)
+            if (uid >= batch.First && uid <= batch.Last) return batch.EntryAt((int)(uid - batch.First));
+        return null;
+    }
+}

@@ -1,0 +1,140 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>What a sequencer knows about one replica in one view. The replica of its own node has one too. Not
+/// thread-safe.</summary>
+/// <param name="member">The replica.</param>
+/// <param name="isInSync">Whether it is in-sync in the view.</param>
+/// <param name="now">When the sequencer learned of it.</param>
+internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan now)
+{
+    private const int MaxResendDoublings = 4;
+
+    // R5: clock readings that have not been echoed yet. Without a majority none is, so their number is bounded.
+    private const int MaxReadings = 256;
+    private readonly Queue<(long Run, TimeSpan Clock, TimeSpan ReceivedAt)> _readings = new();
+
+    // Process runs that were replaced by the current one during this view, and the latest round that it acknowledged.
+    private readonly HashSet<long> _earlierRuns = [];
+    private long _round;
+
+    /// <summary>The replica.</summary>
+    public MemberId Member { get; } = member;
+
+    /// <summary>Whether it must acknowledge each write.</summary>
+    public bool IsInSync { get; } = isInSync;
+
+    /// <summary>It has every uid up to this one on disk.</summary>
+    public Uid Contiguous { get; private set; }
+
+    /// <summary>The highest uid on its disk.</summary>
+    public Uid Highest { get; private set; }
+
+    /// <summary>When it last acknowledged anything.</summary>
+    public TimeSpan HeardAt { get; private set; } = now;
+
+    /// <summary>Since when the sequencer has been waiting for <see cref="Contiguous"/> to advance.</summary>
+    public TimeSpan ProgressAt { get; private set; } = now;
+
+    /// <summary>When entries were last sent to it again.</summary>
+    public TimeSpan ResentAt { get; private set; }
+
+    /// <summary>How often that happened since its last progress, up to a small limit.</summary>
+    public int Resends { get; private set; }
+
+    /// <summary>The id of its current process run; 0 until it has acknowledged a heartbeat.</summary>
+    public long Run { get; private set; }
+
+    /// <summary>R8: whether that run has given up its read lease in order to shut down.</summary>
+    public bool HasLeft { get; private set; }
+
+    /// <summary>R6: whether it lacks entries and may not fetch them.</summary>
+    public bool IsCutOff { get; private set; }
+
+    /// <summary>R8: the share of its last window in which its ticks were late, in percent.</summary>
+    public int TicksLate { get; private set; }
+
+    /// <summary>What it has no space in.</summary>
+    public Lack Lacks { get; private set; }
+
+    /// <summary>R12: the newest peer protocol version that it reads; 0 until it has reported one.</summary>
+    public int Version { get; private set; }
+
+    /// <summary>R8: how well it keeps up with a majority.</summary>
+    public Pace Pace { get; } = new();
+
+    /// <summary>R5: the clock reading that heartbeats echo to it, with the run that took it.</summary>
+    public (long Run, TimeSpan Clock) Echo { get; private set; }
+
+    /// <summary>R5: when the echoed reading arrived. Its read lease expires at most a lease time later. Null if it
+    /// holds none.</summary>
+    public TimeSpan? GrantedAt { get; private set; }
+
+    /// <summary>It has acknowledged entries.</summary>
+    public void Acknowledged(TimeSpan now, Uid contiguous, Uid highest)
+    {
+        HeardAt = now;
+        if (contiguous > Contiguous) (ProgressAt, Resends) = (now, 0);
+        Contiguous = Uid.Max(Contiguous, contiguous);
+        Highest = Uid.Max(Highest, highest);
+    }
+
+    /// <summary>A batch after this uid is being sent. If it had everything, the wait for it begins now.</summary>
+    public void SendingAfter(TimeSpan now, Uid last)
+    {
+        if (Contiguous >= last) ProgressAt = now;
+    }
+
+    /// <summary>Entries are being sent to it again.</summary>
+    public void Resending(TimeSpan now) => (ResentAt, Resends) = (now, Math.Min(Resends + 1, MaxResendDoublings));
+
+    /// <summary>Takes over what a heartbeat acknowledgement reports. Returns false, and changes nothing, if it comes
+    /// from an earlier process run.</summary>
+    /// <remarks>The runs of a member follow each other, and none acknowledges a round that began after its end. The
+    /// current run is therefore the one that acknowledged the latest round. Any run may acknowledge a late copy of a
+    /// heartbeat, so a run that has been replaced is never believed again.</remarks>
+    /// <param name="ack">The acknowledgement.</param>
+    /// <param name="believesAnyRun">An injected bug.</param>
+    public bool TryUpdate(HeartbeatAck ack, bool believesAnyRun)
+    {
+        if (ack.Run != Run)
+        {
+            if (!believesAnyRun && (ack.Round <= _round || _earlierRuns.Contains(ack.Run))) return false;
+            if (Run != 0) _earlierRuns.Add(Run);
+            (Run, HasLeft) = (ack.Run, false);
+        }
+
+        _round = Math.Max(_round, ack.Round);
+        (IsCutOff, TicksLate, Lacks, Version) = (ack.CutOff, ack.TicksLate, ack.Lacks, ack.Version);
+        return true;
+    }
+
+    /// <summary>R8: a run has given up its read lease. Returns false for a late message of another run, which must not
+    /// cancel the wait for the current run's lease. If no run is known yet, none was granted a lease.</summary>
+    public bool TryLeave(long run)
+    {
+        if (Run != run && Run != 0) return false;
+        (HasLeft, GrantedAt) = (true, null);
+        return true;
+    }
+
+    /// <summary>R5: a reading of its clock has arrived.</summary>
+    public void AddReading(TimeSpan now, long run, TimeSpan clock)
+    {
+        _readings.Enqueue((run, clock, now));
+        if (_readings.Count > MaxReadings) _readings.Dequeue();
+    }
+
+    /// <summary>R5: echoes the latest reading that arrived no later than this time. Returns whether that is its first
+    /// read lease.</summary>
+    public bool Grant(TimeSpan upTo)
+    {
+        var hadNone = GrantedAt is null;
+        while (_readings.TryPeek(out var reading) && reading.ReceivedAt <= upTo)
+        {
+            _readings.Dequeue();
+            (Echo, GrantedAt) = ((reading.Run, reading.Clock), reading.ReceivedAt);
+        }
+
+        return hadNone && GrantedAt is not null;
+    }
+}

@@ -1,0 +1,85 @@
+using System.Runtime.InteropServices;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>The replicas that a sequencer knows in one view: the in-sync members, and every other replica that has
+/// acknowledged something. Not thread-safe.</summary>
+internal sealed class FollowerSet
+{
+    private readonly ProtocolContext _context;
+    private readonly View _view;
+    private readonly List<FollowerProgress> _all;
+
+    /// <summary>At the activation of a view, each in-sync member has all entries below its first uid.</summary>
+    public FollowerSet(ProtocolContext context, View view)
+    {
+        (_context, _view) = (context, view);
+        InSync = [.. view.Members.Where(view.IsInSync).Select(m => new FollowerProgress(m, true, context.Now))];
+        foreach (var follower in InSync)
+            follower.Acknowledged(context.Now, view.FirstUid.Previous, view.FirstUid.Previous);
+        _all = [.. InSync];
+        Own = Find(context.Self)
+            ?? throw new InvariantViolationException($"{context.Self} leads {view} without being in-sync");
+    }
+
+    /// <summary>All of them.</summary>
+    public ReadOnlySpan<FollowerProgress> All => CollectionsMarshal.AsSpan(_all);
+
+    /// <summary>The in-sync members, this node's replica included.</summary>
+    public FollowerProgress[] InSync { get; }
+
+    /// <summary>This node's replica.</summary>
+    public FollowerProgress Own { get; }
+
+    /// <summary>R4: every in-sync member has all entries up to this uid on disk.</summary>
+    public Uid HeldByAll
+    {
+        get
+        {
+            var held = Own.Contiguous;
+            foreach (var follower in InSync) held = Uid.Min(held, follower.Contiguous);
+            return held;
+        }
+    }
+
+    /// <summary>R12: an in-sync member that has not reported a version with the commands of R13; null if there is
+    /// none. Until then the cluster only does what the older version can.</summary>
+    public NodeId? OlderMember
+    {
+        get
+        {
+            foreach (var follower in InSync)
+                if (follower != Own && follower.Version < Header.CommandsVersion) return follower.Member.Node;
+            return null;
+        }
+    }
+
+    /// <summary>The other in-sync members that are out of space.</summary>
+    public MemberShortage[] Shortages => Array.Exists(InSync, static f => f.Lacks != Lack.None)
+        ? [.. InSync.Where(f => f.Lacks != Lack.None).Select(f => new MemberShortage(f.Member.Node, f.Lacks))]
+        : [];
+
+    /// <summary>The progress of a replica; null if it is not known.</summary>
+    public FollowerProgress? Find(MemberId member)
+    {
+        foreach (var follower in All)
+            if (follower.Member == member) return follower;
+        return null;
+    }
+
+    /// <summary>The latest incarnation of a node that is known; null if none is.</summary>
+    public FollowerProgress? Latest(NodeId node) => _all.FindLast(follower => follower.Member.Node == node);
+
+    /// <summary>The progress of a replica that has just been heard from.</summary>
+    public FollowerProgress FindOrAdd(MemberId member)
+    {
+        if (Find(member) is { } known) return known;
+        // Of a node that lost its data repeatedly, only the latest incarnation may still become a member.
+        _all.RemoveAll(follower => follower.Member.Node == member.Node && !_view.HasMember(follower.Member));
+        _all.Add(new FollowerProgress(member, isInSync: false, _context.Now));
+        return _all[^1];
+    }
+
+    /// <summary>A copy of each replica's contiguous uid.</summary>
+    public Dictionary<MemberId, Uid> Progress() => _all.ToDictionary(f => f.Member, f => f.Contiguous);
+}

@@ -1,0 +1,86 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>A sequencer's state for one view. A view change replaces all of it. Not thread-safe.</summary>
+internal sealed class LedView
+{
+    private readonly ProtocolContext _context;
+
+    /// <summary>The state at the activation of a view.</summary>
+    public LedView(ProtocolContext context, WriteQueue queue, SequencerInput.Lead lead, Uid committed, TimeSpan opensAt)
+    {
+        _context = context;
+        (View, LeaseTime, ActiveAt, OpensAt) = (lead.View, lead.LeaseTime, context.Now, opensAt);
+        Followers = new FollowerSet(context, View);
+        Batches = new BatchPipeline(context, View, queue, Followers, committed);
+        Grants = new ReadLeaseGrants(context, View, Followers);
+        Digests = new DigestComparison(context, View);
+        Digests.CompareNext(lead.Slice);
+    }
+
+    /// <summary>The view.</summary>
+    public View View { get; }
+
+    /// <summary>Its epoch.</summary>
+    public Epoch Epoch => View.Epoch;
+
+    /// <summary>R5: its lease time.</summary>
+    public TimeSpan LeaseTime { get; }
+
+    /// <summary>When it became active.</summary>
+    public TimeSpan ActiveAt { get; }
+
+    /// <summary>R8: nothing is committed before the last read lease of a removed member has expired.</summary>
+    public TimeSpan OpensAt { get; }
+
+    /// <summary>Whether <see cref="OpensAt"/> has passed.</summary>
+    public bool IsOpen => _context.Now >= OpensAt;
+
+    /// <summary>The progress of each replica.</summary>
+    public FollowerSet Followers { get; }
+
+    /// <summary>R3, R4: uids, batches in flight and the commit point.</summary>
+    public BatchPipeline Batches { get; }
+
+    /// <summary>R5: heartbeat rounds and the read leases that they grant.</summary>
+    public ReadLeaseGrants Grants { get; }
+
+    /// <summary>R11: the digests that the replicas report.</summary>
+    public DigestComparison Digests { get; }
+
+    /// <summary>Which disks keep writes from being committed, in words; null if none do.</summary>
+    public string? StalledDisks { get; set; }
+
+    /// <summary>R3, R4: records what a replica has on disk, and commits what all in-sync members have.</summary>
+    public FollowerProgress Acknowledged(MemberId from, Uid contiguous, Uid highest)
+    {
+        var follower = Followers.FindOrAdd(from);
+        follower.Acknowledged(_context.Now, contiguous, highest);
+        AdvanceCommitted();
+        return follower;
+    }
+
+    /// <summary>R4: commits what all in-sync members have, once the view is open.</summary>
+    public void AdvanceCommitted()
+    {
+        if (IsOpen || _context.HasBug(InjectedBugs.NoWaitForLease)) Batches.Commit(Followers.HeldByAll);
+    }
+
+    /// <summary>R5: begins a heartbeat round.</summary>
+    public void SendHeartbeats()
+    {
+        var round = Grants.BeginRound();
+        var slice = Digests.BeginRound(round, Batches.Committed);
+        foreach (var node in _context.Options.Nodes)
+        {
+            var (run, clock) = Grants.EchoFor(node);
+            var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice);
+            _context.Replicate(node, heartbeat);
+        }
+    }
+
+    /// <summary>R8: when the last read lease of this view or an earlier one has expired.</summary>
+    /// <param name="promised">The members that have promised a higher epoch, and so hold none.</param>
+    public TimeSpan LeasesEndAt(MemberId[] promised) => Followers.InSync
+        .Where(follower => !follower.HasLeft && !promised.Contains(follower.Member))
+        .Aggregate(OpensAt, (latest, follower) => Times.Max(latest, follower.GrantedAt + LeaseTime));
+}

@@ -1,0 +1,225 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// The leader's half of the protocol, as a deterministic state machine. It admits and queues writes, assigns uids,
+/// broadcasts batches and heartbeats, tracks each replica's progress and decides the commit point. One instance lives
+/// for one tenure: the consecutive views that a node leads. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// It has no log and no state machine, and shares nothing with the replica of its node. The two exchange
+/// <see cref="SequencerInput"/> and <see cref="SequencerOutput"/> messages, and that replica acknowledges batches and
+/// heartbeats like any other. Nothing here is durable. If an instance is lost, the replica steps down and an election
+/// follows, as after a crash of the node.
+/// </remarks>
+internal sealed class Sequencer
+{
+    private readonly ProtocolContext _context;
+    private readonly WriteQueue _queue;
+    private readonly Admission _admission;
+    private readonly InSyncPolicy _policy;
+    private readonly SlowFollowerDetector _slow;
+
+    // R12: the peer protocol version that each node last reported in this tenure.
+    private readonly Dictionary<NodeId, int> _versions = [];
+
+    // The latest view, and the same one unless the sequencer is suspended or has resigned.
+    private LedView? _latest;
+    private LedView? _active;
+    private bool _hasResigned;
+    private Header _header;
+    private ReplicaStatus _replica;
+
+    /// <summary>A sequencer whose first input will be <see cref="SequencerInput.Lead"/>.</summary>
+    public Sequencer(ProtocolOptions options, InjectedBugs bugs = InjectedBugs.None)
+    {
+        _context = new ProtocolContext(options) { Bugs = bugs };
+        _queue = new WriteQueue(_context);
+        _admission = new Admission(_context, _queue);
+        _slow = new SlowFollowerDetector(_context);
+        _policy = new InSyncPolicy(_context, _slow);
+    }
+
+    /// <summary>What the host must carry out, in order, and then clear: messages to other nodes and to this node's
+    /// replica, responses to writes, and notices.</summary>
+    public List<Effect> Effects => _context.Effects;
+
+    /// <summary>When a majority last acknowledged a heartbeat round; null unless a view is active.</summary>
+    public TimeSpan? MajorityHeardAt => _active?.Grants.QuorumAt;
+
+    /// <summary>The uid that the last queued request has or will get; null unless a view is active.</summary>
+    public Uid? LastQueued => _active?.Batches.Last + _queue.Count;
+
+    private Admission.Conditions Conditions => new(_latest!.Epoch, _active, _replica, Blocked);
+
+    // Why no write can be committed for now, if disks are the reason.
+    private string? Blocked => _replica.DiskTrouble is { } trouble
+        ? $"the disk of the sequencer, {_context.Self.Node}, is not accepting writes: {trouble}"
+        : _active?.StalledDisks;
+
+    /// <summary>R12: the header of a message to another node.</summary>
+    public Header HeaderTo(NodeId to, PeerMessage message) =>
+        _header with { To = to, Version = Header.VersionOf(message) };
+
+    /// <summary>R3, R9: writes of one client, in the order of its calls. Each one is answered unless the sequencer
+    /// fails.</summary>
+    public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests)
+    {
+        _context.Now = now;
+        if (_hasResigned || _latest is null || _replica.IsLeaving) _context.RedirectWrites(caller, requests);
+        else if (_admission.Submit(caller, requests, Conditions)) _active?.Batches.Send();
+    }
+
+    /// <summary>A message from this node's replica.</summary>
+    public void Receive(TimeSpan now, SequencerInput input)
+    {
+        if (_hasResigned) return;
+        _context.Now = now;
+        switch (input)
+        {
+            case SequencerInput.Lead lead:
+                Lead(lead);
+                break;
+            case SequencerInput.Suspend when _active is { } view:
+                _active = null;
+                _context.TellReplica(
+                    new SequencerOutput.Suspended(view.Epoch, view.Grants.QuorumAt, view.Followers.Progress()));
+                break;
+            case SequencerInput.Resign:
+                Resign();
+                break;
+            case SequencerInput.FromMember member when member.Message.Epoch == _active?.Epoch:
+                Receive(_active, member.From, member.Message);
+                break;
+            case SequencerInput.NextSlice next:
+                _active?.Digests.CompareNext(next.Slice);
+                break;
+            case SequencerInput.Applied applied:
+                // One message carries both, so that each write counts either as in flight or as stored.
+                _replica = applied.Status;
+                foreach (var answer in applied.Answers) _queue.Complete(answer);
+                break;
+            case SequencerInput.LookedUp lookedUp:
+                _replica = lookedUp.Status;
+                _admission.LookedUp(lookedUp.Results, Conditions);
+                _active?.Batches.Send();
+                break;
+            case SequencerInput.StatusChanged changed:
+                _replica = changed.Status;
+                if (_active is not null && _replica.DiskTrouble is not null) RefuseIfBlocked(_active);
+                break;
+            case SequencerInput.Propose proposal when _active is { } view:
+                foreach (var request in proposal.Requests) _queue.Enqueue(request);
+                view.Batches.Send();
+                break;
+            case SequencerInput.HandOver when _active is { } view:
+                _policy.TryHandOver(view, isSlow: false);
+                break;
+        }
+    }
+
+    /// <summary>Time has passed. To be called every 10 to 20 ms.</summary>
+    public void Tick(TimeSpan now)
+    {
+        _context.Now = now;
+        _slow.Measure(_active);
+        if (_active is not { } view) return;
+        if (_policy.ReasonToResign(view, _replica) is { } reason)
+        {
+            _context.Notice($"{_context.Self} is stepping down: {reason}");
+            Resign();
+            _context.TellReplica(new SequencerOutput.Resigned(view.Epoch));
+            return;
+        }
+
+        if (view.Grants.IsRoundDue) view.SendHeartbeats();
+        view.AdvanceCommitted();
+        RefuseIfBlocked(view);
+        view.Batches.Resend();
+        if (_replica.IsLeaving || _policy.TryChangeView(view, _replica)) return;
+        if (_slow.ShouldHandOver(view, _replica) && _policy.TryHandOver(view, isSlow: true)) _slow.HandedOver();
+    }
+
+    private void Lead(SequencerInput.Lead lead)
+    {
+        var previous = _latest;
+        var committed = Uid.Max(lead.Committed, previous?.Batches.Committed ?? Uid.Zero);
+        var opensAt = Times.Max(Times.Max(_context.Now, lead.NotBefore), previous?.LeasesEndAt(lead.Promised));
+        var view = _active = _latest = new LedView(_context, _queue, lead, committed, opensAt);
+        (_header, _replica) = (lead.Header, lead.Status);
+        ReportStatus(view);
+        _policy.NoteJoins(lead.Wanted, lead.View);
+        if (lead.SlowPredecessor is { } slow) _slow.NoteSlowPredecessor(slow);
+        if (previous is not null) _slow.NoteDropped(previous, lead.View);
+        _context.Notice($"{_context.Self} is the sequencer of {lead.View}");
+        _queue.Requeue(lead.Inherited, lead.InheritedSpace);
+        view.AdvanceCommitted();
+        view.SendHeartbeats();
+        view.Batches.Send();
+    }
+
+    private void Receive(LedView view, MemberId from, PeerMessage message)
+    {
+        switch (message)
+        {
+            case Appended appended:
+                view.Acknowledged(from, appended.Contiguous, appended.Highest);
+                break;
+            case HeartbeatAck ack:
+                OnHeartbeatAck(view, from, ack);
+                break;
+            case Leaving leaving when view.Followers.Find(from)?.TryLeave(leaving.Run) == true:
+                _policy.TryChangeView(view, _replica);
+                break;
+        }
+    }
+
+    private void OnHeartbeatAck(LedView view, MemberId from, HeartbeatAck ack)
+    {
+        var follower = view.Acknowledged(from, ack.Contiguous, ack.Highest);
+        if (follower.IsInSync && ack.Contiguous < follower.Contiguous && !_context.HasBug(InjectedBugs.AmnesiaTrusted))
+        {
+            // R11: it acknowledges less than before. A late message looks the same, so it is asked to check its disk.
+            _context.Send(from.Node, new TailLost(view.Epoch, from, follower.Contiguous));
+            return;
+        }
+
+        var before = (follower.Lacks, follower.Version);
+        if (!follower.TryUpdate(ack, _context.HasBug(InjectedBugs.OlderRunBelieved))) return;
+        if (ack.Version > 0) _versions[from.Node] = ack.Version;
+        if ((follower.Lacks, follower.Version) != before) ReportStatus(view);
+        view.Digests.Compare(from, ack.Mark);
+        if (!follower.HasLeft) view.Grants.Acknowledged(follower, ack);
+    }
+
+    // Requests without a uid need not wait for stalled disks: their clients can be told that they were not accepted.
+    private void RefuseIfBlocked(LedView view)
+    {
+        var wasStalled = view.StalledDisks is not null;
+        view.StalledDisks = _policy.StalledDisks(view, _replica);
+        if (view.StalledDisks is not null != wasStalled) ReportStatus(view);
+        if (Blocked is not { } reason) return;
+        while (_queue.TryDequeue(out var request))
+        {
+            if (request.Session == OwnRequests.Session)
+                _context.TellReplica(new SequencerOutput.ProposalDropped(view.Epoch, request.Number));
+            else _queue.Refuse(request, WriteStatus.Busy, reason);
+        }
+    }
+
+    // For the lease clock, nodes that are not in-sync count too: an older one could never catch up with such a log.
+    private void ReportStatus(LedView view) => _context.TellReplica(new SequencerOutput.Status(
+        view.Epoch, view.OpensAt, view.StalledDisks is not null, view.Followers.OlderMember is not null,
+        _context.Options.Nodes.All(node => _versions.GetValueOrDefault(node) >= Header.LeaseClockVersion),
+        view.Followers.Shortages));
+
+    // Waiting clients are sent to the next sequencer, where a retry is safe (R9).
+    private void Resign()
+    {
+        (_active, _hasResigned) = (null, true);
+        _queue.RefuseAll(WriteStatus.NotSequencer);
+        _admission.RedirectAll();
+    }
+}

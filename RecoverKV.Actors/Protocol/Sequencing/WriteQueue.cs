@@ -1,0 +1,141 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// The writes that a sequencer has accepted and not answered, and among them the queue of those that have no uid yet.
+/// A write is identified by its session and number (R9), never by its uid, which a view change can give to another
+/// request. Not thread-safe.
+/// </summary>
+/// <param name="context">The sequencer's context.</param>
+internal sealed class WriteQueue(ProtocolContext context)
+{
+    private readonly ProtocolOptions _options = context.Options;
+    private readonly Dictionary<(long Session, long Number), OpenWrite> _open = [];
+    private readonly Queue<WriteRequest> _queued = new();
+    private long _openBytes;
+
+    // Without a caller, the write is inherited from an earlier sequencer and nobody has asked for its response here.
+    private readonly record struct OpenWrite(ICaller? Caller, WriteRequest Request, long Space);
+
+    /// <summary>How many requests wait for a uid.</summary>
+    public int Count => _queued.Count;
+
+    /// <summary>The size of those requests.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>By how much the state grows at most when all open writes are applied.</summary>
+    public long ReservedSpace { get; private set; }
+
+    /// <summary>Whether no further write of this client fits, by the overall bounds or by its share of them.</summary>
+    public bool IsFull(Share share) =>
+        _open.Count >= 2 * _options.WaitingRequests || _openBytes > 2 * _options.WaitingBytes
+        || Count >= _options.WaitingRequests || Bytes > _options.WaitingBytes
+        || share.Writes >= Share.Of(_options.WaitingRequests) || share.WriteBytes > Share.Of(_options.WaitingBytes);
+
+    /// <summary>If the write is open, its response will go to this caller instead, and the result is true.</summary>
+    public bool TryTakeOver(ICaller caller, WriteRequest request)
+    {
+        if (!_open.TryGetValue((request.Session, request.Number), out var write)) return false;
+        Charge(write, -1);
+        Charge(_open[(request.Session, request.Number)] = write with { Caller = caller }, 1);
+        return true;
+    }
+
+    /// <summary>Accepts a write that is not open, and that needs at most this much space.</summary>
+    public void Open(ICaller? caller, WriteRequest request, long space)
+    {
+        ref var write = ref CollectionsMarshal.GetValueRefOrAddDefault(
+            _open, (request.Session, request.Number), out var exists);
+        if (!exists) Charge(write = new OpenWrite(caller, request, space), 1);
+    }
+
+    /// <summary>Queues a request for a uid.</summary>
+    public void Enqueue(WriteRequest request)
+    {
+        _queued.Enqueue(request);
+        Bytes += request.Encoded.Length;
+    }
+
+    /// <summary>The oldest queued request.</summary>
+    public bool TryPeek([MaybeNullWhen(false)] out WriteRequest request) => _queued.TryPeek(out request);
+
+    /// <summary>Removes the oldest queued request from the queue. It stays open.</summary>
+    public bool TryDequeue([MaybeNullWhen(false)] out WriteRequest request)
+    {
+        if (!_queued.TryDequeue(out request)) return false;
+        Bytes -= request.Encoded.Length;
+        return true;
+    }
+
+    /// <summary>Removes the requests of one batch from the queue: at least one, whatever its size.</summary>
+    public (List<WriteRequest> Requests, long Bytes) DequeueBatch()
+    {
+        var requests = new List<WriteRequest>(Math.Min(Count, _options.BatchRequests));
+        long bytes = 0;
+        while (requests.Count < _options.BatchRequests && _queued.TryPeek(out var next)
+            && (requests.Count == 0 || bytes + next.Encoded.Length <= _options.BatchBytes))
+        {
+            requests.Add(_queued.Dequeue());
+            bytes += next.Encoded.Length;
+        }
+
+        Bytes -= bytes;
+        return (requests, bytes);
+    }
+
+    /// <summary>A view begins. The open writes whose entries it did not inherit were never committed, so they are
+    /// queued for new uids.</summary>
+    /// <param name="inherited">The requests in its log that are not applied yet.</param>
+    /// <param name="space">How much space each of them needs.</param>
+    public void Requeue(WriteRequest[] inherited, long[] space)
+    {
+        _queued.Clear();
+        Bytes = 0;
+        for (var i = 0; i < inherited.Length; i++) Open(null, inherited[i], space[i]);
+        var logged = inherited.Select(request => (request.Session, request.Number)).ToHashSet();
+        foreach (var (id, write) in _open)
+        {
+            if (logged.Contains(id)) continue;
+            if (write.Caller is null) Close(id);
+            else Enqueue(write.Request);
+        }
+    }
+
+    /// <summary>Sends the response to the client that waits for it, if any, and closes the write.</summary>
+    public void Complete(WriteAnswer answer)
+    {
+        if (Close((answer.Session, answer.Number)) is { } caller) context.Emit(new Effect.AnswerWrite(caller, answer));
+    }
+
+    /// <summary>Closes a write without a result.</summary>
+    public void Refuse(WriteRequest request, WriteStatus status, string? reason = null)
+    {
+        if (Close((request.Session, request.Number)) is { } caller) context.Refuse(caller, request, status, reason);
+    }
+
+    /// <summary>Closes all writes without a result.</summary>
+    public void RefuseAll(WriteStatus status)
+    {
+        foreach (var write in _open.Values) Refuse(write.Request, status);
+    }
+
+    private ICaller? Close((long Session, long Number) id)
+    {
+        if (!_open.Remove(id, out var write)) return null;
+        Charge(write, -1);
+        return write.Caller;
+    }
+
+    private void Charge(OpenWrite write, int sign)
+    {
+        var bytes = sign * write.Request.Encoded.Length;
+        _openBytes += bytes;
+        ReservedSpace += sign * write.Space;
+        if (write.Caller is not { Share: var share }) return;
+        share.Writes += sign;
+        share.WriteBytes += bytes;
+    }
+}

@@ -1,0 +1,43 @@
+using RecoverKV.Actors.State;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>Tracks how much space this replica has left, in memory and on disk. The sequencer admits writes by the
+/// resulting <see cref="SpaceReport"/>. Not thread-safe.</summary>
+internal sealed class Quota(ProtocolContext context, IStateMachine machine)
+{
+    private static readonly TimeSpan TooTightFor = TimeSpan.FromSeconds(1);
+
+    private readonly RecentWrites _recentWrites = new();
+    private string? _diskFull;
+    private long _maxCheckpoint = long.MaxValue;
+    private TimeSpan? _tooTightUntil;
+
+    /// <summary>Whether the disk has no space, or too little for a recent write. Checkpoints and compaction then free
+    /// what they can.</summary>
+    public bool IsDiskFull => _diskFull is not null || context.Now < _tooTightUntil;
+
+    /// <summary>The space now.</summary>
+    public SpaceReport Report => new(
+        context.Self.Node, machine.Usage, context.Options.MemoryQuota, _maxCheckpoint, _diskFull,
+        _recentWrites.MayFreeSpace(context.Now));
+
+    /// <summary>The host has measured the disk.</summary>
+    /// <param name="full">Why it has no space; null if it has.</param>
+    /// <param name="maxCheckpoint">The largest checkpoint that fits.</param>
+    public void DiskMeasured(string? full, long maxCheckpoint)
+    {
+        if (IsDiskFull && maxCheckpoint > _maxCheckpoint) _recentWrites.SpaceWasFreed(context.Now);
+        (_diskFull, _maxCheckpoint) = (full, maxCheckpoint);
+    }
+
+    /// <summary>A write was refused because the disk has too little space for it.</summary>
+    public void WriteDidNotFit() => _tooTightUntil = context.Now + TooTightFor;
+
+    /// <summary>Time has passed.</summary>
+    public void Tick()
+    {
+        var usage = machine.Usage;
+        _recentWrites.Note(context.Now, usage.Applied - usage.Memory);
+    }
+}

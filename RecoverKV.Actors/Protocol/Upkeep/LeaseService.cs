@@ -1,0 +1,111 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>
+/// R13: answers keep-alives and other requests about client leases. Only a node that certainly leads may do so. Like a
+/// read, a request first waits for the writes on this disk that could change its response, because the sequencer may
+/// have committed them already. A client whose request is refused sends it again. Not thread-safe.
+/// </summary>
+internal sealed class LeaseService(
+    ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, Leadership leadership)
+{
+    // Held requests are bounded in time, and in size: their leases, plus a constant for each request.
+    private const int MaxHeldSize = 256 * 1024;
+    private const int HeldRequestSize = 32;
+    private static readonly TimeSpan MaxHeldTime = TimeSpan.FromSeconds(1);
+
+    // Requests that wait until a uid is applied, and keep-alives that wait until their renewal is logged.
+    private readonly PriorityQueue<Held, Uid> _awaitingWrites = new();
+    private readonly Queue<Held> _awaitingRenewal = new();
+    private int _heldSize;
+
+    private sealed record Held(ICaller Caller, LeaseRequest Request, TimeSpan Until)
+    {
+        public int Size => HeldRequestSize + Request.Leases.Count;
+    }
+
+    // Between its Lead and the sequencer's first status, the replica has not begun to count the leases' time.
+    private bool IsCounting => leadership.Status is not null;
+
+    private bool MayAnswer =>
+        IsCounting && (lease.IsValid || context.HasBug(InjectedBugs.KeepAliveWithoutLease))
+        && machine.Applied >= log.View.FirstUid.Previous;
+
+    /// <summary>Handles a request.</summary>
+    public void Ask(ICaller caller, LeaseRequest request)
+    {
+        var held = new Held(caller, request, context.Now + MaxHeldTime);
+        // A keep-alive that has to wait for other writes still counts, because the lease's time keeps running.
+        if (IsCounting && machine.Applied < log.Contiguous) machine.Leases.TryRenew(context.Now, request);
+        if (!MayAnswer) Refuse(held);
+        else if (LastRelevantWrite(request) is not { } uid) AnswerWhenRenewed(held);
+        else if (TryHold(held)) _awaitingWrites.Enqueue(held, uid);
+    }
+
+    /// <summary>Answers the requests whose writes have been applied, and refuses those that waited too long.</summary>
+    public void ServeWaiting()
+    {
+        while (_awaitingWrites.TryPeek(out var held, out var uid))
+        {
+            var isWanted = MayAnswer && context.Now < held.Until;
+            if (isWanted && (uid > machine.Applied || IsHalfApplied(held.Request))) return;
+            _heldSize -= _awaitingWrites.Dequeue().Size;
+            if (isWanted) AnswerWhenRenewed(held);
+            else Refuse(held);
+        }
+    }
+
+    /// <summary>Answers the keep-alives whose renewals have been logged, and refuses those that waited too long.
+    /// Renewals are logged in the order of their arrival, so the first one that must wait ends the search.</summary>
+    public void ServeRenewed()
+    {
+        while (_awaitingRenewal.TryPeek(out var held))
+        {
+            var isRenewed = MayAnswer && machine.Leases.TryRenew(context.Now, held.Request);
+            if (MayAnswer && !isRenewed && context.Now < held.Until) return;
+            _heldSize -= _awaitingRenewal.Dequeue().Size;
+            if (isRenewed) Answer(held);
+            else Refuse(held);
+        }
+    }
+
+    // The last unapplied write that could change the response; null if there is none. Leases must not expire because
+    // slow writes delay their keep-alives, so a keep-alive only waits for the grant or the end of its own leases.
+    private Uid? LastRelevantWrite(LeaseRequest request)
+    {
+        var last = context.HasBug(InjectedBugs.LeaseAnswerBeforeCommit) ? log.Applicable : log.Contiguous;
+        if (last <= machine.Applied) return null;
+        // The lease of a key with a TTL has a negative id, and ends with any write of that key.
+        if (request.Question != LeaseQuestion.KeepAlive || request.Leases.Any(id => id < 0)) return last;
+        var leases = request.Leases.ToHashSet();
+        for (var uid = last; uid > machine.Applied; uid = uid.Previous)
+            if (LeaseExpiry.Concerns(uid, log.Entries[uid].Request, leases)) return uid;
+        return null;
+    }
+
+    // A request that is partly applied may have detached some keys from a lease already.
+    private bool IsHalfApplied(LeaseRequest request) => machine.IsPaused && request.Question != LeaseQuestion.KeepAlive;
+
+    private void AnswerWhenRenewed(Held held)
+    {
+        if (machine.Leases.TryRenew(context.Now, held.Request)) Answer(held);
+        else if (TryHold(held)) _awaitingRenewal.Enqueue(held);
+    }
+
+    private bool TryHold(Held held)
+    {
+        var fits = _heldSize <= MaxHeldSize;
+        if (fits) _heldSize += held.Size;
+        else Refuse(held);
+        return fits;
+    }
+
+    private void Answer(Held held) => context.Emit(new Effect.AnswerLeases(
+        held.Caller,
+        new LeaseReply(held.Request.Id, ReadStatus.Done, machine.Leases.Answer(context.Now, held.Request))));
+
+    private void Refuse(Held held) =>
+        context.Emit(new Effect.AnswerLeases(held.Caller, new LeaseReply(held.Request.Id, ReadStatus.NotAlive, [])));
+}

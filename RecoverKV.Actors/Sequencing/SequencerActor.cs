@@ -1,0 +1,128 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Sequencing;
+
+/// <summary>
+/// Hosts the <see cref="Sequencer"/> for one tenure of its node. It receives writes from the gateway, broadcasts them
+/// to the replica actors of all nodes, receives their acknowledgements, and responds to the clients. It is a child of
+/// its node's <see cref="ReplicaActor"/>, and the two communicate by messages only. It is never restarted: if it fails,
+/// the replica steps down and an election follows.
+/// </summary>
+internal sealed class SequencerActor : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan HousekeepingInterval = TimeSpan.FromSeconds(10);
+
+    private readonly Sequencer _sequencer;
+    private readonly Callers _callers;
+    private readonly PeerLinks _links;
+    private readonly IActorRef _replica = Context.Parent;
+    private readonly IActorRef _gateway;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly Func<ClusterView> _currentView;
+
+    // What redirected clients are told. The replica sends a new one with each change of role.
+    private ClusterView _view;
+
+    /// <summary>Created by <see cref="PropsFor"/>.</summary>
+    public SequencerActor(NodeSettings settings, ProtocolOptions options, IActorRef gateway, ClusterView view)
+    {
+        _sequencer = new Sequencer(options);
+        _callers = new Callers(options.AnswerBytes);
+        _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
+        (_gateway, _view, _currentView) = (gateway, view, () => _view!);
+    }
+
+    private enum Timer
+    {
+        Tick,
+        Housekeeping,
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    // The same clock as the replica's.
+    private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
+
+    /// <summary>A sequencer on the replica's serial executor, where a message between the two costs no thread
+    /// switch.</summary>
+    public static Props PropsFor(NodeSettings settings, ProtocolOptions options, IActorRef gateway, ClusterView view) =>
+        Props.Create(() => new SequencerActor(settings, options, gateway, view))
+            .WithDispatcher(AkkaConfig.StrandDispatcher);
+
+    /// <inheritdoc/>
+    protected override void PreStart()
+    {
+        Timers.StartPeriodicTimer(Timer.Tick, Timer.Tick, TickInterval);
+        Timers.StartPeriodicTimer(Timer.Housekeeping, Timer.Housekeeping, HousekeepingInterval);
+    }
+
+    /// <inheritdoc/>
+    protected override void OnReceive(object message)
+    {
+        var now = Now;
+        switch (message)
+        {
+            case SequencerInput input:
+                _sequencer.Receive(now, input);
+                break;
+            case WriteBatch writes when ClusterIdMismatch.Refusal(writes, _view.Cluster, _currentView) is { } refusal:
+                Sender.Tell(refusal, _gateway);
+                break;
+            case WriteBatch writes:
+                _sequencer.Submit(now, _callers.Of(Sender, now), writes.Requests);
+                break;
+            case Timer.Tick:
+                _sequencer.Tick(now);
+                break;
+            case Timer.Housekeeping:
+                _callers.Forget(now);
+                break;
+            case ClusterView view:
+                _view = view;
+                break;
+            case PeerLinks.Restriction restriction:
+                _links.Restrict(restriction);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+
+        CarryOut();
+    }
+
+    private void CarryOut()
+    {
+        foreach (var effect in _sequencer.Effects)
+        {
+            switch (effect)
+            {
+                case Effect.AnswerWrite write:
+                    _callers.Answer(write.Caller, write.Answer);
+                    break;
+                case Effect.Send(var to, var message) when _links.IsOpen(to):
+                    _links[to].Tell(new PeerEnvelope(_sequencer.HeaderTo(to, message), message), _replica);
+                    break;
+                case Effect.ToReplica(var message):
+                    if (message is SequencerOutput.Resigned) _view = _view with { Sequencer = null };
+                    _replica.Tell(message, Self);
+                    break;
+                case Effect.Notice notice:
+                    _log.Info(notice.Text);
+                    break;
+            }
+        }
+
+        _sequencer.Effects.Clear();
+        _callers.Flush(_currentView, _gateway);
+    }
+}

@@ -1,0 +1,98 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>R13: decides when key history is compacted. The leading node proposes each compaction as a request, so all
+/// replicas compact at the same uid and none consults a clock. Not thread-safe.</summary>
+/// <param name="state">The state.</param>
+/// <param name="requests">Creates the requests.</param>
+/// <param name="keepFor">For how long history is kept, unless it is larger than <paramref name="maxBytes"/>.</param>
+/// <param name="maxBytes">About how much history is kept at most.</param>
+internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, TimeSpan keepFor, long maxBytes)
+{
+    // History that is too large is cut to this share of the limit, so that the next cut does not follow at once.
+    private const int CutToPercent = 75;
+
+    // How often the revision is noted within the time for which history is kept.
+    private const int MarksPerPeriod = 8;
+
+    // A smaller last revision is kept, so that an idle cluster normally stays at its revision.
+    private const long LargeRevisionBytes = 4 * 1024 * 1024;
+
+    // Time for watchers to receive a large revision.
+    private static readonly TimeSpan LargeRevisionGrace = TimeSpan.FromSeconds(10);
+
+    // A proposal can be lost with a view.
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
+    private (TimeSpan RetryAt, long Revision) _proposed;
+    private (long Revision, TimeSpan Since) _largeRevision;
+
+    /// <summary>Whether the state comes from a version without key history, and the log has yet to say where that
+    /// begins.</summary>
+    public bool LacksPast => state.LacksPast;
+
+    /// <summary>This node begins to lead, and does not know how old the revisions are.</summary>
+    public void Begin() => _marks.Clear();
+
+    /// <summary>Frees some memory of compacted history, on any replica. Changes nothing that can be read.</summary>
+    public void Sweep() => state.Sweep();
+
+    /// <summary>Adds the requests that should be proposed now.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="isCaughtUp">Whether all requests of earlier views are applied.</param>
+    /// <param name="isDiskFull">Whether an in-sync member's disk is full; no history is kept then.</param>
+    /// <param name="proposals">Receives the requests.</param>
+    public void Propose(TimeSpan now, bool isCaughtUp, bool isDiskFull, List<WriteRequest> proposals)
+    {
+        var revision = state.Revision;
+        if (_marks.Count == 0 || now - _marks.Last().At >= keepFor / MarksPerPeriod) _marks.Enqueue((now, revision));
+        if (state.LacksPast && isCaughtUp && now >= _proposed.RetryAt) Compact(revision);
+        if (IsLargeLastRevisionDue(now))
+        {
+            proposals.Add(requests.EmptyRevision());
+            proposals.Add(requests.Of(new Compact(revision + 1)));
+        }
+
+        var to = FirstRevisionToKeep(now, isDiskFull);
+        if (to > state.Compacted && (now >= _proposed.RetryAt || to > _proposed.Revision)) Compact(to);
+
+        void Compact(long first)
+        {
+            _proposed = (now + RetryAfter, first);
+            if (state.HasBug(InjectedBugs.CompactedOutOfOrder)) state.Compact(first);
+            proposals.Add(requests.Of(new Compact(first)));
+        }
+    }
+
+    // Compaction keeps the changes of the revision that it compacts to. If a large deletion is the last write, the
+    // deleted values would stay in memory and in every checkpoint until the next one. An empty revision frees them.
+    private bool IsLargeLastRevisionDue(TimeSpan now)
+    {
+        var revision = state.Revision;
+        if (state.IsPaused || state.Compacted != revision || state.History.KeptBytes < LargeRevisionBytes) return false;
+        if (_largeRevision.Revision != revision) _largeRevision = (revision, now);
+        if (now - _largeRevision.Since < LargeRevisionGrace) return false;
+        _largeRevision.Since = now;
+        return true;
+    }
+
+    private long FirstRevisionToKeep(TimeSpan now, bool isDiskFull)
+    {
+        var first = state.Compacted;
+        while (_marks.TryPeek(out var mark) && now - mark.At >= keepFor)
+        {
+            first = Math.Max(first, mark.Revision);
+            if (_marks.Count == 1) break;
+            _marks.Dequeue();
+        }
+
+        var history = state.History;
+        if (isDiskFull) first = state.Revision;
+        else if (history.KeptBytes > maxBytes)
+            first = Math.Max(first, history.RevisionWithin(maxBytes / 100 * CutToPercent));
+        return history.KeptBytes == 0 ? state.Compacted : Math.Min(first, state.Revision);
+    }
+}

@@ -1,0 +1,36 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>R5: the read-only side of a <see cref="KeyValueState"/>. Not thread-safe.</summary>
+/// <param name="state">The state.</param>
+/// <param name="answerBytes">About the most bytes of one response.</param>
+internal sealed class Queries(KeyValueState state, int answerBytes)
+{
+    /// <summary>How many reads <see cref="Prefetch"/> prepares.</summary>
+    public const int Prefetched = KeyValueState.Foreseen;
+
+    private const int ScanPageBytes = 1024 * 1024;
+
+    /// <summary>What is wrong with a read, in one line; null if nothing is.</summary>
+    public string? Check(Read read) => state.Check(read);
+
+    /// <summary>What is wrong with a scan, in one line; null if nothing is.</summary>
+    public string? Check(ScanRequest scan) => state.Check(scan);
+
+    /// <summary>What is wrong with a watch, in one line; null if nothing is.</summary>
+    public string? Check(WatchRequest watch) => state.Check(watch);
+
+    /// <summary>Loads the keys of the first reads into the CPU cache.</summary>
+    public void Prefetch(ReadOnlySpan<Read> reads) => state.Foresee(reads);
+
+    /// <summary>The last expected uid that must be applied before the read is linearizable.</summary>
+    public Uid WaitsFor(Read read) => state.WaitsFor(read);
+
+    /// <summary>The response to a read, with its age in milliseconds; 0 means linearizable.</summary>
+    public ReadAnswer Answer(Read read, long age) => state.Answer(read, age);
+
+    /// <summary>The next page of a scan.</summary>
+    public ScanReply Answer(ScanRequest scan) => state.Answer(scan, Math.Min(ScanPageBytes, answerBytes));
+}

@@ -1,0 +1,122 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>A <see cref="KeyValueState"/> with the services that run on top of it, as the protocol uses them. Not
+/// thread-safe.</summary>
+internal sealed class StateMachine : IStateMachine
+{
+    private readonly KeyValueState _state;
+    private readonly int _answerBytes;
+
+    // Whether the paused request was begun with nobody waiting, so that nothing has been read for its response.
+    private bool _wasBegunUnanswered;
+
+    /// <param name="state">The state.</param>
+    /// <param name="answerBytes">About the most bytes of one response.</param>
+    /// <param name="history">How much key history is kept.</param>
+    /// <param name="notifyWatcher">Sends events to a client that watches.</param>
+    /// <param name="leadingNow">The current time while this node leads; otherwise null.</param>
+    public StateMachine(
+        KeyValueState state, int answerBytes, (TimeSpan Time, long Bytes) history,
+        Action<ICaller, WatchAnswer> notifyWatcher, Func<TimeSpan?> leadingNow)
+    {
+        (_state, _answerBytes) = (state, answerBytes);
+        var requests = new OwnRequests();
+        Queries = new Queries(state, answerBytes);
+        Watches = new WatchTable(state, notifyWatcher, answerBytes);
+        Leases = new LeaseExpiry(state, requests, answerBytes, leadingNow);
+        Compaction = new AutoCompaction(state, requests, history.Time, history.Bytes);
+    }
+
+    /// <inheritdoc/>
+    public Uid Applied => _state.Applied;
+
+    /// <inheritdoc/>
+    public bool IsPaused => _state.IsPaused;
+
+    /// <inheritdoc/>
+    public StateUsage Usage => new(
+        _state.Bytes, _state.FileBytes, _state.Compacted == _state.Revision ? _state.History.KeptBytes : 0,
+        _state.AppliedBytes);
+
+    /// <inheritdoc/>
+    public Queries Queries { get; }
+
+    /// <inheritdoc/>
+    public WatchTable Watches { get; }
+
+    /// <inheritdoc/>
+    public LeaseExpiry Leases { get; }
+
+    /// <inheritdoc/>
+    public AutoCompaction Compaction { get; }
+
+    /// <inheritdoc/>
+    public void Expect(Uid uid, WriteRequest request) => _state.Expect(uid, request);
+
+    /// <inheritdoc/>
+    public void ExpectNothing() => _state.ExpectNothing();
+
+    /// <inheritdoc/>
+    public void Apply(IAppliedLog log, Uid limit, long budget, List<WriteAnswer>? answers)
+    {
+        var compacted = _state.Compacted;
+        var prefetched = Applied;
+        while (Applied < limit && budget > 0)
+        {
+            var uid = Applied.Next;
+            if (uid > prefetched) prefetched = Prefetch(log, uid, limit);
+            if (TryApply(uid, log.RequestAt(uid), ref budget, answers)) log.Applied(uid);
+        }
+
+        // A watcher that has missed nothing must not have to resume elsewhere from a revision that is gone.
+        if (_state.Compacted > compacted) Watches.TellProgress();
+    }
+
+    /// <inheritdoc/>
+    public WriteAnswer? AnswerTo(WriteRequest request) => _state.Answered(request, _answerBytes);
+
+    /// <inheritdoc/>
+    public long SpaceFor(WriteRequest request) => _state.RoomFor(request);
+
+    /// <inheritdoc/>
+    public StateCapture Capture() =>
+        _state.Capture(_state.HasBug(InjectedBugs.CaptureMovesOn), _state.HasBug(InjectedBugs.SessionOrderLost));
+
+    /// <inheritdoc/>
+    public void ForgetCapture() => _state.ForgetCapture();
+
+    /// <inheritdoc/>
+    public (ulong Whole, ulong Slice) Digests(StateSlice? slice) =>
+        (_state.Digest, slice is null ? 0 : _state.DigestOf(slice));
+
+    /// <inheritdoc/>
+    public StateSlice SliceAfter(StateSlice? slice) => _state.SliceBehind(slice);
+
+    // Loads the keys of the next requests into the CPU cache, and returns the last uid that it covered.
+    private Uid Prefetch(IAppliedLog log, Uid from, Uid limit)
+    {
+        var last = Uid.Min(limit, from + (KeyValueState.Foreseen - 1));
+        _state.Foresee((int)(last - from + 1), i => log.RequestAt(from + i));
+        return last;
+    }
+
+    private bool TryApply(Uid uid, WriteRequest request, ref long budget, List<WriteAnswer>? answers)
+    {
+        var firstChange = _state.LastAppliedChange + 1;
+        var forget = answers is null && _state.HasBug(InjectedBugs.SessionsNotReplicated);
+        if (!IsPaused) _wasBegunUnanswered = answers is null;
+        if (_state.ApplyStep(uid, request, forget, answers is null ? 0 : _answerBytes, ref budget) is not { } answer)
+        {
+            Watches.PartlyApplied(firstChange);
+            return false;
+        }
+
+        Watches.Applied(firstChange);
+        // If this node began to lead during a pause, the client gets what a retry would get.
+        answers?.Add(_wasBegunUnanswered ? AnswerTo(request) ?? answer : answer);
+        return true;
+    }
+}
