@@ -9,8 +9,8 @@ namespace RecoverKV.Client.Akka;
 
 /// <summary>
 /// The entry point of the actor API: the configuration for talking to a node's store actor over Akka.Remote, and the
-/// <see cref="global::Akka.Actor.Props"/> of a local store actor that fails over between nodes. The type is also the key
-/// of the local actor in Akka.Hosting's registry.
+/// <see cref="global::Akka.Actor.Props"/> of a local store actor that fails over between nodes. The type is also the
+/// key of the local actor in Akka.Hosting's registry.
 /// </summary>
 public sealed class RecoverKvStore
 {
@@ -80,7 +80,8 @@ public sealed class RecoverKvStore
         ContactPoint.ParseAll(points);
         options ??= new RecoverKvClientOptions();
         options.Validate();
-        return StoreActor.PropsFor(() => new ClientSource(points, options, followsNewCluster: false), new StoreLimits());
+        return StoreActor.PropsFor(
+            () => new ClientSource(points, options, followsNewCluster: false), new StoreLimits());
     }
 
     /// <summary>Returns the props of a local store actor that uses <paramref name="client"/> and does not dispose it.

@@ -1,8 +1,8 @@
 namespace RecoverKV.Client;
 
 /// <summary>
-/// Provides the client for a component that may start before the nodes do. It connects in the background, for as long as
-/// that takes. Thread-safe.
+/// Provides the client for a component that may start before the nodes do. It connects in the background, for as long
+/// as that takes. Thread-safe.
 /// </summary>
 internal sealed class ClientSource : IAsyncDisposable
 {

@@ -72,8 +72,8 @@ internal sealed record ActorApiSettings
             // Turning TLS off for the nodes does not open this port to everybody as well.
             return nodeHasTls || reachableHost is null ? nodeHasTls : throw InvalidSettingsException.Expected(
                 path, "", "on or off",
-                $"The actor API listens on {reachableHost}, which other machines can reach. Set recoverkv.tls.mode = on "
-                + $"for mutual TLS, or {path} = off to accept unencrypted traffic from anybody.");
+                $"The actor API listens on {reachableHost}, which other machines can reach. Set recoverkv.tls.mode "
+                + $"= on for mutual TLS, or {path} = off to accept unencrypted traffic from anybody.");
         }
 
         var on = read.Choice("actors.tls", SettingsReader.OnOff);

@@ -3,7 +3,8 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client.Akka.Serialization;
 
-/// <summary>Converts the values that several messages have. Bytes are not copied, because nobody changes them.</summary>
+/// <summary>Converts the values that several messages have. Bytes are not copied, because nobody changes
+/// them.</summary>
 internal static class Fields
 {
     internal static ByteString Encode(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);

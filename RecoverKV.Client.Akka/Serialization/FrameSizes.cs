@@ -8,7 +8,8 @@ internal static class FrameSizes
     /// <summary>The most bytes that Akka's envelope, with its two actor paths, may add to a message.</summary>
     internal const int Envelope = 4 * 1024;
 
-    /// <summary>Returns the frame size that fits every message of a node with this <c>recoverkv.frame-size</c>.</summary>
+    /// <summary>Returns the frame size that fits every message of a node with this
+    /// <c>recoverkv.frame-size</c>.</summary>
     /// <remarks>
     /// It is at least the default, which clients assume. The margin covers a watch event with the previous value: the
     /// node's frame has space for two values, but for only one key.

@@ -23,6 +23,7 @@ internal static class ReplyCodec
     {
         try
         {
+            CheckOneBody(bytes);
             var reply = Parser.ParseFrom(bytes);
             var message = DecodeBody(reply);
             return reply.CorrelationId == 0 ? message : message with { CorrelationId = reply.CorrelationId };
@@ -30,6 +31,18 @@ internal static class ReplyCodec
         catch (Exception e) when (e is InvalidProtocolBufferException or FormatException)
         {
             throw new SerializationException($"The reply is malformed. {e.Message}", e);
+        }
+    }
+
+    // The generated parser merges a repeated body into a copy of the previous one, which takes quadratic time.
+    private static void CheckOneBody(byte[] bytes)
+    {
+        var bodies = 0;
+        var reader = new WireReader(bytes);
+        while (reader.Next() is var field and not 0)
+        {
+            if (Enum.IsDefined((Body)field) && ++bodies > 1) throw new FormatException("It has several bodies.");
+            reader.Skip();
         }
     }
 

@@ -20,7 +20,8 @@ internal static class RequestCodec
         return request;
     }
 
-    /// <summary>Decodes a request. One that is malformed or unknown becomes an <see cref="UnreadableRequest"/>.</summary>
+    /// <summary>Decodes a request. One that is malformed or unknown becomes an
+    /// <see cref="UnreadableRequest"/>.</summary>
     internal static StoreMessage Decode(byte[] bytes)
     {
         long correlationId = 0;
@@ -77,7 +78,8 @@ internal static class RequestCodec
     private static StoreMessage DecodeBody(Proto.Request request) => request.BodyCase switch
     {
         Body.Put => Decode(request.Put),
-        Body.Get => new Get(Fields.DecodeKey(request.Get.Key)) { Consistency = (ReadConsistency)request.Get.Consistency },
+        Body.Get =>
+            new Get(Fields.DecodeKey(request.Get.Key)) { Consistency = (ReadConsistency)request.Get.Consistency },
         Body.Delete =>
             new Delete(Fields.DecodeKey(request.Delete.Key)) { ReturnPrevious = request.Delete.ReturnPrevious },
         Body.CompareAndSet => new CompareAndSet(

@@ -7,8 +7,8 @@ namespace RecoverKV.Client.Akka.Serialization;
 
 /// <summary>Serializes every <see cref="StoreMessage"/> by the schema in actors.proto.</summary>
 /// <remarks>
-/// A message that would exceed the frame size is replaced by a small one, so that the sender of the request gets a typed
-/// reply where Akka.Remote would drop the message.
+/// A message that would exceed the frame size is replaced by a small one, so that the sender of the request gets a
+/// typed reply where Akka.Remote would drop the message.
 /// </remarks>
 internal sealed class StoreSerializer : SerializerWithStringManifest
 {
@@ -42,7 +42,8 @@ internal sealed class StoreSerializer : SerializerWithStringManifest
 
     public override object FromBinary(byte[] bytes, string manifest) => Decode(bytes, manifest);
 
-    /// <summary>Decodes a message. A request that cannot be decoded becomes an <see cref="UnreadableRequest"/>.</summary>
+    /// <summary>Decodes a message. A request that cannot be decoded becomes an
+    /// <see cref="UnreadableRequest"/>.</summary>
     /// <exception cref="SerializationException">The manifest is unknown, or a reply is malformed.</exception>
     internal static StoreMessage Decode(byte[] bytes, string manifest) => manifest switch
     {

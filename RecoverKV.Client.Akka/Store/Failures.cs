@@ -3,7 +3,8 @@ namespace RecoverKV.Client.Akka.Store;
 /// <summary>Turns the failures of the native client into replies.</summary>
 /// <remarks>
 /// A write with a session may be a retry whose earlier copy was applied, or still will be. Only the state machine knows
-/// that, so such a write is <see cref="NotApplied"/> only if the state machine refused it or no copy of it can be valid.
+/// that, so such a write is <see cref="NotApplied"/> only if the state machine refused it or no copy of it can be
+/// valid.
 /// </remarks>
 internal static class Failures
 {

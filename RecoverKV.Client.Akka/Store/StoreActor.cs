@@ -37,7 +37,8 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         Props.Create(() => new StoreActor(clients, limits)).WithDeploy(Deploy.Local);
 
     // A watch that restarted would repeat events.
-    protected override SupervisorStrategy SupervisorStrategy() => global::Akka.Actor.SupervisorStrategy.StoppingStrategy;
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        global::Akka.Actor.SupervisorStrategy.StoppingStrategy;
 
     protected override void OnReceive(object message)
     {

@@ -47,7 +47,8 @@ internal static class StoreWrites
             (OpenSession, _) => new SessionOpened(new WriteSession(client.ClusterId, uid)),
             (Put { ReturnPrevious: true }, { Transaction: { } outcome }) => new Written(uid, revision)
             {
-                Previous = outcome.Outcomes is [{ Items: [var item] }] ? new(new OwnedBytes(item.Value), item.Uid) : null,
+                Previous = outcome.Outcomes is [{ Items: [var item] }]
+                    ? new(new OwnedBytes(item.Value), item.Uid) : null,
                 PreviousOmitted = outcome.Outcomes is not [{ More: false }],
             },
             (Put or Delete or CompareAndSet, { Applied: true }) =>
@@ -58,7 +59,10 @@ internal static class StoreWrites
                 CurrentOmitted = result.PreviousOmitted,
             },
             (Transact, { Transaction: { } outcome }) =>
-                new Transacted(uid, revision, outcome.Succeeded, outcome.Outcomes) { OutcomesOmitted = outcome.IsOmitted },
+                new Transacted(uid, revision, outcome.Succeeded, outcome.Outcomes)
+                {
+                    OutcomesOmitted = outcome.IsOmitted,
+                },
             (LeaseGrant grant, { Applied: true, Transaction: null }) =>
                 new LeaseGranted(uid, revision, grant.Lease == 0 ? uid : grant.Lease, grant.TimeToLive),
             (LeaseRevoke revoke, { Applied: true, Transaction: null }) => new LeaseRevoked(uid, revision, revoke.Lease),

@@ -11,7 +11,8 @@ namespace RecoverKV.Client.Akka.Store;
 /// asking, so the backlog of a slow subscriber stays in the nodes' key history.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Closing the watch disposes the token source.")]
-internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvClient client) : UntypedActor, IWithTimers
+internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvClient client)
+    : UntypedActor, IWithTimers
 {
     private const int BatchEvents = 1024;
     private const int BatchBytes = 128 * 1024;
@@ -79,7 +80,8 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
 
     protected override void PostStop()
     {
-        if (!_hasEnded) Send(new NotApplied(FailureReason.Unavailable, "The watch ended: the store actor has stopped."));
+        if (!_hasEnded)
+            Send(new NotApplied(FailureReason.Unavailable, "The watch ended: the store actor has stopped."));
         Close();
     }
 

@@ -18,6 +18,10 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _queue = new();
     private int _taken;
 
+    /// <summary>Whether <see cref="ExecuteHere"/> may use its caller's thread. Turn it off for work that can take long,
+    /// because that thread may serve other sockets too.</summary>
+    internal bool BorrowsThreads { get; set; } = true;
+
     /// <summary>Runs it after what was given before.</summary>
     internal void Execute(IThreadPoolWorkItem run)
     {
@@ -32,7 +36,9 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     internal void ExecuteHere(IThreadPoolWorkItem run, Func<bool>? isWanted = null)
     {
         _queue.Enqueue(run);
-        if (Take()) Work(isWanted);
+        if (!Take()) return;
+        if (BorrowsThreads) Work(isWanted);
+        else Schedule();
     }
 
     void IThreadPoolWorkItem.Execute() => Work(null);

@@ -9,8 +9,8 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Host.ActorApi;
 
 /// <summary>
-/// The port of a node's remote actor API. It accepts connections, checks their certificates and their Akka handshake, and
-/// passes them to an actor system in which no replica lives. Thread-safe.
+/// The port of a node's remote actor API. It accepts connections, checks their certificates and their Akka handshake,
+/// and passes them to an actor system in which no replica lives. Thread-safe.
 /// </summary>
 /// <remarks>
 /// The actor system starts with the first client, so an unused endpoint costs a node neither start-up time nor memory.
@@ -33,19 +33,22 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private Task<EndpointSystem>? _system;
     private volatile bool _isDisposed;
 
-    private ActorEndpoint(NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<string> log)
+    private ActorEndpoint(
+        NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<string> log)
     {
         (_settings, _listeners, _credentials) = (settings, listeners, credentials);
         var api = settings.ActorApi;
         Port = ((IPEndPoint)listeners[0].LocalEndPoint!).Port;
         _address = new Address(
-            api.Tls ? "ssl.tcp" : "tcp", EndpointSystem.Name, api.PublicHost, api.PublicPort > 0 ? api.PublicPort : Port);
+            api.Tls ? "ssl.tcp" : "tcp", EndpointSystem.Name, api.PublicHost,
+            api.PublicPort > 0 ? api.PublicPort : Port);
         StorePath = StorePathOf(api.Tls, api.PublicHost, _address.Port!.Value);
         _warnings = new RateLimitedLog(line =>
         {
             if (settings.LogLevel is not ("ERROR" or "OFF"))
                 log(string.Create(
-                    CultureInfo.InvariantCulture, $"{DateTime.UtcNow:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} WARNING actor API: {line}"));
+                    CultureInfo.InvariantCulture,
+                    $"{DateTime.UtcNow:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} WARNING actor API: {line}"));
         });
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
         _partialFrames = new ByteBudget(Math.Max(32L * 1024 * 1024, 4L * settings.FrameSize));
@@ -189,7 +192,8 @@ internal sealed class ActorEndpoint : IAsyncDisposable
 
             var incoming = new FrameReader(RemoteFrames.MaxHandshakeLength, _partialFrames);
             if (await Handshake.ReceiveAsync(stream, incoming, timeout) is not { } handshake) return null;
-            return client = new AcceptedClient(socket, stream, incoming, from, handshake, RemoteFrames.OriginOf(handshake));
+            return client = new AcceptedClient(
+                socket, stream, incoming, from, handshake, RemoteFrames.OriginOf(handshake));
         }
         catch (Exception e) when (e is InvalidDataException or FormatException or IOException { InnerException: null })
         {

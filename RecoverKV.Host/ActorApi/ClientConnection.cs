@@ -8,10 +8,10 @@ namespace RecoverKV.Host.ActorApi;
 
 /// <summary>The connection of one client's actor system, as Akka.Remote sees it.</summary>
 /// <remarks>
-/// Akka keeps an association beyond its connection, and continues it by connecting back to the client. The endpoint never
-/// connects out, so it makes every connection a new association on both sides. It reports the end of a connection as a
-/// shutdown of the client, and it gives each connection a new id of this actor system. Both sides then number their system
-/// messages from 0 again. If only one did, Akka would quarantine the other.
+/// Akka keeps an association beyond its connection, and continues it by connecting back to the client. The endpoint
+/// never connects out, so it makes every connection a new association on both sides. It reports the end of a connection
+/// as a shutdown of the client, and it gives each connection a new id of this actor system. Both sides then number
+/// their system messages from 0 again. If only one did, Akka would quarantine the other.
 /// </remarks>
 internal sealed class ClientConnection : AssociationHandle, ILinkListener
 {
@@ -23,6 +23,7 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
     private IHandleEventListener? _listener;
     private bool _hasAnswered;
     private long _lastHeard = Environment.TickCount64;
+    private ulong _nextSequence;
     private long _written;
     private (long Bytes, long At) _sent;
 
@@ -85,11 +86,8 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
         Interlocked.Exchange(ref _lastHeard, Environment.TickCount64);
         try
         {
-            // Akka caches the paths that it parses, so long ones would hold memory.
-            if (RemoteFrames.EnvelopeLength(frame) > FrameSizes.Envelope)
-                _all.Warnings.Add($"Dropped a message from {Client.From}: its paths or its manifest are too long.");
-            else if (RemoteFrames.IsFarewell(frame)) Close();
-            else _listener!.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
+            if (Admit(RemoteFrames.Summarize(frame)))
+                _listener!.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
         }
         catch (FormatException)
         {
@@ -106,6 +104,29 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
     {
         _all.Remove(this);
         _listener!.Notify(new Disassociated(DisassociateInfo.Shutdown));
+    }
+
+    private bool Admit(FrameSummary frame)
+    {
+        if (frame.IsFarewell)
+        {
+            Close();
+            return false;
+        }
+
+        // Akka caches the paths that it parses, so long ones would hold memory.
+        if (frame.EnvelopeLength > FrameSizes.Envelope)
+        {
+            _all.Warnings.Add($"Dropped a message from {Client.From}: its paths or its manifest are too long.");
+            return false;
+        }
+
+        if (frame.Sequence is not { } sequence) return true;
+        // Akka lists every missing number below one that it receives, so a large one would exhaust the memory. A client
+        // sends a system message again until it is acknowledged.
+        if (sequence > _nextSequence) return false;
+        if (sequence == _nextSequence) _nextSequence++;
+        return true;
     }
 
     private static string? HostOf(AcceptedClient client) => Hosts.Normalize($"{client.From.Address}", bare: true);

@@ -5,8 +5,8 @@ using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Host.ActorApi;
 
-/// <summary>Passes the log of the endpoint's actor system to its sanitized, rate-limited warnings. Clients that come and
-/// go are not worth a line.</summary>
+/// <summary>Passes the log of the endpoint's actor system to its sanitized, rate-limited warnings. Clients that come
+/// and go are not worth a line.</summary>
 internal sealed class EndpointLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
     /// <summary>Called by Akka.</summary>

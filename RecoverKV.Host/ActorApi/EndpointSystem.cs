@@ -43,10 +43,10 @@ internal sealed class EndpointSystem
             () => ActorSystem.Create(Name, setup), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
         var options = new RecoverKvClientOptions { Tls = OwnNode.Tls(settings) };
-        var limits = new StoreLimits { Requests = settings.ActorApi.MaxRequests, Watches = settings.ActorApi.MaxWatches };
-        system.ActorOf(
-            StoreActor.PropsFor(() => new ClientSource(OwnNode.Contact(settings), options, followsNewCluster: true), limits),
-            StoreName);
+        var api = settings.ActorApi;
+        var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };
+        ClientSource Connect() => new(OwnNode.Contact(settings), options, followsNewCluster: true);
+        system.ActorOf(StoreActor.PropsFor(Connect, limits), StoreName);
         return new EndpointSystem(system, connections);
     }
 
@@ -77,7 +77,7 @@ internal sealed class EndpointSystem
             provider = remote
             serialization-settings.allow-unregistered-types = false
             # Sockets and actors take turns on one thread, so the API cannot crowd the replica out of the thread pool.
-            # Each actor empties its mailbox before a socket is read again, so a flood waits in TCP and not in mailboxes.
+            # Each actor empties its mailbox before a socket is read again, so a flood waits in TCP, not in mailboxes.
             default-dispatcher {
               executor = "{{NameOf(typeof(StrandConfigurator))}}"
               throughput = 1000000

@@ -6,8 +6,8 @@ using RecoverKV.Actors.Network;
 namespace RecoverKV.Host.ActorApi;
 
 /// <summary>
-/// Gives Akka.Remote the connections that the <see cref="ActorEndpoint"/> has accepted. The bytes on the wire are those of
-/// Akka's own TCP transport, which clients use. That transport is unsuitable in a replica's process: it accepts
+/// Gives Akka.Remote the connections that the <see cref="ActorEndpoint"/> has accepted. The bytes on the wire are those
+/// of Akka's own TCP transport, which clients use. That transport is unsuitable in a replica's process: it accepts
 /// connections until no file descriptor is left, buffers without limit for a client that does not read, and connects to
 /// whatever address a message names as its sender.
 /// </summary>
@@ -44,6 +44,8 @@ internal sealed class EndpointTransport : Transport
     public override Task<bool> Shutdown()
     {
         _connections.Close();
+        // Akka also shuts its transport down when remoting has failed. The endpoint replaces such a system.
+        _ = System.Terminate();
         return Task.FromResult(true);
     }
 }

@@ -29,7 +29,8 @@ internal sealed class InboundGuard : SerializerWithStringManifest
         new[] { typeof(DeathWatch), typeof(Unwatch), typeof(DeathWatchNotification) }
             .ToDictionary(type => type.TypeQualifiedName());
 
-    // The serializer whose message contains the one that is being deserialized. Unlimited nesting would overflow the stack.
+    // The serializer whose message contains the one that is being deserialized. Unlimited nesting would overflow the
+    // stack.
     [ThreadStatic]
     private static int? t_enclosing;
 
@@ -42,7 +43,8 @@ internal sealed class InboundGuard : SerializerWithStringManifest
     /// <inheritdoc/>
     public override int Identifier { get; }
 
-    /// <summary>Returns a guard for every serializer that the system knows, under that serializer's name and id.</summary>
+    /// <summary>Returns a guard for every serializer that the system knows, under that serializer's name and
+    /// id.</summary>
     public static ImmutableHashSet<SerializerDetails> ReplaceSerializers(ExtendedActorSystem system)
     {
         Dictionary<int, (string Name, Serializer Serializer)> used = new()
@@ -115,7 +117,8 @@ internal sealed class InboundGuard : SerializerWithStringManifest
     private object ByManifest(byte[] bytes, string manifest) =>
         ((SerializerWithStringManifest)_inner!).FromBinary(bytes, manifest);
 
-    /// <summary>A client speaks only for its own actors. The reported death of a guardian would end this system.</summary>
+    /// <summary>A client speaks only for its own actors. The reported death of a guardian would end this
+    /// system.</summary>
     private static object? IfAboutClient(object message) => message switch
     {
         DeathWatch { Watcher.IsLocal: false, Watchee.IsLocal: true } => message,

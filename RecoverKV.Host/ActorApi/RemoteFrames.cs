@@ -11,7 +11,11 @@ internal static class RemoteFrames
     /// <summary>The most bytes of a client's first frame.</summary>
     public const int MaxHandshakeLength = 1024;
 
-    private const int Payload = 1, Instruction = 2, HandshakeInfo = 2, Origin = 1, Envelope = 2, Message = 2, Bytes = 1;
+    // Field numbers of Akka's messages.
+    private const int Payload = 1, Instruction = 2, HandshakeInfo = 2, Origin = 1;
+    private const int Envelope = 2, Message = 2, Bytes = 1, Sequence = 5;
+
+    private const long NoSequenceNumber = -1;
     private const int AssociateCommand = 1, HeartbeatCommand = 3;
 
     /// <summary>Returns the address that a handshake claims, as <c>system@host:port</c>.</summary>
@@ -39,13 +43,26 @@ internal static class RemoteFrames
     public static string OriginOf(string system, string? host, long? port) =>
         string.Create(CultureInfo.InvariantCulture, $"{system}@{host?.ToLowerInvariant()}:{port}");
 
-    /// <summary>Returns whether a frame after the handshake ends the association.</summary>
-    public static bool IsFarewell(byte[] frame) => CommandOf(frame) is not (0 or HeartbeatCommand);
+    /// <summary>Returns what the endpoint checks of a frame after the handshake.</summary>
+    public static FrameSummary Summarize(byte[] frame)
+    {
+        var payload = Field(frame, Payload);
+        var command = CommandOf(frame);
+        if (payload.IsEmpty == (command == 0)) throw new FormatException("Expected either a message or a command.");
+        var envelope = Field(payload, Envelope);
+        // Protobuf omits the number 0.
+        var sequence = envelope.IsEmpty ? NoSequenceNumber : 0;
+        var reader = new WireReader(envelope);
+        while (reader.Next() is var field and not 0)
+        {
+            if (field == Sequence) sequence = reader.Fixed64();
+            else reader.Skip();
+        }
 
-    /// <summary>Returns the bytes of a frame that are not the serialized message: paths, manifest and
-    /// acknowledgements.</summary>
-    public static int EnvelopeLength(byte[] frame) =>
-        frame.Length - Field(frame, Payload, Envelope, Message, Bytes).Length;
+        return new FrameSummary(
+            command is not (0 or HeartbeatCommand), frame.Length - Field(envelope, Message, Bytes).Length,
+            sequence == NoSequenceNumber ? null : (ulong)sequence);
+    }
 
     /// <summary>Returns the bytes of a serialized actor selection that are not the message inside it.</summary>
     public static int SelectionLength(byte[] selection) => selection.Length - Field(selection, Payload, Bytes).Length;
@@ -73,21 +90,29 @@ internal static class RemoteFrames
         return command;
     }
 
-    /// <summary>Follows field numbers into nested messages, taking the last occurrence of each. Empty if one is absent.
-    /// </summary>
+    /// <summary>Follows field numbers into nested messages. The result is empty if one is absent. A repeated one is
+    /// refused, because Akka's parser would merge the copies into something that was not checked.</summary>
     private static ReadOnlyMemory<byte> Field(ReadOnlyMemory<byte> message, params ReadOnlySpan<int> path)
     {
         foreach (var wanted in path)
         {
             var reader = new WireReader(message);
-            message = default;
+            ReadOnlyMemory<byte>? found = null;
             while (reader.Next() is var field and not 0)
             {
-                if (field == wanted) message = reader.Bytes();
-                else reader.Skip();
+                if (field != wanted) reader.Skip();
+                else found = found is null ? reader.Bytes() : throw new FormatException("A field is repeated.");
             }
+
+            message = found.GetValueOrDefault();
         }
 
         return message;
     }
 }
+
+/// <summary>What the endpoint checks of a frame.</summary>
+/// <param name="IsFarewell">Whether the frame ends the association.</param>
+/// <param name="EnvelopeLength">Its bytes outside the serialized message: paths, manifest and acknowledgements.</param>
+/// <param name="Sequence">The sequence number of a system message, or null for any other frame.</param>
+internal readonly record struct FrameSummary(bool IsFarewell, int EnvelopeLength, ulong? Sequence);

@@ -69,7 +69,8 @@ internal static class HelpTopics
             """
             Starts one process per node on this machine, shows their state, and restarts any node that exits. The
             cluster runs until you press Ctrl-C, and its data is kept for the next run. With the default ports, the
-            other commands find it without options.
+            other commands find it without options, and each node serves the remote actor API for Akka.NET programs
+            at the address that is printed (see docs/actors.md).
 
             Each node logs to node.log in its data directory. To deploy on several machines, use `node`.
             """,

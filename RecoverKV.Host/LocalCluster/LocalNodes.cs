@@ -45,14 +45,18 @@ internal sealed class LocalNodes
         }
     }
 
-    /// <summary>Returns the ports on which nodes will serve the actor API, and warns of those that are in use.</summary>
+    /// <summary>Returns the ports on which nodes will serve the actor API, and warns of those that are in
+    /// use.</summary>
     /// <exception cref="CommandFailedException">A port that the user chose is in use.</exception>
-    public List<int> CheckActorPorts(Action<string> warn)
+    public async Task<List<int>> CheckActorPortsAsync(Action<string> warn)
     {
+        var clock = Stopwatch.StartNew();
         List<int> free = [];
         foreach (var node in Nodes.Where(_ => _options.ActorPort > 0))
         {
             var port = _options.ActorPortOf(node);
+            // The nodes of an `up` that was just killed close this port a moment after their native one.
+            while (!IsFree(port) && clock.Elapsed < _options.PortTimeout / 4) await Task.Delay(100);
             if (IsFree(port) && port != _options.GrpcPort && Nodes.All(other => other.Port != port))
             {
                 free.Add(port);

@@ -41,14 +41,13 @@ internal sealed class Runner
         // A wrong setting is told at once, not by nodes that do not come up, and before anything is deleted.
         var nodes = runner._cluster.Nodes;
         var settings = NodeConfig.Of(NodeConfigFile.Text(nodes[0], nodes, options), options.Settings);
-        foreach (var warning in settings.Warnings.Prepend(options.DataWarning).OfType<string>())
-            terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}");
+        void Warn(string warning) => terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}");
+        foreach (var warning in settings.Warnings.Prepend(options.DataWarning).OfType<string>()) Warn(warning);
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
         var api = settings.ActorApi;
-        var stores = runner._cluster
-            .CheckActorPorts(warning => terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}"))
-            .Where(_ => api.Enabled).Select(port => ActorEndpoint.StorePathOf(api.Tls, api.PublicHost, port)).ToList();
+        var actorPorts = api.Enabled ? await runner._cluster.CheckActorPortsAsync(Warn) : [];
+        var stores = actorPorts.ConvertAll(port => ActorEndpoint.StorePathOf(api.Tls, api.PublicHost, port));
         await using var grpc = options.GrpcPort > 0 ? await runner.ServeGrpcAsync(settings.LongestWrite) : null;
         using var interrupt = new InterruptSource(runner._cluster.KillAll, hangUp: true);
         await runner.RunAsync(grpc, stores, interrupt.Token);

@@ -245,6 +245,15 @@ public ref struct WireReader
         return value;
     }
 
+    /// <summary>The value of a fixed64 field.</summary>
+    internal long Fixed64()
+    {
+        if (_wireType != 1 || _span.Length - _position < 8) throw Malformed("fixed64");
+        var value = BinaryPrimitives.ReadInt64LittleEndian(_span[_position..]);
+        _position += 8;
+        return value;
+    }
+
     /// <summary>How many items a list has whose first one was just read: room for exactly so many can be made.
     /// </summary>
     /// <exception cref="FormatException">They are more than <paramref name="limit"/>.</exception>
