@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
+using RecoverKV.Client.Akka;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation;
 using Version = RecoverKV.Client.Contracts.Version;
@@ -23,6 +24,13 @@ internal sealed class Arbitrary(Prng random)
 
     public object Of(Type type) => Of(type, null)!;
 
+    /// <summary>Gives random values to the public properties that can be set.</summary>
+    public void SetProperties(object made)
+    {
+        foreach (var property in made.GetType().GetProperties().Where(p => p.SetMethod is { IsPublic: true }))
+            property.SetValue(made, Of(property.PropertyType, _nullability.Create(property)));
+    }
+
     private object? Of(Type type, NullabilityInfo? info)
     {
         if (info?.ReadState == NullabilityState.Nullable && (_depth >= Deepest || random.Chance(0.3))) return null;
@@ -42,6 +50,7 @@ internal sealed class Arbitrary(Prng random)
         if (type == typeof(KeyRange))
             return KeyRange.OfBounds(Bytes(), random.Chance(0.5) ? new ReadOnlyMemory<byte>(Bytes()) : null);
         if (type == typeof(WriteRequest)) return Request();
+        if (type == typeof(StoredValue)) return new StoredValue(Bytes(), Number());
         if (type == typeof(ulong)) return (ulong)Number();
         if (type == typeof(StatePart)) return Part();
         if (type.IsAbstract) return Of(random.Pick(Kinds(type)));

@@ -38,6 +38,7 @@ public static class Targets
             random => new HandshakeResponse(random.Below(4), "why", new byte[16], new byte[32]).Encode(),
             HandshakeResponse.Decode),
         PeerFrame(),
+        .. ActorApiTargets.All,
         .. RecordTarget.All,
         Settings(),
     ];
@@ -81,7 +82,7 @@ public static class Targets
         return new Target("peer frame", EnvelopeOfAkka, bytes => filter.LetsPass(bytes), _ => false);
     }
 
-    private static byte[] EnvelopeOfAkka(Prng random)
+    internal static byte[] EnvelopeOfAkka(Prng random)
     {
         var message = PeerCodec.Encode(new PeerEnvelope(
             new Header(new MemberId(new NodeId("n1"), Guid.Empty), new NodeId("n2"), Guid.Empty, 7),

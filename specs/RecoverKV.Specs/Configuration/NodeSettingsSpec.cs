@@ -75,6 +75,13 @@ public class NodeSettingsSpec
         { "grpc.enabled", "off", "on", s => s.Grpc.Enabled },
         { "grpc.host", "localhost", "0.0.0.0", s => s.Grpc.Host },
         { "grpc.port", "50050", "50060", s => s.Grpc.Port },
+        { "actors.enabled", "off", "on", s => s.ActorApi.Enabled },
+        { "actors.host", "127.0.0.1", "0.0.0.0", s => s.ActorApi.Host },
+        { "actors.port", "14071", "0", s => s.ActorApi.Port },
+        { "actors.public-port", "0", "24071", s => s.ActorApi.PublicPort },
+        { "actors.port-in-use", "fail", "warn", s => s.ActorApi.IsOptional },
+        { "actors.max-requests", "16384", "1", s => s.ActorApi.MaxRequests },
+        { "actors.max-watches", "1024", "1", s => s.ActorApi.MaxWatches },
         { "tls.client-certificates", "required", "optional", s => s.Tls.ClientsNeedCertificates },
         { "log-level", "WARNING", "DEBUG", s => s.LogLevel },
         { "frame-size", "4MiB", "8 MiB", s => s.FrameSize },
@@ -125,7 +132,8 @@ public class NodeSettingsSpec
     public void The_keys_above_are_all_that_there_are() => Assert.Equal(
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
-            "grpc.tls", "tls.mode", "tls.certificate", "tls.key", "tls.authority"]).Order());
+            "grpc.tls", "actors.tls", "actors.public-host", "tls.mode", "tls.certificate", "tls.key", "tls.authority"])
+            .Order());
 
     [Fact]
     public void History_takes_a_quarter_of_the_quota_at_most() => Assert.Equal(

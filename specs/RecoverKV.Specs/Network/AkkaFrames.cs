@@ -28,14 +28,14 @@ internal static class AkkaFrames
         })));
 
     /// <summary>Who introduces itself.</summary>
-    public static byte[] Handshake(string host, int port, int uid = 1)
+    public static byte[] Handshake(string host, int port, int uid = 1, string protocol = "akka.tcp")
     {
         var address = Message(w => w.Bytes(1, Message(a =>
         {
             a.String(1, NodeSettings.SystemName);
             a.String(2, host);
             a.Int(3, port);
-            a.String(4, "akka.tcp");
+            a.String(4, protocol);
         })));
         // A fixed64.
         var bytes = new byte[9];
