@@ -156,9 +156,9 @@ internal enum InjectedBugs : long
     /// <summary>R13: a keep-alive is answered although the log goes on counting the age of its lease.</summary>
     RenewalNotLogged = 1L << 47,
 
-    /// <summary>R5: a heartbeat round grants read leases although the sequencer's own replica has not acknowledged
-    /// it.</summary>
-    RoundWithoutOwnReplica = 1L << 48,
+    /// <summary>R1, R5: a replica whose sequencer has ended campaigns without waiting for the read leases that it
+    /// granted.</summary>
+    NoWaitAfterSequencerEnded = 1L << 48,
 
     /// <summary>R1, R3: a replica takes batches from its own node's sequencer after it has promised a higher
     /// epoch.</summary>

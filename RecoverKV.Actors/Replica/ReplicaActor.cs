@@ -269,15 +269,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _log.Warning("The sequencer has failed; this node steps down, and an election follows");
                 _core.SequencerFailed(Now);
                 break;
-            case WriteBatch when _sequencer.Current is { } sequencer:
-                // The gateway had not heard of the sequencer yet.
-                sequencer.Forward(message);
-                break;
             case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest
                 when ClusterIdMismatch.Refusal(message, _folder.Cluster, () => ViewFor(0)) is { } refusal:
                 Sender.Tell(refusal, _gateway);
                 break;
             case WriteBatch writes:
+                // The gateway knew no sequencer, so the client is redirected.
                 _core.Submit(Now, Caller, writes.Requests);
                 break;
             case ReadBatch reads:

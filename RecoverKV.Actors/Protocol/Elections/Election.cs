@@ -77,7 +77,8 @@ internal sealed class Election(
     public void SequencerEnded()
     {
         StepDown();
-        timer.Reset();
+        if (context.HasBug(InjectedBugs.NoWaitAfterSequencerEnded)) timer.Start(context.Now - log.LeaseTime);
+        else timer.Reset();
     }
 
     /// <summary>R8: the sequencer asks this replica to take over.</summary>
@@ -157,7 +158,7 @@ internal sealed class Election(
     {
         var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose);
         var request = new RequestPromise(epoch, purpose.Handover);
-        // Its own promise comes first. From then on it acknowledges nothing in the old view, which so commits no more.
+        // Its own promise comes first. The old view can then commit only what this replica has already acknowledged.
         voter.OnRequestPromise(context.Self, log.Cluster, request);
         leadership.Suspend();
         if (log.Promised.Epoch == epoch) context.SendToOthers(request);

@@ -41,7 +41,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 parts.Follower.OnOwn(replicate.Message);
                 break;
             case SequencerOutput.Status status:
-                if (_leadership.Status is null) parts.Upkeep.BeginView(status.OpensAt);
+                parts.Upkeep.OnStatus(status, isFirst: _leadership.Status is null);
                 _leadership.OnStatus(status);
                 break;
             case SequencerOutput.ChangeView change:

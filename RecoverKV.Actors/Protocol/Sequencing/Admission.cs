@@ -9,9 +9,9 @@ namespace RecoverKV.Actors.Protocol;
 /// </summary>
 /// <remarks>
 /// <para>Most writes are admitted at once. Three kinds are first looked up in the state machine, by a message to the
-/// replica: a write that may be a retry, one whose size depends on the stored data, and one that would be refused. The
-/// last matters for safety, because a retry of an executed write must get its response and not "not applied". The first
-/// is an optimization, because the state machine ignores a request that is logged twice (R9).</para>
+/// replica: a write that may be a retry, one whose size depends on the stored data, and one that would be refused. A retry
+/// of an executed write thus gets its response even while the cluster is full or busy. A retry that goes unnoticed does
+/// no harm, because the state machine executes a request only once however often it is logged (R9).</para>
 /// <para>A lookup cannot miss a write that is being applied. The replica's messages arrive in order, so a write is
 /// either still open here when the result arrives, or it was applied before the lookup.</para>
 /// </remarks>

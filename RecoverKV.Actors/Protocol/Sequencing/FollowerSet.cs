@@ -54,6 +54,10 @@ internal sealed class FollowerSet
         }
     }
 
+    /// <summary>R12: the peer protocol versions that have been reported.</summary>
+    public (NodeId Node, int Version)[] Versions =>
+        [.. _all.Where(follower => follower.Version > 0).Select(follower => (follower.Member.Node, follower.Version))];
+
     /// <summary>The other in-sync members that are out of space.</summary>
     public MemberShortage[] Shortages => Array.Exists(InSync, static f => f.Lacks != Lack.None)
         ? [.. InSync.Where(f => f.Lacks != Lack.None).Select(f => new MemberShortage(f.Member.Node, f.Lacks))]

@@ -54,9 +54,8 @@ internal sealed class ReadLeaseGrants(ProtocolContext context, View view, Follow
             if (number <= ack.Round) _openRounds.Remove(number);
     }
 
-    // The majority must include this node's replica. The other members promise it a new epoch at any time (R1), so if
-    // this sequencer is lost with its record of grants, only that replica's own wait protects the leases.
+    // The majority must include this node's replica. The other members promise it a new epoch at any time (R1), so once
+    // this tenure and its record of grants are gone, only that replica's own wait protects the leases.
     private bool IsQuorum(HashSet<MemberId> acknowledged) =>
-        acknowledged.Count >= view.Majority
-        && (acknowledged.Contains(context.Self) || context.HasBug(InjectedBugs.RoundWithoutOwnReplica));
+        acknowledged.Count >= view.Majority && acknowledged.Contains(context.Self);
 }

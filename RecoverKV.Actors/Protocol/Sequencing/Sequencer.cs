@@ -22,9 +22,6 @@ internal sealed class Sequencer
     private readonly InSyncPolicy _policy;
     private readonly SlowFollowerDetector _slow;
 
-    // R12: the peer protocol version that each node last reported in this tenure.
-    private readonly Dictionary<NodeId, int> _versions = [];
-
     // The latest view, and the same one unless the sequencer is suspended or has resigned.
     private LedView? _latest;
     private LedView? _active;
@@ -188,7 +185,6 @@ internal sealed class Sequencer
 
         var before = (follower.Lacks, follower.Version);
         if (!follower.TryUpdate(ack, _context.HasBug(InjectedBugs.OlderRunBelieved))) return;
-        if (ack.Version > 0) _versions[from.Node] = ack.Version;
         if ((follower.Lacks, follower.Version) != before) ReportStatus(view);
         view.Digests.Compare(from, ack.Mark);
         if (!follower.HasLeft) view.Grants.Acknowledged(follower, ack);
@@ -209,11 +205,9 @@ internal sealed class Sequencer
         }
     }
 
-    // For the lease clock, nodes that are not in-sync count too: an older one could never catch up with such a log.
     private void ReportStatus(LedView view) => _context.TellReplica(new SequencerOutput.Status(
         view.Epoch, view.OpensAt, view.StalledDisks is not null, view.Followers.OlderMember is not null,
-        _context.Options.Nodes.All(node => _versions.GetValueOrDefault(node) >= Header.LeaseClockVersion),
-        view.Followers.Shortages));
+        view.Followers.Versions, view.Followers.Shortages));
 
     // Waiting clients are sent to the next sequencer, where a retry is safe (R9).
     private void Resign()

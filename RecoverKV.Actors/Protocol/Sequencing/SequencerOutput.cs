@@ -21,10 +21,10 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <param name="OpensAt">R8: nothing is committed before this time.</param>
     /// <param name="IsBlocked">Whether stalled disks keep writes from being committed.</param>
     /// <param name="HasOlderMember">R12: whether an in-sync member may not know the commands of R13.</param>
-    /// <param name="AllKnowLeaseClock">R12: whether every node has reported a version with the lease clock.</param>
+    /// <param name="Versions">R12: the peer protocol versions that nodes have reported in this view.</param>
     /// <param name="Shortages">The in-sync members that are out of space.</param>
     public sealed record Status(
-        Epoch Epoch, TimeSpan OpensAt, bool IsBlocked, bool HasOlderMember, bool AllKnowLeaseClock,
+        Epoch Epoch, TimeSpan OpensAt, bool IsBlocked, bool HasOlderMember, (NodeId Node, int Version)[] Versions,
         MemberShortage[] Shortages) : SequencerOutput(Epoch);
 
     /// <summary>The reply to <see cref="SequencerInput.Suspend"/>.</summary>

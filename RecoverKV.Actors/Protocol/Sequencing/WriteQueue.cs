@@ -16,9 +16,10 @@ internal sealed class WriteQueue(ProtocolContext context)
     private readonly Dictionary<(long Session, long Number), OpenWrite> _open = [];
     private readonly Queue<WriteRequest> _queued = new();
     private long _openBytes;
+    private long _arrivals;
 
     // Without a caller, the write is inherited from an earlier sequencer and nobody has asked for its response here.
-    private readonly record struct OpenWrite(ICaller? Caller, WriteRequest Request, long Space);
+    private readonly record struct OpenWrite(ICaller? Caller, WriteRequest Request, long Space, long Arrival);
 
     /// <summary>How many requests wait for a uid.</summary>
     public int Count => _queued.Count;
@@ -49,7 +50,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     {
         ref var write = ref CollectionsMarshal.GetValueRefOrAddDefault(
             _open, (request.Session, request.Number), out var exists);
-        if (!exists) Charge(write = new OpenWrite(caller, request, space), 1);
+        if (!exists) Charge(write = new OpenWrite(caller, request, space, ++_arrivals), 1);
     }
 
     /// <summary>Queues a request for a uid.</summary>
@@ -87,7 +88,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     }
 
     /// <summary>A view begins. The open writes whose entries it did not inherit were never committed, so they are
-    /// queued for new uids.</summary>
+    /// queued for new uids, in the order of their arrival.</summary>
     /// <param name="inherited">The requests in its log that are not applied yet.</param>
     /// <param name="space">How much space each of them needs.</param>
     public void Requeue(WriteRequest[] inherited, long[] space)
@@ -96,8 +97,9 @@ internal sealed class WriteQueue(ProtocolContext context)
         Bytes = 0;
         for (var i = 0; i < inherited.Length; i++) Open(null, inherited[i], space[i]);
         var logged = inherited.Select(request => (request.Session, request.Number)).ToHashSet();
-        foreach (var (id, write) in _open)
+        foreach (var write in _open.Values.OrderBy(write => write.Arrival))
         {
+            var id = (write.Request.Session, write.Request.Number);
             if (logged.Contains(id)) continue;
             if (write.Caller is null) Close(id);
             else Enqueue(write.Request);

@@ -16,8 +16,11 @@ internal sealed class LeaseService(
     private const int HeldRequestSize = 32;
     private static readonly TimeSpan MaxHeldTime = TimeSpan.FromSeconds(1);
 
-    // Requests that wait until a uid is applied, and keep-alives that wait until their renewal is logged.
-    private readonly PriorityQueue<Held, Uid> _awaitingWrites = new();
+    // Keep-alives and other requests that wait until a uid is applied.
+    private readonly PriorityQueue<Held, Uid> _keepAlives = new();
+    private readonly PriorityQueue<Held, Uid> _queries = new();
+
+    // Keep-alives that wait until their renewal is logged.
     private readonly Queue<Held> _awaitingRenewal = new();
     private int _heldSize;
 
@@ -41,20 +44,16 @@ internal sealed class LeaseService(
         if (IsCounting && machine.Applied < log.Contiguous) machine.Leases.TryRenew(context.Now, request);
         if (!MayAnswer) Refuse(held);
         else if (LastRelevantWrite(request) is not { } uid) AnswerWhenRenewed(held);
-        else if (TryHold(held)) _awaitingWrites.Enqueue(held, uid);
+        else if (TryHold(held))
+            (request.Question == LeaseQuestion.KeepAlive ? _keepAlives : _queries).Enqueue(held, uid);
     }
 
     /// <summary>Answers the requests whose writes have been applied, and refuses those that waited too long.</summary>
     public void ServeWaiting()
     {
-        while (_awaitingWrites.TryPeek(out var held, out var uid))
-        {
-            var isWanted = MayAnswer && context.Now < held.Until;
-            if (isWanted && (uid > machine.Applied || IsHalfApplied(held.Request))) return;
-            _heldSize -= _awaitingWrites.Dequeue().Size;
-            if (isWanted) AnswerWhenRenewed(held);
-            else Refuse(held);
-        }
+        Serve(_keepAlives, machine.Applied);
+        // A request that is partly applied may have detached some keys from a lease already.
+        Serve(_queries, machine.IsPaused ? Uid.Zero : machine.Applied);
     }
 
     /// <summary>Answers the keep-alives whose renewals have been logged, and refuses those that waited too long.
@@ -85,8 +84,17 @@ internal sealed class LeaseService(
         return null;
     }
 
-    // A request that is partly applied may have detached some keys from a lease already.
-    private bool IsHalfApplied(LeaseRequest request) => machine.IsPaused && request.Question != LeaseQuestion.KeepAlive;
+    private void Serve(PriorityQueue<Held, Uid> waiting, Uid upTo)
+    {
+        while (waiting.TryPeek(out var held, out var uid))
+        {
+            var isWanted = MayAnswer && context.Now < held.Until;
+            if (isWanted && uid > upTo) return;
+            _heldSize -= waiting.Dequeue().Size;
+            if (isWanted) AnswerWhenRenewed(held);
+            else Refuse(held);
+        }
+    }
 
     private void AnswerWhenRenewed(Held held)
     {

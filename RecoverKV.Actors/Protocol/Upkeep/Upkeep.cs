@@ -9,6 +9,9 @@ internal sealed class Upkeep(
     ProtocolContext context, ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota,
     Leadership leadership, LeaseService leases)
 {
+    // R12: the peer protocol version that each node last reported, in any view that this process has led.
+    private readonly Dictionary<NodeId, int> _versions = [];
+
     // The entry of the lease clock that is in flight. Its uid is known once its batch has arrived.
     private (long Number, Uid? Uid)? _clockEntry;
 
@@ -17,9 +20,17 @@ internal sealed class Upkeep(
 
     private bool IsCaughtUp => machine.Applied >= log.View.FirstUid.Previous;
 
-    /// <summary>The sequencer has begun to work in a new view, which opens at this time.</summary>
-    public void BeginView(TimeSpan opensAt)
+    // Nodes that are not in-sync count too, because an older one could never catch up with a log that has the clock.
+    private bool AllKnowLeaseClock =>
+        context.Options.Nodes.All(node => _versions.GetValueOrDefault(node) >= Header.LeaseClockVersion);
+
+    /// <summary>The sequencer has reported its status in the view that this node leads.</summary>
+    /// <param name="status">The status.</param>
+    /// <param name="isFirst">Whether the sequencer has just begun to work in that view.</param>
+    public void OnStatus(SequencerOutput.Status status, bool isFirst)
     {
+        foreach (var (node, version) in status.Versions) _versions[node] = version;
+        if (!isFirst) return;
         AbandonClockEntry();
         if (leadership.FollowsOwnView || context.HasBug(InjectedBugs.LeaseTimesKept))
         {
@@ -27,8 +38,8 @@ internal sealed class Upkeep(
             return;
         }
 
-        // Another sequencer may have answered keep-alives.
-        machine.Leases.Begin(opensAt);
+        // Another sequencer may have answered keep-alives until the view opens.
+        machine.Leases.Begin(status.OpensAt);
         machine.Compaction.Begin();
     }
 
@@ -78,7 +89,7 @@ internal sealed class Upkeep(
     private void ProposeClockEntry()
     {
         if (_clockEntry is not null || leadership.Status is not { } status || !CanLogTime(status)) return;
-        if (!machine.Leases.IsClockRunning && !status.AllKnowLeaseClock) return;
+        if (!machine.Leases.IsClockRunning && !AllKnowLeaseClock) return;
         if (machine.Leases.NextClockEntry(context.Now) is not { } entry) return;
         _clockEntry = (entry.Number, null);
         leadership.Propose([entry]);

@@ -20,6 +20,9 @@ public sealed class SequencerSpec
         return kit;
     }
 
+    private static IEnumerable<long> Numbers(Effect[] effects) =>
+        effects.SentTo(2).OfType<Append>().SelectMany(append => append.Batch.Requests).Select(r => r.Number);
+
     private static Effect[] Ask(SplitKit kit, LeaseQuestion question, long lease)
     {
         kit.Replica.Core.Ask(kit.Replica.Now, Bob, new LeaseRequest(1, question, [lease]));
@@ -86,8 +89,21 @@ public sealed class SequencerSpec
         var keep = WriteRequestCodec.Create(1, 3, 0, [], command: new Transaction([], [put], []));
         kit.Submit(_ann, keep).Nothing();
         kit.Submit(_ann, R(4)).Nothing();
-        var numbers = kit.Settle().SentTo(2).OfType<Append>().SelectMany(a => a.Batch.Requests).Select(r => r.Number);
-        Assert.Equal([3, 4], numbers);
+        Assert.Equal([3, 4], Numbers(kit.Settle()));
+    }
+
+    [Fact]
+    public void Writes_that_arrive_between_two_views_get_their_uids_in_the_order_of_arrival()
+    {
+        var kit = Roles.Sequencer(log: 1);
+        var view = kit.Core.View;
+        kit.Submit(_ann, Rs(2, 9));
+        kit.AllAcknowledge(9);
+        kit.Receive(3, new Leaving(E(2), CoreKit.Run));
+        kit.Receive(2, new CanvassReply(E(3), true, E(2)));
+        kit.Submit(_ann, Rs(10, 17)).Nothing();
+        var effects = kit.Succeed(3, [Member(2)], [Member(2)], view, contiguous: 9);
+        Assert.Equal(Rs(10, 17).Select(r => r.Number), Numbers(effects));
     }
 
     [Fact]
