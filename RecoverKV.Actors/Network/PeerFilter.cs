@@ -18,6 +18,8 @@ internal sealed class PeerFilter(string peer, Member? member, Action<string> com
     /// <summary>Akka's identifiers of serializers: Akka.Cluster's messages, and messages by a path of names.</summary>
     private const int ClusterMessages = 5, Selection = 6;
 
+    private const long NoSequenceNumber = -1;
+
     private const int PeerMessages = Serialization.PeerSerializer.Id;
 
     /// <summary>Manifests of what the actors of Akka.Cluster say. To leave, or to take another node down, is no order
@@ -134,6 +136,10 @@ internal sealed class PeerFilter(string peer, Member? member, Action<string> com
             {
                 case 1: recipient = Field(reader.Bytes(), 1); break;
                 case 2: message = reader.Bytes(); break;
+                // Only system messages are numbered. Akka lists every missing number below one that it receives, so a
+                // large one would exhaust the memory.
+                case 5 when reader.Fixed64() != NoSequenceNumber: return "a message with a sequence number";
+                case 5: break;
                 default: reader.Skip(); break;
             }
         }

@@ -65,6 +65,21 @@ public sealed class PeerFilterSpec : IAsyncLifetime
     }
 
     [Fact]
+    public void A_message_with_the_sequence_number_of_a_system_message_is_dropped()
+    {
+        static byte[] Numbered(long sequence)
+        {
+            const byte sequenceTag = (5 << 3) | 1;
+            var plain = AkkaFrames.Envelope("/user/node", AkkaFrames.InTheNameOf("b"));
+            byte[] envelope = [.. plain, sequenceTag, .. BitConverter.GetBytes(sequence)];
+            return AkkaFrames.Message(w => w.Bytes(1, AkkaFrames.Message(c => c.Bytes(2, envelope))));
+        }
+
+        AssertPasses(Numbered(-1));
+        AssertDropped(Numbered(1L << 40), "a sequence number");
+    }
+
+    [Fact]
     public void Messages_between_replicas_are_in_the_peers_name()
     {
         AssertPasses(AkkaFrames.To("/user/node", AkkaFrames.InTheNameOf("b")));
