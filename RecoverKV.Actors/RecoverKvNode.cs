@@ -11,6 +11,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors;
@@ -40,14 +41,15 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private readonly DataFolder _folder;
     private readonly Owner _owner;
     private readonly IActorRef _supervisor;
+    private readonly IActorRef _gateway;
     private readonly Action<string>? _notice;
 
     private RecoverKvNode(
         NodeSettings settings, DataFolder folder, ActorSystem system, Owner owner, IActorRef supervisor,
-        Action<string>? notice)
+        IActorRef gateway, Action<string>? notice)
     {
-        (Settings, _folder, System, _owner, _supervisor, _notice) =
-            (settings, folder, system, owner, supervisor, notice);
+        (Settings, _folder, System, _owner, _supervisor, _gateway, _notice) =
+            (settings, folder, system, owner, supervisor, gateway, notice);
         Completion = EndAsync();
     }
 
@@ -101,7 +103,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
                 _ => owner.Failed(new NodeFailedException(
                     $"{settings.Self.Node} has stopped: its actor system was terminated")),
                 TaskScheduler.Default);
-            return new RecoverKvNode(settings, folder, system, owner, supervisor, notice);
+            return new RecoverKvNode(settings, folder, system, owner, supervisor, gateway, notice);
         }
         catch
         {
@@ -131,6 +133,10 @@ public sealed class RecoverKvNode : IAsyncDisposable
     }
 
     private static readonly TimeSpan FolderRetry = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Connects a client in this process to the node's gateway.</summary>
+    internal LocalConnection Connect(Action<IClientMessage> received, Func<bool> takesChanges) =>
+        new(((ExtendedActorSystem)System).Provider, _gateway, received, takesChanges);
 
     /// <summary>Leaves in good order (R8): hands over or gives its lease back first, so that the others need not wait.
     /// Ends after a few lease times and a few seconds for a checkpoint in any case.</summary>

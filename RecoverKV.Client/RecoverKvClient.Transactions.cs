@@ -118,4 +118,8 @@ public sealed partial class RecoverKvClient
             ? Task.FromException<WriteResult>(broken)
             : ForCaller(_core.Writes.Submit([], false, bytes, deadline, cancellation, command, null, callerNumber));
     }
+
+    /// <summary>Executes any command, and returns its result with the revision.</summary>
+    internal Task<WriteResult> ExecuteAsync(Command command, CancellationToken cancellation) =>
+        DoAsync(command, Deadline, cancellation);
 }

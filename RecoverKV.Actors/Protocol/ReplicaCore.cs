@@ -235,6 +235,9 @@ public sealed partial class ReplicaCore
     /// <summary>R14: ends a watch.</summary>
     public void CancelWatch(ICaller caller, long id) => _parts.Watches.Cancel(caller, id);
 
+    /// <summary>R14: tells a client now how far its watches are.</summary>
+    internal void ReportWatchProgress(ICaller caller) => _machine.Watches.TellProgress(caller);
+
     /// <summary>R14: a client is gone, and so are its watches.</summary>
     public void EndWatches(ICaller caller) => _parts.Watches.End(caller);
 

@@ -31,7 +31,9 @@ internal sealed class Callers(int maxMessageBytes)
         public List<ReadAnswer> Reads { get; set; } = [];
         public long ReadBytes { get; set; }
         public List<WatchAnswer> Watches { get; set; } = [];
-        public bool TakesMore => Client is not ClientConnection connection || connection.TakesChanges;
+
+        public bool TakesMore =>
+            Client is not (ClientConnection { TakesChanges: false } or LocalConnection { TakesChanges: false });
     }
 
     /// <summary>The caller that stands for a client.</summary>

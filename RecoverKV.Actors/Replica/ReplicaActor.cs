@@ -290,6 +290,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case CancelWatch cancel:
                 _core.CancelWatch(Caller, cancel.Id);
                 break;
+            case WatchProgressRequest:
+                _core.ReportWatchProgress(Caller);
+                break;
             case LeaseRequest leases:
                 _core.Ask(Now, Caller, leases);
                 break;

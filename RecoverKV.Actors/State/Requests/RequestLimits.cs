@@ -95,7 +95,7 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
     {
         Transaction transaction =>
             Check(transaction, Transaction)
-            ?? (IsClash(transaction) ? "a transaction must not change a key twice" : null),
+            ?? (ChangesKeyTwice(transaction) ? "a transaction must not change a key twice" : null),
         GrantLease { Lease: < 0 } or RevokeLease { Lease: <= 0 } => "a lease id must be positive",
         GrantLease grant => CheckTimeToLive(grant.TimeToLive),
         Compact { Revision: <= 0 } => "a revision must be at least 1",
@@ -149,7 +149,8 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         return put.TimeToLive == 0 ? null : CheckTimeToLive(put.TimeToLive);
     }
 
-    private static bool IsClash(Transaction transaction) =>
+    /// <summary>Whether a branch of the transaction could change a key twice.</summary>
+    public static bool ChangesKeyTwice(Transaction transaction) =>
         Changes(transaction.Then) is null || Changes(transaction.Else) is null;
 
     // Which keys are put and which ranges are deleted; null if a key would be changed twice. By etcd's rules: the

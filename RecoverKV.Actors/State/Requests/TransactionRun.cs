@@ -79,26 +79,8 @@ internal sealed class TransactionRun(
         return any || Holds(condition, null);
     }
 
-    private static bool Holds(Condition condition, KeyRecord? record)
-    {
-        var fields = record?.Fields ?? default;
-        if (condition.Target == ConditionTarget.Value && record is null) return false;
-        var order = condition.Target switch
-        {
-            ConditionTarget.Version => fields.Version.CompareTo(condition.Number),
-            ConditionTarget.CreateRevision => fields.Created.CompareTo(condition.Number),
-            ConditionTarget.ModRevision => fields.Modified.CompareTo(condition.Number),
-            ConditionTarget.Lease => fields.Lease.CompareTo(condition.Number),
-            _ => record!.Value.Value.Span.SequenceCompareTo(condition.Value.Span),
-        };
-        return condition.Comparison switch
-        {
-            Comparison.Equal => order == 0,
-            Comparison.Greater => order > 0,
-            Comparison.Less => order < 0,
-            _ => order != 0,
-        };
-    }
+    private static bool Holds(Condition condition, KeyRecord? record) =>
+        Conditions.Holds(condition, record?.Fields.Numbers ?? default, record?.Value);
 
     // What keeps it from being done. All puts are looked at before any read, as in etcd: where several things are
     // wrong, clients act on the first.

@@ -250,14 +250,18 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     /// <summary>Tells who is up to date how far that is, so that it can go on from there elsewhere.</summary>
     public void TellProgress()
     {
-        foreach (var (caller, own) in _watches)
-        {
-            if (!own.Values.Any(w => w.IsLate) || state.HasBug(InjectedBugs.ProgressOfLate))
-                tell(caller, new WatchAnswer(0, WatchStatus.Done, [], state.Revision));
-            else
-                foreach (var watch in own.Values.Where(w => !w.IsLate))
-                    tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], state.Revision));
-        }
+        foreach (var caller in _watches.Keys) TellProgress(caller);
+    }
+
+    /// <summary>The same for one client.</summary>
+    public void TellProgress(ICaller caller)
+    {
+        if (!_watches.TryGetValue(caller, out var own)) return;
+        if (!own.Values.Any(w => w.IsLate) || state.HasBug(InjectedBugs.ProgressOfLate))
+            tell(caller, new WatchAnswer(0, WatchStatus.Done, [], state.Revision));
+        else
+            foreach (var watch in own.Values.Where(w => !w.IsLate))
+                tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], state.Revision));
     }
 
     private void BeLate(Watch watch, long next)

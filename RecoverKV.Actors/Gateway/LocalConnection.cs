@@ -1,0 +1,44 @@
+using System.Globalization;
+using Akka.Actor;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Gateway;
+
+/// <summary>A client of the gateway in the node's own process. Messages pass as objects, without a socket or any
+/// encoding. Thread-safe.</summary>
+/// <param name="provider">The provider of the node's actor system.</param>
+/// <param name="gateway">The gateway.</param>
+/// <param name="received">Receives the replies. It runs on the replica's executor, so it must be brief.</param>
+/// <param name="takesChanges">Whether the client can take more watch events now.</param>
+internal sealed class LocalConnection(
+    IActorRefProvider provider, IActorRef gateway, Action<IClientMessage> received, Func<bool> takesChanges)
+    : MinimalActorRef
+{
+    private static long s_last;
+
+    /// <inheritdoc/>
+    public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / "local"
+        / Interlocked.Increment(ref s_last).ToString(CultureInfo.InvariantCulture);
+
+    /// <inheritdoc/>
+    public override IActorRefProvider Provider { get; } = provider;
+
+    /// <summary>R14: whether the client can take more watch events now.</summary>
+    public bool TakesChanges => takesChanges();
+
+    /// <summary>Sends a request.</summary>
+    public void Send(IClientMessage request) => gateway.Tell(request, this);
+
+    /// <summary>Ends the client's watches.</summary>
+    public void Close() => gateway.Tell(ClientConnection.Gone.Instance, this);
+
+    /// <inheritdoc/>
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (message is IClientMessage reply) received(reply);
+    }
+}
+
+/// <summary>R14: asks how far the watches of this connection are, without waiting for the periodic report. Only a
+/// <see cref="LocalConnection"/> can send it.</summary>
+internal sealed record WatchProgressRequest : IClientMessage;
