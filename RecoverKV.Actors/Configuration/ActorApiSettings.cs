@@ -53,7 +53,8 @@ internal sealed record ActorApiSettings
             Port = read.Int("actors.port", 0, 65535),
             PublicHost = publicHost.Length > 0 ? publicHost : IsWildcard(host) ? self.Host : host,
             PublicPort = read.Int("actors.public-port", 0, 65535),
-            Tls = ReadTls(read, nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
+            Tls = FrontTls.Read(
+                read, "actors", "The actor API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
             IsOptional = read.Choice(
                 "actors.port-in-use", new Dictionary<string, bool> { ["fail"] = false, ["warn"] = true }),
             MaxRequests = read.Int("actors.max-requests", 1, 1_000_000),
@@ -63,21 +64,4 @@ internal sealed record ActorApiSettings
 
     private static bool IsWildcard(string host) => IPAddress.TryParse(Hosts.Bare(host), out var address)
         && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
-
-    private static bool ReadTls(SettingsReader read, bool nodeHasTls, string? reachableHost)
-    {
-        const string path = "recoverkv.actors.tls";
-        if (read.Text("actors.tls").Length == 0)
-        {
-            // Turning TLS off for the nodes does not open this port to everybody as well.
-            return nodeHasTls || reachableHost is null ? nodeHasTls : throw InvalidSettingsException.Expected(
-                path, "", "on or off",
-                $"The actor API listens on {reachableHost}, which other machines can reach. Set recoverkv.tls.mode "
-                + $"= on for mutual TLS, or {path} = off to accept unencrypted traffic from anybody.");
-        }
-
-        var on = read.Choice("actors.tls", SettingsReader.OnOff);
-        return !on || nodeHasTls ? on : throw InvalidSettingsException.Expected(
-            path, "on", "off", "The actor API uses the node's certificate, so TLS requires recoverkv.tls.mode = on.");
-    }
 }

@@ -64,6 +64,9 @@ public sealed record NodeSettings
     /// <summary>The remote actor API. <see cref="Load(Config)"/> sets it.</summary>
     internal ActorApiSettings ActorApi { get; private init; } = null!;
 
+    /// <summary>The port for etcd's clients.</summary>
+    internal EtcdSettings Etcd { get; private init; } = null!;
+
     /// <summary>The lowest level that is logged, as Akka calls it.</summary>
     public required string LogLevel { get; init; }
 
@@ -166,6 +169,7 @@ public sealed record NodeSettings
             Tls = tls,
             Grpc = GrpcSettings.Read(read, members, tls.On),
             ActorApi = ActorApiSettings.Read(read, self, tls.On),
+            Etcd = EtcdSettings.Read(read, members, tls.On),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),
             FrameSize = frameSize,

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using Grpc.Health.V1;
 using Grpc.Reflection;
 using Microsoft.AspNetCore.Builder;
@@ -30,7 +29,6 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     private const int MaxConnections = 1000, MaxCallsOfOne = 100, Window = 128 * 1024;
 
     // Who sends slower than any line holds memory for so long and no longer (SilentConnections.cs: a connection).
-    private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan HeadersLimit = TimeSpan.FromSeconds(10);
     private static readonly MinDataRate SlowestUpload = new(
         bytesPerSecond: 4 * 1024, gracePeriod: TimeSpan.FromSeconds(10));
@@ -82,7 +80,9 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
 
     private static WebApplication Build(GrpcOptions options, ClientSource nodes, IReadOnlyList<IPAddress> addresses)
     {
-        var tls = options.Credentials is { } credentials ? Tls(credentials, new RateLimitedLog(options.Notice)) : null;
+        var tls = options.Credentials is { } credentials
+            ? ServerTls.Of(credentials, new RateLimitedLog(options.Notice), SslApplicationProtocol.Http2)
+            : null;
         var silent = new SilentConnections();
         // Empty: neither files nor variables of ASP.NET have a say, and nothing logs.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -137,33 +137,6 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         return server;
     }
 
-    /// <summary>As at the node's own port, but who is not taken sees a handshake that fails: gRPC has no words before
-    /// it.
-    /// </summary>
-    private static TlsHandshakeCallbackOptions Tls(NodeCredentials credentials, RateLimitedLog warnings)
-    {
-        return new TlsHandshakeCallbackOptions
-        {
-            HandshakeTimeout = HandshakeLimit,
-            OnConnection = connection =>
-            {
-                var current = credentials.Current;
-                var options = current.ServerOptions((_, certificate, chain, _) =>
-                {
-                    var objection = certificate is X509Certificate2 shown ? current.WhyNotClient(shown, chain)
-                        : credentials.ClientsNeedCertificates
-                            ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
-                        : null;
-                    var from = connection.Connection.RemoteEndPoint;
-                    if (objection is not null) warnings.Add($"rejected a gRPC client at {from}: {objection}");
-                    return objection is null;
-                });
-                options.ApplicationProtocols = [SslApplicationProtocol.Http2];
-                return ValueTask.FromResult(options);
-            },
-        };
-    }
-
     private static void Http2(ListenOptions listen, SilentConnections silent, TlsHandshakeCallbackOptions? tls)
     {
         listen.Protocols = HttpProtocols.Http2;
@@ -183,13 +156,5 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         {
             throw new CommandFailedException($"gRPC cannot listen on {options.Host}: {e.Message}");
         }
-    }
-
-    /// <summary>The program handles signals itself.</summary>
-    private sealed class NoLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -46,6 +46,12 @@ internal sealed record LocalClusterOptions
     /// <summary>Whether the user chose <see cref="ActorPort"/>, so that a port in use is an error.</summary>
     public bool IsActorPortRequired { get; init; }
 
+    /// <summary>The port of node1's etcd API, or 0 for no API.</summary>
+    public int EtcdPort { get; init; }
+
+    /// <summary>Whether the user chose <see cref="EtcdPort"/>, so that a port in use is an error.</summary>
+    public bool IsEtcdPortRequired { get; init; }
+
     /// <summary>Orders that carry it may stop and cut nodes without <see cref="Chaos"/>; empty: none.</summary>
     public string ChaosSecret { get; init; } = "";
 
@@ -83,6 +89,12 @@ internal sealed record LocalClusterOptions
 
     /// <summary>The port of a node's actor API, or 0 if there is none.</summary>
     public int ActorPortOf(LocalNode node) => ActorPort == 0 ? 0 : ActorPort + node.Port - Port;
+
+    /// <summary>The port of a node's etcd API, or 0 if there is none. The default ports are those of etcd's own local
+    /// cluster.</summary>
+    public int EtcdPortOf(LocalNode node) => EtcdPort == 0 ? 0
+        : IsEtcdPortRequired ? EtcdPort + node.Port - Port
+        : new[] { EtcdPort, 22379, 32379 }.ElementAtOrDefault(node.Port - Port);
 
     /// <summary>The nodes.</summary>
     public IReadOnlyList<LocalNode> Plan() =>

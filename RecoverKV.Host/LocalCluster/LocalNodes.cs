@@ -45,16 +45,29 @@ internal sealed class LocalNodes
         }
     }
 
-    /// <summary>Returns the ports on which nodes will serve the actor API, and warns of those that are in
-    /// use.</summary>
+    /// <summary>Returns the ports on which nodes will serve the actor API.</summary>
+    public Task<List<int>> CheckActorPortsAsync(Action<string> warn) =>
+        CheckApiPortsAsync("actor API", "--actor-port", _options.ActorPortOf, _options.IsActorPortRequired, warn);
+
+    /// <summary>Returns the ports on which nodes will serve etcd's API.</summary>
+    public Task<List<int>> CheckEtcdPortsAsync(Action<string> warn) =>
+        CheckApiPortsAsync("etcd API", "--etcd-port", _options.EtcdPortOf, _options.IsEtcdPortRequired, warn);
+
+    /// <summary>Returns the ports on which nodes will serve an API, and warns of those that are in use.</summary>
+    /// <param name="api">The name of the API.</param>
+    /// <param name="option">The option that chooses its ports.</param>
+    /// <param name="portOf">A node's port, or 0 if it does not serve the API.</param>
+    /// <param name="isRequired">Whether the user chose the ports.</param>
+    /// <param name="warn">Receives the warnings.</param>
     /// <exception cref="CommandFailedException">A port that the user chose is in use.</exception>
-    public async Task<List<int>> CheckActorPortsAsync(Action<string> warn)
+    private async Task<List<int>> CheckApiPortsAsync(
+        string api, string option, Func<LocalNode, int> portOf, bool isRequired, Action<string> warn)
     {
         var clock = Stopwatch.StartNew();
         List<int> free = [];
-        foreach (var node in Nodes.Where(_ => _options.ActorPort > 0))
+        foreach (var node in Nodes.Where(node => portOf(node) > 0))
         {
-            var port = _options.ActorPortOf(node);
+            var port = portOf(node);
             // The nodes of an `up` that was just killed close this port a moment after their native one.
             while (!IsFree(port) && clock.Elapsed < _options.PortTimeout / 4) await Task.Delay(100);
             if (IsFree(port) && port != _options.GrpcPort && Nodes.All(other => other.Port != port))
@@ -64,10 +77,10 @@ internal sealed class LocalNodes
             }
 
             var inUse = string.Create(CultureInfo.InvariantCulture, $"{LocalClusterOptions.Host}:{port} is in use");
-            if (_options.IsActorPortRequired)
+            if (isRequired)
                 throw new CommandFailedException(
-                    $"{inUse}: stop the process that listens on it, or choose other ports with --actor-port");
-            warn($"{inUse}, so {node.Id} runs without the actor API; choose other ports with --actor-port");
+                    $"{inUse}: stop the process that listens on it, or choose other ports with {option}");
+            warn($"{inUse}, so {node.Id} runs without the {api}; choose other ports with {option}");
         }
 
         return free;

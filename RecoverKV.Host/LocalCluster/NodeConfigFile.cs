@@ -39,6 +39,7 @@ internal static class NodeConfigFile
         text.Append("  secret = ").Append(Quote(options.Secret)).Append('\n');
         AppendTls(text, node, options.Certificates);
         AppendActorApi(text, options.ActorPortOf(node));
+        AppendEtcdApi(text, node, all, options);
         text.Append("  bind {\n");
         text.Append("    host = ").Append(Quote(LocalClusterOptions.Host)).Append('\n');
         text.Append(CultureInfo.InvariantCulture, $"    port = {node.Port}\n");
@@ -54,6 +55,20 @@ internal static class NodeConfigFile
         text.Append("    enabled = on\n");
         text.Append(CultureInfo.InvariantCulture, $"    port = {port}\n");
         // Another program may take the port while the node is down, and the node must still come back.
+        text.Append("    port-in-use = warn\n");
+        text.Append("  }\n");
+    }
+
+    private static void AppendEtcdApi(
+        StringBuilder text, LocalNode node, IReadOnlyList<LocalNode> all, LocalClusterOptions options)
+    {
+        if (options.EtcdPortOf(node) == 0) return;
+        var advertised = all.Where(other => options.EtcdPortOf(other) > 0)
+            .Select(other => Quote($"{other.Id}@{LocalClusterOptions.Host}:{options.EtcdPortOf(other)}"));
+        text.Append("  etcd {\n");
+        text.Append("    enabled = on\n");
+        text.Append(CultureInfo.InvariantCulture, $"    port = {options.EtcdPortOf(node)}\n");
+        text.Append("    advertise = [").AppendJoin(", ", advertised).Append("]\n");
         text.Append("    port-in-use = warn\n");
         text.Append("  }\n");
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Output;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.ActorApi;
@@ -45,13 +46,34 @@ internal sealed class Runner
         foreach (var warning in settings.Warnings.Prepend(options.DataWarning).OfType<string>()) Warn(warning);
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
-        var api = settings.ActorApi;
-        var actorPorts = api.Enabled ? await runner._cluster.CheckActorPortsAsync(Warn) : [];
-        var stores = actorPorts.ConvertAll(port => ActorEndpoint.StorePathOf(api.Tls, api.PublicHost, port));
+        var apis = await runner.CheckApisAsync(settings, Warn);
         await using var grpc = options.GrpcPort > 0 ? await runner.ServeGrpcAsync(settings.LongestWrite) : null;
         using var interrupt = new InterruptSource(runner._cluster.KillAll, hangUp: true);
-        await runner.RunAsync(grpc, stores, interrupt.Token);
+        await runner.RunAsync(grpc, apis, interrupt.Token);
         return ExitCode.Done;
+    }
+
+    /// <summary>Checks the ports of the APIs that the nodes serve, and returns a line with the addresses of
+    /// each.</summary>
+    private async Task<List<string>> CheckApisAsync(NodeSettings settings, Action<string> warn)
+    {
+        List<string> lines = [];
+        var (actors, etcd) = (settings.ActorApi, settings.Etcd);
+        if (etcd.Enabled)
+        {
+            var ports = await _cluster.CheckEtcdPortsAsync(warn);
+            var urls = ports.Select(port => $"{(etcd.Tls ? "https" : "http")}://{LocalClusterOptions.Host}:{port}");
+            if (ports.Count > 0) lines.Add($"etcd API at {string.Join(',', urls)}");
+        }
+
+        if (actors.Enabled)
+        {
+            var ports = await _cluster.CheckActorPortsAsync(warn);
+            var paths = ports.Select(port => ActorEndpoint.StorePathOf(actors.Tls, actors.PublicHost, port));
+            if (ports.Count > 0) lines.Add($"actor API at {string.Join(", ", paths)}");
+        }
+
+        return lines;
     }
 
     /// <summary>In this process and not in a node's: it stays whichever node dies.</summary>
@@ -70,7 +92,7 @@ internal sealed class Runner
         Notice = Notice,
     });
 
-    private async Task RunAsync(GrpcEndpoint? grpc, List<string> stores, CancellationToken interrupt)
+    private async Task RunAsync(GrpcEndpoint? grpc, List<string> apis, CancellationToken interrupt)
     {
         var contact = string.Join(',', _cluster.Nodes.Select(n => n.Address));
         _lines.Add($"data in {Path.GetFullPath(_options.Data)}, contact {contact}");
@@ -78,7 +100,7 @@ internal sealed class Runner
             _lines.Add($"TLS, clients with --cacert {tls.Authority} --cert {tls.Certificate} --key {tls.Key}");
         var servers = string.Join(',', _options.GrpcServers.Select(s => s.Server));
         if (grpc is not null) _lines.Add($"gRPC on localhost:{_options.GrpcPort}, servers {servers}");
-        if (stores.Count > 0) _lines.Add($"actor API at {string.Join(", ", stores)}");
+        apis.ForEach(_lines.Add);
         _lines.Flush(LastWords);
         // A node that dies before it can be asked was not in service.
         foreach (var process in _cluster.Processes) process.Watched(0, answers: false, inService: false);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.ActorApi;
+using RecoverKV.Host.Etcd;
 using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Commands;
@@ -43,7 +44,8 @@ internal static class NodeCommand
         // It outlives the node's last moments, in which its calls go to other nodes.
         await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(settings) : null;
         await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, settings) : null;
-        while (await RunOnceAsync(settings, interrupt.Token) == NodeExit.Restart)
+        await using var etcd = settings.Etcd.Enabled ? await ServeEtcdAsync(terminal, settings) : null;
+        while (await RunOnceAsync(settings, etcd, interrupt.Token) == NodeExit.Restart)
             StderrLogger.Lines.Add("restarting the node");
         return ExitCode.Done;
     }
@@ -64,7 +66,21 @@ internal static class NodeCommand
         }
     }
 
-    private static async Task<NodeExit> RunOnceAsync(NodeSettings settings, CancellationToken interrupt)
+    private static async Task<EtcdEndpoint?> ServeEtcdAsync(Terminal terminal, NodeSettings settings)
+    {
+        try
+        {
+            return await EtcdEndpoint.StartAsync(settings, StderrLogger.Lines.Add);
+        }
+        catch (CommandFailedException e) when (settings.Etcd.IsOptional)
+        {
+            terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without etcd's API: {e.Message}");
+            return null;
+        }
+    }
+
+    private static async Task<NodeExit> RunOnceAsync(
+        NodeSettings settings, EtcdEndpoint? etcd, CancellationToken interrupt)
     {
         RecoverKvNode started;
         try
@@ -77,6 +93,7 @@ internal static class NodeCommand
         }
 
         await using var node = started;
+        etcd?.Attach(node);
         var interrupted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = interrupt.Register(() => interrupted.TrySetResult());
         if (await Task.WhenAny(node.Completion, interrupted.Task) == interrupted.Task)

@@ -7,7 +7,8 @@ using RecoverKV.Host.LocalCluster;
 namespace RecoverKV.Host.Commands;
 
 /// <summary>
-/// <c>up [--nodes N] [--data DIR] [--fresh] [--tls] [--grpc-port N] [--no-grpc] [--actor-port N] [--no-actors]</c>
+/// <c>up [--nodes N] [--data DIR] [--fresh] [--tls] [--grpc-port N] [--no-grpc] [--actor-port N] [--no-actors]
+/// [--etcd-port N] [--no-etcd]</c>
 /// </summary>
 internal static class UpCommand
 {
@@ -46,10 +47,16 @@ internal static class UpCommand
             "The loopback port of node1's remote actor API for Akka.NET programs; 0 disables it. The other nodes use "
             + "the following ports. With a non-default --port, the API is disabled unless you set this option.");
         var noActors = new Option<bool>("--no-actors") { Description = "Disable the remote actor API." };
+        var etcdPort = Arguments.Number(
+            "--etcd-port", EtcdSettings.DefaultPort, 0, 65_000,
+            "The loopback port of node1's etcd API; 0 disables it. The other nodes use the following ports. By "
+            + "default, the first three nodes use 2379, 22379 and 32379. With a non-default --port, the API is "
+            + "disabled unless you set this option.");
+        var noEtcd = new Option<bool>("--no-etcd") { Description = "Disable the etcd API." };
         var settings = SettingsOption.Create();
         var command = new Command("up", "Run a local cluster (the default command)")
         {
-            nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, settings,
+            nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort, noEtcd, settings,
         };
         command.SetAction((parsed, _) =>
         {
@@ -64,6 +71,8 @@ internal static class UpCommand
                 GrpcPort = endpoint,
                 ActorPort = EndpointPort(parsed, port, actorPort, noActors),
                 IsActorPortRequired = parsed.GetResult(actorPort) is { Implicit: false },
+                EtcdPort = EndpointPort(parsed, port, etcdPort, noEtcd),
+                IsEtcdPortRequired = parsed.GetResult(etcdPort) is { Implicit: false },
                 // For the endpoint's orders.
                 ChaosSecret = endpoint > 0 ? RandomNumberGenerator.GetHexString(32) : "",
                 Settings = parsed.GetValue(settings) ?? [],

@@ -9,7 +9,7 @@ namespace RecoverKV.Differential.Etcd;
 /// <summary>An etcd, asked by its JSON gateway.</summary>
 internal sealed class EtcdStore : IStore
 {
-    private readonly EtcdProcess _process;
+    private readonly EtcdProcess? _process;
     private readonly HttpClient _http;
 
     private EtcdStore(EtcdProcess process)
@@ -21,12 +21,15 @@ internal sealed class EtcdStore : IStore
         };
     }
 
+    private EtcdStore(Uri server) =>
+        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(server, "/v3/") };
+
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext _, CancellationToken cancellation)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(_process.Socket), cancellation);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(_process!.Socket), cancellation);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch
@@ -35,6 +38,9 @@ internal sealed class EtcdStore : IStore
             throw;
         }
     }
+
+    /// <summary>Any running server of etcd's API.</summary>
+    public static EtcdStore At(Uri server) => new(server);
 
     /// <summary>Starts an empty one.</summary>
     public static async Task<EtcdStore> StartAsync() => new(await EtcdProcess.StartAsync());
@@ -61,7 +67,7 @@ internal sealed class EtcdStore : IStore
     public ValueTask DisposeAsync()
     {
         _http.Dispose();
-        _process.Dispose();
+        _process?.Dispose();
         return ValueTask.CompletedTask;
     }
 }

@@ -82,6 +82,11 @@ public class NodeSettingsSpec
         { "actors.port-in-use", "fail", "warn", s => s.ActorApi.IsOptional },
         { "actors.max-requests", "16384", "1", s => s.ActorApi.MaxRequests },
         { "actors.max-watches", "1024", "1", s => s.ActorApi.MaxWatches },
+        { "etcd.enabled", "off", "on", s => s.Etcd.Enabled },
+        { "etcd.host", "127.0.0.1", "0.0.0.0", s => s.Etcd.Host },
+        { "etcd.port", "2379", "22379", s => s.Etcd.Port },
+        { "etcd.port-in-use", "fail", "warn", s => s.Etcd.IsOptional },
+        { "etcd.version", "3.6.0", "3.5.13", s => s.Etcd.Version },
         { "tls.client-certificates", "required", "optional", s => s.Tls.ClientsNeedCertificates },
         { "log-level", "WARNING", "DEBUG", s => s.LogLevel },
         { "frame-size", "4MiB", "8 MiB", s => s.FrameSize },
@@ -132,8 +137,8 @@ public class NodeSettingsSpec
     public void The_keys_above_are_all_that_there_are() => Assert.Equal(
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
-            "grpc.tls", "actors.tls", "actors.public-host", "tls.mode", "tls.certificate", "tls.key", "tls.authority"])
-            .Order());
+            "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
+            "tls.key", "tls.authority"]).Order());
 
     [Fact]
     public void History_takes_a_quarter_of_the_quota_at_most() => Assert.Equal(
@@ -260,6 +265,9 @@ public class NodeSettingsSpec
         "silence-limit = 150ms", "recoverkv.silence-limit: expected at least twice recoverkv.heartbeat-interval",
         "got 150ms")]
     [InlineData("bind.host = \"a b\"", "recoverkv.bind.host: expected", "got \"a b\"")]
+    [InlineData("etcd.version = 3.6", "recoverkv.etcd.version: expected three numbers", "got \"3.6\"")]
+    [InlineData("etcd.advertise = [\"d@h:1\"]", "recoverkv.etcd.advertise: expected an id from", "got d")]
+    [InlineData("etcd { enabled = on, host = \"0.0.0.0\" }", "recoverkv.etcd.tls")]
     [InlineData("grpc.host = \"a b\"", "recoverkv.grpc.host: expected", "got \"a b\"")]
     [InlineData("grpc.port = 0", "recoverkv.grpc.port: expected an integer from 1 to 65535", "got \"0\"")]
     [InlineData("grpc.servers = a", "recoverkv.grpc.servers", "a list of \"id@host:port\"")]

@@ -1,0 +1,141 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using System.Text;
+using Grpc.Core;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Host.Etcd;
+
+/// <summary>
+/// The cluster, as the services of etcd's API use it. Reads and watches go straight to the gateway of this node. Writes
+/// and keep-alives must reach the sequencer, so they go through a native client, whose session makes each write take
+/// effect once across a fail-over. Thread-safe.
+/// </summary>
+internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
+{
+    /// <summary>For how long a read waits for this node's read lease, which covers an election. After that the client
+    /// is better served by another node.</summary>
+    public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>The pause before a request that this node has refused is sent again.</summary>
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
+
+    private const long StatusMaxAgeMilliseconds = 200;
+
+    // No key is in it, so its only result is the revision.
+    private static readonly KeyRange NoKeys = KeyRange.OfBounds(new byte[1], new byte[1]);
+
+    private readonly ClientSource _clients = new(
+        OwnNode.Contact(settings), new RecoverKvClientOptions { Tls = OwnNode.Tls(settings) }, followsNewCluster: true);
+
+    private readonly ulong _memberId = MemberId(settings.Self.Node.Name);
+    private volatile GatewayLink? _gateway;
+    private volatile CachedStatus? _status;
+
+    private sealed record CachedStatus(NodeStatus Status, long Until);
+
+    /// <summary>The settings of the node.</summary>
+    public NodeSettings Settings { get; } = settings;
+
+    /// <summary>The limits of requests.</summary>
+    public RequestLimits Limits { get; } = settings.ProtocolOptions(Guid.Empty, 1, 0).RequestLimits;
+
+    /// <summary>The current run of the node; null before the first.</summary>
+    public RecoverKvNode? Node => _gateway?.Node;
+
+    /// <summary>The id that etcd's clients know a node by.</summary>
+    public static ulong MemberId(string node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(node));
+
+    /// <summary>The node has started, or has started again.</summary>
+    public void Attach(RecoverKvNode node) => _gateway = new GatewayLink(node);
+
+    /// <summary>The status of this node now.</summary>
+    public async Task<NodeStatus> StatusAsync(CancellationToken cancellation)
+    {
+        var status = _gateway is { } gateway
+            ? await gateway.AskAsync<NodeStatus>(id => new NodeStatusRequest(id), ReadTimeout, cancellation)
+            : null;
+        if (status is null) throw EtcdErrors.NoLeader;
+        if (status.Epoch > 0) _status = new CachedStatus(status, Environment.TickCount64 + StatusMaxAgeMilliseconds);
+        return status;
+    }
+
+    /// <summary>The status of this node a moment ago.</summary>
+    public async ValueTask<NodeStatus> RecentStatusAsync(CancellationToken cancellation) =>
+        _status is { } cached && Environment.TickCount64 < cached.Until ? cached.Status
+            : await StatusAsync(cancellation);
+
+    /// <summary>
+    /// The header of a response. It never fails or waits, because the response may be that of a write.
+    /// </summary>
+    public Api.ResponseHeader Header(long revision)
+    {
+        var status = _status?.Status;
+        return new Api.ResponseHeader
+        {
+            ClusterId = status is null ? 0 : BinaryPrimitives.ReadUInt64BigEndian(status.Cluster.ToByteArray(true)),
+            MemberId = _memberId,
+            Revision = revision,
+            RaftTerm = (ulong)(status?.Epoch ?? 0),
+        };
+    }
+
+    /// <summary>The revision that a read of this consistency would see now.</summary>
+    public async Task<long> RevisionAsync(ReadConsistency consistency, CancellationToken cancellation) =>
+        (await ScanAsync(new ScanRequest(0, consistency, default, 1, Range: NoKeys), cancellation)).Revision;
+
+    /// <summary>One page of a scan on this node.</summary>
+    /// <exception cref="RpcException">The revision is not available, or the node has no read lease.</exception>
+    public async Task<ScanReply> ScanAsync(ScanRequest request, CancellationToken cancellation)
+    {
+        var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
+        do
+        {
+            var page = _gateway is { } gateway
+                ? await gateway.AskAsync<ScanReply>(id => request with { Id = id }, ReadTimeout, cancellation)
+                : null;
+            switch (page?.Status)
+            {
+                case ReadStatus.Done: return page;
+                case ReadStatus.Compacted: throw EtcdErrors.Compacted;
+                case ReadStatus.RevisionUnknown: throw EtcdErrors.Future;
+                case ReadStatus.Invalid:
+                    throw EtcdErrors.Other(
+                    StatusCode.InvalidArgument, page.Text ?? "invalid read");
+            }
+
+            await Task.Delay(RetryPause, cancellation);
+        }
+        while (Environment.TickCount64 < end);
+
+        throw EtcdErrors.NoLeader;
+    }
+
+    /// <summary>Executes a command exactly once, or fails with the error that etcd would report.</summary>
+    public Task<WriteResult> WriteAsync(Client.Contracts.Command command, CancellationToken cancellation) =>
+        CallAsync(client => client.ExecuteAsync(command, cancellation), cancellation);
+
+    /// <summary>Makes a call of the native client, and translates its failure.</summary>
+    public async Task<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
+    {
+        try
+        {
+            return await call(await _clients.GetAsync(cancellation));
+        }
+        catch (RecoverKvException e)
+        {
+            throw EtcdErrors.Of(e);
+        }
+        catch (ObjectDisposedException)
+        {
+            throw EtcdErrors.NoLeader;
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _clients.DisposeAsync();
+}

@@ -1,0 +1,143 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Grpc.AspNetCore.Server.Model;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client.Network;
+using RecoverKV.Host.Grpc;
+
+namespace RecoverKV.Host.Etcd;
+
+/// <summary>A node's port for etcd's clients: gRPC, the JSON gateway and the health checks. It outlives restarts of the
+/// node within the process.</summary>
+internal sealed class EtcdEndpoint : IAsyncDisposable
+{
+    private const int MaxConnections = 4096;
+
+    // etcd's Go client puts all its calls and watches on one connection.
+    private const int MaxStreamsPerConnection = 16 * 1024;
+
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Backend _backend;
+    private readonly WebApplication _server;
+
+    private EtcdEndpoint(NodeSettings settings, IReadOnlyList<IPAddress> addresses, Action<string> log)
+    {
+        var credentials = settings.Etcd.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
+        // The node itself reports what happens to the certificate files.
+        _ = credentials?.WatchAsync(static _ => { }, () => _stopping.IsCancellationRequested);
+        _backend = new Backend(settings);
+        _server = Build(addresses, credentials, new RateLimitedLog(log));
+    }
+
+    /// <summary>Starts to listen. Requests wait or fail until the node is <see cref="Attach">attached</see>.</summary>
+    /// <exception cref="CommandFailedException">It cannot listen on its address.</exception>
+    public static async Task<EtcdEndpoint> StartAsync(NodeSettings settings, Action<string> log)
+    {
+        EtcdEndpoint? endpoint = null;
+        try
+        {
+            endpoint = new EtcdEndpoint(
+                settings, await ListenAddresses.OfAsync(settings.Etcd.Host, NameResolver.System), log);
+            await endpoint._server.StartAsync();
+            return endpoint;
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            if (endpoint is not null) await endpoint.DisposeAsync();
+            var place = FormattableString.Invariant($"{settings.Etcd.Host}:{settings.Etcd.Port}");
+            throw new CommandFailedException(e.InnerException is AddressInUseException
+                ? $"{place} is in use: stop the process that listens on it, or choose another port for etcd's API with "
+                    + "recoverkv.etcd.port"
+                : $"etcd's API cannot listen on {place}: {e.Message}");
+        }
+    }
+
+    /// <summary>The node has started, or has started again.</summary>
+    public void Attach(RecoverKvNode node) => _backend.Attach(node);
+
+    /// <summary>Ends the streams, and gives other calls a moment to finish.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        using (var timeout = new CancellationTokenSource(ShutdownTimeout)) await _server.StopAsync(timeout.Token);
+        await _server.DisposeAsync();
+        await _backend.DisposeAsync();
+    }
+
+    private WebApplication Build(IReadOnlyList<IPAddress> addresses, NodeCredentials? credentials, RateLimitedLog log)
+    {
+        // Larger than any valid request, so that a request that is slightly too large gets etcd's own error.
+        var maxMessageBytes = _backend.Limits.Request + 512 * 1024;
+        var reader = new RangeReader(_backend);
+        var cluster = new ClusterService(_backend, reader);
+        var admission = new Admission(_backend, _stopping.Token);
+        var methods = new EtcdMethods(_backend, reader, cluster, admission);
+        var routes = new HttpRoutes(_backend, cluster, admission, 2 * maxMessageBytes);
+        var silent = new SilentConnections();
+
+        // An empty builder reads no files or variables of ASP.NET, and logs nothing.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        {
+            (kestrel.AddServerHeader, kestrel.AllowAlternateSchemes) = (false, true);
+            kestrel.RequestHeaderEncodingSelector = AnyAuthority.For;
+            kestrel.Limits.MaxConcurrentConnections = MaxConnections;
+            kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
+            // A client that does not read its watch events only holds its own bounded buffers.
+            kestrel.Limits.MinResponseDataRate = null;
+            kestrel.Limits.KeepAliveTimeout = TimeSpan.FromHours(2);
+            foreach (var address in addresses)
+                kestrel.Listen(
+                    address, _backend.Settings.Etcd.Port, listen => Listen(listen, silent, credentials, log));
+        });
+        var services = builder.Services;
+        services.AddSingleton<IConnectionListenerFactory>(new BoundedListeners(silent));
+        services.AddSingleton<IHostLifetime, NoLifetime>();
+        services.AddSingleton(methods).AddSingleton<IServiceMethodProvider<EtcdMethods>>(methods);
+        services.AddRoutingCore().AddGrpc(grpc =>
+        {
+            (grpc.MaxReceiveMessageSize, grpc.MaxSendMessageSize) = (maxMessageBytes, null);
+            // A few compressed bytes could expand into many.
+            grpc.CompressionProviders = [];
+        });
+        services.AddGrpcHealthChecks().AddCheck("read", routes);
+        services.Configure<HealthCheckPublisherOptions>(health => health.Period = TimeSpan.FromSeconds(5));
+
+        var server = builder.Build();
+        server.Use((http, next) =>
+        {
+            SilentConnections.Called(http);
+            return next(http);
+        });
+        server.MapGrpcService<EtcdMethods>();
+        server.MapGrpcHealthChecksService();
+        routes.Map(server, methods);
+        return server;
+    }
+
+    private static void Listen(
+        ListenOptions listen, SilentConnections silent, NodeCredentials? credentials, RateLimitedLog log)
+    {
+        listen.Protocols = HttpProtocols.Http1AndHttp2;
+        listen.Use(next => connection => silent.RunAsync(connection, async () =>
+        {
+            if (credentials is null) await PlainHttp2.DetectAsync(connection);
+            await next(connection);
+        }));
+        if (credentials is not null)
+            listen.UseHttps(
+                ServerTls.Of(credentials, log, SslApplicationProtocol.Http2, SslApplicationProtocol.Http11));
+    }
+}

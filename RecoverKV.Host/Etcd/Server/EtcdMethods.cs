@@ -1,0 +1,107 @@
+using Google.Protobuf;
+using Grpc.AspNetCore.Server.Model;
+
+namespace RecoverKV.Host.Etcd;
+
+/// <summary>The table of etcd's methods that a node serves. All others answer UNIMPLEMENTED.</summary>
+internal sealed class EtcdMethods : IServiceMethodProvider<EtcdMethods>
+{
+    private const string Core = "etcdserverpb";
+
+    private readonly Admission _admission;
+    private readonly List<EtcdMethod> _all = [];
+
+    public EtcdMethods(Backend backend, RangeReader reader, ClusterService cluster, Admission admission)
+    {
+        _admission = admission;
+        var kv = new KvService(backend, reader);
+        Add<Api.RangeRequest, Api.RangeResponse>($"{Core}.KV/Range", ["kv/range"], kv.RangeAsync);
+        Add<Api.PutRequest, Api.PutResponse>($"{Core}.KV/Put", ["kv/put"], kv.PutAsync);
+        Add<Api.DeleteRangeRequest,
+            Api.DeleteRangeResponse>($"{Core}.KV/DeleteRange", ["kv/deleterange"], kv.DeleteAsync);
+        Add<Api.TxnRequest, Api.TxnResponse>($"{Core}.KV/Txn", ["kv/txn"], kv.TxnAsync);
+        Add<Api.CompactionRequest, Api.CompactionResponse>($"{Core}.KV/Compact", ["kv/compaction"], kv.CompactAsync);
+        AddStream<Api.WatchRequest, Api.WatchResponse>($"{Core}.Watch/Watch", ["watch"], async (requests, send, end) =>
+        {
+            using var session = new WatchSession(backend, send);
+            await session.RunAsync(requests, end);
+        });
+
+        var leases = new LeaseService(backend);
+        AddLeases(leases);
+        AddCluster(cluster);
+        AddConcurrency(new ConcurrencyService(backend, reader, kv, leases));
+    }
+
+    /// <summary>All methods.</summary>
+    public IReadOnlyList<EtcdMethod> All => _all;
+
+    /// <inheritdoc/>
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<EtcdMethods> context)
+    {
+        foreach (var method in _all) method.Bind(context, _admission);
+    }
+
+    private void AddLeases(LeaseService leases)
+    {
+        const string service = $"{Core}.Lease";
+        Add<Api.LeaseGrantRequest, Api.LeaseGrantResponse>($"{service}/LeaseGrant", ["lease/grant"], leases.GrantAsync);
+        Add<Api.LeaseRevokeRequest, Api.LeaseRevokeResponse>(
+            $"{service}/LeaseRevoke", ["lease/revoke", "kv/lease/revoke"], leases.RevokeAsync);
+        AddStream<Api.LeaseKeepAliveRequest, Api.LeaseKeepAliveResponse>(
+            $"{service}/LeaseKeepAlive", ["lease/keepalive"], leases.KeepAliveAsync);
+        Add<Api.LeaseTimeToLiveRequest, Api.LeaseTimeToLiveResponse>(
+            $"{service}/LeaseTimeToLive", ["lease/timetolive", "kv/lease/timetolive"], leases.TimeToLiveAsync);
+        Add<Api.LeaseLeasesRequest, Api.LeaseLeasesResponse>(
+            $"{service}/LeaseLeases", ["lease/leases", "kv/lease/leases"], leases.LeasesAsync);
+    }
+
+    private void AddCluster(ClusterService cluster)
+    {
+        const string service = $"{Core}.Maintenance";
+        Add<Api.MemberListRequest, Api.MemberListResponse>(
+            $"{Core}.Cluster/MemberList", ["cluster/member/list"], cluster.MemberListAsync);
+        Add<Api.StatusRequest, Api.StatusResponse>($"{service}/Status", ["maintenance/status"], cluster.StatusAsync);
+        Add<Api.AlarmRequest, Api.AlarmResponse>($"{service}/Alarm", ["maintenance/alarm"], cluster.AlarmAsync);
+        Add<Api.DefragmentRequest, Api.DefragmentResponse>(
+            $"{service}/Defragment", ["maintenance/defragment"], cluster.DefragmentAsync);
+        Add<Api.HashRequest, Api.HashResponse>($"{service}/Hash", ["maintenance/hash"], cluster.HashAsync);
+        Add<Api.HashKVRequest, Api.HashKVResponse>($"{service}/HashKV", ["maintenance/hashkv"], cluster.HashKvAsync);
+        Add<Api.AuthenticateRequest, Api.AuthenticateResponse>(
+            $"{Core}.Auth/Authenticate", ["auth/authenticate"], ClusterService.AuthenticateAsync);
+        Add<Api.AuthStatusRequest, Api.AuthStatusResponse>(
+            $"{Core}.Auth/AuthStatus", ["auth/status"], cluster.AuthStatusAsync);
+    }
+
+    private void AddConcurrency(ConcurrencyService service)
+    {
+        const string election = "v3electionpb.Election";
+        Add<Api.LockRequest, Api.LockResponse>("v3lockpb.Lock/Lock", ["lock/lock"], service.LockAsync);
+        Add<Api.UnlockRequest, Api.UnlockResponse>("v3lockpb.Lock/Unlock", ["lock/unlock"], service.UnlockAsync);
+        Add<Api.CampaignRequest, Api.CampaignResponse>(
+            $"{election}/Campaign", ["election/campaign"], service.CampaignAsync);
+        Add<Api.ProclaimRequest, Api.ProclaimResponse>(
+            $"{election}/Proclaim", ["election/proclaim"], service.ProclaimAsync);
+        Add<Api.LeaderRequest, Api.LeaderResponse>($"{election}/Leader", ["election/leader"], service.LeaderAsync);
+        Add<Api.ResignRequest, Api.ResignResponse>($"{election}/Resign", ["election/resign"], service.ResignAsync);
+        AddStream<Api.LeaderRequest, Api.LeaderResponse>(
+            $"{election}/Observe", ["election/observe"],
+            async (requests, send, end) =>
+            {
+                await foreach (var request in requests) await service.ObserveAsync(request, send, end);
+            });
+    }
+
+    private void Add<TRequest, TResponse>(
+        string name, string[] paths, Func<TRequest, CancellationToken, Task<TResponse>> serve)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() =>
+        _all.Add(new EtcdMethod<TRequest, TResponse>(name, paths, serve));
+
+    private void AddStream<TRequest, TResponse>(
+        string name, string[] paths,
+        Func<IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() =>
+        _all.Add(new EtcdMethod<TRequest, TResponse>(name, paths, serve));
+}

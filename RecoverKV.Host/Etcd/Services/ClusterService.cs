@@ -1,0 +1,118 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using Grpc.Core;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Host.Etcd;
+
+/// <summary>The read-only parts of etcd's Cluster, Maintenance and Auth services. Thread-safe.</summary>
+internal sealed class ClusterService(Backend backend, RangeReader reader)
+{
+    private readonly EtcdSettings _etcd = backend.Settings.Etcd;
+
+    /// <summary>
+    /// The version that clients see for the cluster as a whole: that of the server, with the patch 0.
+    /// </summary>
+    public string ClusterVersion => $"{_etcd.Version.Major}.{_etcd.Version.Minor}.0";
+
+    public async Task<Api.MemberListResponse> MemberListAsync(Api.MemberListRequest _, CancellationToken cancellation)
+    {
+        var settings = backend.Settings;
+        var members = settings.Members.Select(member => new Api.Member
+        {
+            ID = Backend.MemberId(member.Node.Name),
+            Name = member.Node.Name,
+            PeerURLs = { Url(settings.Tls.On, member) },
+            ClientURLs = { _etcd.Advertised.Where(at => at.Node == member.Node).Select(at => Url(_etcd.Tls, at)) },
+        });
+        return new Api.MemberListResponse { Header = await HeaderAsync(cancellation), Members = { members } };
+    }
+
+    public async Task<Api.StatusResponse> StatusAsync(Api.StatusRequest _, CancellationToken cancellation)
+    {
+        var status = await backend.StatusAsync(cancellation);
+        var size = new[] { CheckpointFile.Name, JournalFile.Name }
+            .Select(name => new FileInfo(Path.Combine(backend.Settings.Data, name)))
+            .Sum(file => file.Exists ? file.Length : 0);
+        var response = new Api.StatusResponse
+        {
+            Header = backend.Header(status.Revision),
+            Version = _etcd.Version.ToString(),
+            StorageVersion = ClusterVersion,
+            DbSize = size,
+            DbSizeInUse = size,
+            Leader = status.Sequencer is { } leader ? Backend.MemberId(leader) : 0,
+            RaftIndex = (ulong)status.CommittedUid,
+            RaftAppliedIndex = (ulong)status.AppliedUid,
+            RaftTerm = (ulong)status.Epoch,
+        };
+        if (status.Sequencer is null) response.Errors.Add(EtcdErrors.NoLeader.Status.Detail);
+        if (status.Reason is { } reason) response.Errors.Add(reason);
+        return response;
+    }
+
+    /// <summary>
+    /// There are no alarms to list or to clear, because a full cluster accepts writes again as soon as it has space.
+    /// </summary>
+    public async Task<Api.AlarmResponse> AlarmAsync(Api.AlarmRequest request, CancellationToken cancellation) =>
+        request.Action == Api.AlarmRequest.Types.AlarmAction.Activate
+            ? throw EtcdErrors.Other(StatusCode.Unimplemented, "RecoverKV has no alarms to activate")
+            : new Api.AlarmResponse { Header = await HeaderAsync(cancellation) };
+
+    /// <summary>There is nothing to do, because a node shrinks its files by itself.</summary>
+    public async Task<Api.DefragmentResponse> DefragmentAsync(
+        Api.DefragmentRequest _, CancellationToken cancellation) =>
+        new() { Header = await HeaderAsync(cancellation) };
+
+    public async Task<Api.HashResponse> HashAsync(Api.HashRequest _, CancellationToken cancellation)
+    {
+        var status = await backend.StatusAsync(cancellation);
+        return new Api.HashResponse { Header = backend.Header(status.Revision), Hash = (uint)status.Digest };
+    }
+
+    /// <summary>A hash of all keys as of a revision, which is equal on all nodes.</summary>
+    public async Task<Api.HashKVResponse> HashKvAsync(Api.HashKVRequest request, CancellationToken cancellation)
+    {
+        var current = await backend.RevisionAsync(ReadConsistency.Stale, cancellation);
+        var revision = request.Revision > 0 ? request.Revision : current;
+        var hash = new Crc32();
+        await foreach (var item in reader.ScanAsync(KeyRange.All, revision, cancellation)) Append(hash, item);
+        return new Api.HashKVResponse
+        {
+            Header = backend.Header(current),
+            Hash = hash.GetCurrentHashAsUInt32(),
+            HashRevision = revision,
+            CompactRevision = -1,
+        };
+    }
+
+    /// <summary>Clients that were given a user name take this error to mean that they may continue without.</summary>
+    public static Task<Api.AuthenticateResponse> AuthenticateAsync(Api.AuthenticateRequest _, CancellationToken __) =>
+        Task.FromException<Api.AuthenticateResponse>(EtcdErrors.AuthDisabled);
+
+    public async Task<Api.AuthStatusResponse> AuthStatusAsync(
+        Api.AuthStatusRequest _, CancellationToken cancellation) =>
+        new() { Header = await HeaderAsync(cancellation), AuthRevision = 1 };
+
+    private static string Url(bool tls, Member at) =>
+        FormattableString.Invariant($"{(tls ? "https" : "http")}://{at.Host}:{at.Port}");
+
+    private static void Append(Crc32 hash, KeyValue item)
+    {
+        Span<byte> number = stackalloc byte[sizeof(long)];
+        foreach (var value in (ReadOnlySpan<long>)[item.Key.Length, item.Value.Length, item.ModRevision, item.Lease])
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(number, value);
+            hash.Append(number);
+        }
+
+        hash.Append(item.Key.Bytes.Span);
+        hash.Append(item.Value.Span);
+    }
+
+    private async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
+        backend.Header((await backend.StatusAsync(cancellation)).Revision);
+}

@@ -1,0 +1,35 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using RecoverKV.Actors.Network;
+
+namespace RecoverKV.Host.Grpc;
+
+/// <summary>TLS for a Kestrel port, with the certificates and the client check of the node's own port.</summary>
+internal static class ServerTls
+{
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The options. A client that is rejected only sees a failed handshake, so the reason is logged.</summary>
+    public static TlsHandshakeCallbackOptions Of(
+        NodeCredentials credentials, RateLimitedLog warnings, params SslApplicationProtocol[] protocols) => new()
+        {
+            HandshakeTimeout = HandshakeTimeout,
+            OnConnection = connection =>
+            {
+                var current = credentials.Current;
+                var options = current.ServerOptions((_, certificate, chain, _) =>
+                {
+                    var objection = certificate is X509Certificate2 shown ? current.WhyNotClient(shown, chain)
+                        : credentials.ClientsNeedCertificates
+                            ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
+                        : null;
+                    var from = connection.Connection.RemoteEndPoint;
+                    if (objection is not null) warnings.Add($"rejected a gRPC client at {from}: {objection}");
+                    return objection is null;
+                });
+                options.ApplicationProtocols = [.. protocols];
+                return ValueTask.FromResult(options);
+            },
+        };
+}

@@ -1,0 +1,99 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using RecoverKV.Host.Etcd.Api;
+
+namespace RecoverKV.Specs.Etcd;
+
+/// <summary>A gRPC and an HTTP client of etcd's API on a loopback port. No call takes longer than a minute.</summary>
+internal sealed class EtcdClient(int port) : IDisposable
+{
+    private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
+        $"http://127.0.0.1:{port}",
+        new() { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+
+    public HttpClient Http { get; } =
+        new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+
+    private static CallOptions Options => new(deadline: DateTime.UtcNow.AddMinutes(1));
+
+    public static ByteString B(string text) => ByteString.CopyFromUtf8(text);
+
+    /// <summary>The end of the range of all keys with a prefix.</summary>
+    public static ByteString EndOf(string prefix) => B(prefix[..^1] + (char)(prefix[^1] + 1));
+
+    public static RequestOp PutOp(string key, string value) =>
+        new() { RequestPut = new() { Key = B(key), Value = B(value) } };
+
+    public async Task WaitUntilReadyAsync()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (true)
+        {
+            try
+            {
+                using var response = await Http.GetAsync("/readyz", timeout.Token);
+                if (response.IsSuccessStatusCode) return;
+            }
+            catch (HttpRequestException)
+            {
+                // The node does not listen yet.
+            }
+
+            await Task.Delay(50, timeout.Token);
+        }
+    }
+
+    public async Task<TResponse> CallAsync<TResponse>(string name, IMessage request)
+        where TResponse : class, IMessage<TResponse>, new() =>
+        await _channel.CreateCallInvoker()
+            .AsyncUnaryCall(Method<TResponse>(MethodType.Unary, name), null, Options, request);
+
+    public AsyncDuplexStreamingCall<IMessage, TResponse> Stream<TResponse>(string name)
+        where TResponse : class, IMessage<TResponse>, new() =>
+        _channel.CreateCallInvoker()
+            .AsyncDuplexStreamingCall(Method<TResponse>(MethodType.DuplexStreaming, name), null, Options);
+
+    public async Task<long> PutAsync(string key, string value = "v") =>
+        (await CallAsync<PutResponse>("etcdserverpb.KV/Put", PutOp(key, value).RequestPut)).Header.Revision;
+
+    public Task<RangeResponse> RangeAsync(RangeRequest request) =>
+        CallAsync<RangeResponse>("etcdserverpb.KV/Range", request);
+
+    public Task<TxnResponse> TxnAsync(params IEnumerable<RequestOp> operations) =>
+        CallAsync<TxnResponse>("etcdserverpb.KV/Txn", new TxnRequest { Success = { operations } });
+
+    public async Task<long> GrantAsync(long seconds) =>
+        (await CallAsync<LeaseGrantResponse>(
+            "etcdserverpb.Lease/LeaseGrant", new LeaseGrantRequest { TTL = seconds })).ID;
+
+    public Task<StatusResponse> StatusAsync() =>
+        CallAsync<StatusResponse>("etcdserverpb.Maintenance/Status", new StatusRequest());
+
+    public void Dispose()
+    {
+        _channel.Dispose();
+        Http.Dispose();
+    }
+
+    private static Method<IMessage, TResponse> Method<TResponse>(MethodType type, string name)
+        where TResponse : class, IMessage<TResponse>, new() => new(
+            type, name.Split('/')[0], name.Split('/')[1],
+            Marshallers.Create<IMessage>(message => message.ToByteArray(), _ => throw new NotSupportedException()),
+            Marshallers.Create(message => message.ToByteArray(), new MessageParser<TResponse>(() => new()).ParseFrom));
+}
+
+internal static class StreamExtensions
+{
+    public static async Task<T> NextAsync<T>(this AsyncDuplexStreamingCall<IMessage, T> call)
+    {
+        Assert.True(await call.ResponseStream.MoveNext(CancellationToken.None), "the stream has ended");
+        return call.ResponseStream.Current;
+    }
+
+    public static async Task<T> AskAsync<T>(this AsyncDuplexStreamingCall<IMessage, T> call, IMessage request)
+    {
+        await call.RequestStream.WriteAsync(request);
+        return await call.NextAsync();
+    }
+}

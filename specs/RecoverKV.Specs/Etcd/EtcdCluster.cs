@@ -1,0 +1,80 @@
+using System.Diagnostics;
+using System.Net.NetworkInformation;
+using RecoverKV.Specs.Host;
+
+namespace RecoverKV.Specs.Etcd;
+
+/// <summary>Three node processes under <c>recoverkv up</c>, each with etcd's API.</summary>
+internal sealed class EtcdCluster : IAsyncDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private RunningUp _up = null!;
+
+    public int[] Ports { get; private set; } = [];
+
+    public string Endpoints => string.Join(',', Ports.Select(port => $"http://127.0.0.1:{port}"));
+
+    public string Folder => _folder.Path;
+
+    public static async Task<EtcdCluster> StartAsync(params string[] options)
+    {
+        var cluster = new EtcdCluster();
+        cluster._up = await RunningUp.StartAsync(Path.Combine(cluster.Folder, "data"), spare =>
+        {
+            var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(l => l.Port).ToList();
+            var first = Enumerable.Range(spare, 1000).First(port => !Enumerable.Range(port, 3).Any(taken.Contains));
+            cluster.Ports = [first, first + 1, first + 2];
+            return ["--etcd-port", $"{first}", .. options];
+        });
+        return cluster;
+    }
+
+    /// <summary>Waits until every node answers linearizable reads.</summary>
+    public async Task WaitUntilReadyAsync()
+    {
+        foreach (var port in Ports)
+        {
+            using var client = new EtcdClient(port);
+            await client.WaitUntilReadyAsync();
+        }
+    }
+
+    /// <summary>The index of the sequencer's node.</summary>
+    public async Task<int> SequencerAsync()
+    {
+        using var client = new EtcdClient(Ports[0]);
+        var leader = (await client.StatusAsync()).Leader;
+        return Enumerable.Range(0, 3).Single(i => RecoverKV.Host.Etcd.Backend.MemberId($"node{i + 1}") == leader);
+    }
+
+    /// <summary>Kills a node. <c>up</c> starts it again.</summary>
+    public async Task KillAsync(int node)
+    {
+        using var process = Process.GetProcessById((await _up.PidsAsync())[node]);
+        process.Kill();
+        await process.WaitForExitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _up.DisposeAsync();
+        _folder.Dispose();
+    }
+}
+
+/// <summary>A fact that needs a program on the path. Where that is missing it is skipped, and says why.</summary>
+internal sealed class ProgramFactAttribute : FactAttribute
+{
+    public ProgramFactAttribute(string program, string remedy)
+    {
+        (Program, Remedy) = (program, remedy);
+        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
+        Skip = LinuxFactAttribute.Reason
+            ?? (folders.Any(folder => File.Exists(Path.Combine(folder, program))) ? null
+                : $"needs {program}: {remedy}");
+    }
+
+    public string Program { get; }
+
+    public string Remedy { get; }
+}

@@ -1,0 +1,125 @@
+using System.Net;
+using System.Text.Json;
+using Grpc.Core;
+using RecoverKV.Differential;
+using RecoverKV.Differential.Etcd;
+using RecoverKV.Host.Etcd.Api;
+using static RecoverKV.Specs.Etcd.EtcdClient;
+
+namespace RecoverKV.Specs.Etcd;
+
+/// <summary>etcd's KV service and JSON gateway, where they go beyond what the native API does.</summary>
+public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcdNode>
+{
+    private readonly EtcdClient _etcd = shared.Node.Client;
+
+    private sealed class EtcdFactAttribute : FactAttribute
+    {
+        public EtcdFactAttribute() => Skip = EtcdProcess.Missing();
+    }
+
+    [EtcdFact]
+    public async Task The_json_gateway_answers_random_requests_as_etcd_does()
+    {
+        await using var node = await EtcdNode.StartAsync($"limits.transaction = {EtcdProcess.TransactionLimit}");
+        await using var etcd = await EtcdStore.StartAsync();
+        await using var ours = EtcdStore.At(node.Client.Http.BaseAddress!);
+        var difference = await new DifferentialRun(etcd, ours, seed: 1, new Tally()).RunAsync(3000);
+        Assert.True(difference is null, difference);
+    }
+
+    [Fact]
+    public async Task Each_page_of_a_list_counts_the_remaining_keys_of_its_revision()
+    {
+        foreach (var keys in Enumerable.Range(0, 5000).Chunk(125))
+            await _etcd.TxnAsync(keys.Select(i => PutOp($"list/{i:D4}", "v")));
+        var request = new RangeRequest { Key = B("list/"), RangeEnd = EndOf("list/"), Limit = 500 };
+        for (var left = 5000; left > 0; left -= 500)
+        {
+            var current = await _etcd.PutAsync(request.Revision == 0 ? "other" : $"list/4999/{left}");
+            var page = await _etcd.RangeAsync(request);
+            Assert.Equal(
+                (left, 500, left > 500, current), (page.Count, page.Kvs.Count, page.More, page.Header.Revision));
+            request.Key = B(page.Kvs[^1].Key.ToStringUtf8() + "\0");
+            if (request.Revision == 0) request.Revision = current;
+        }
+    }
+
+    [Fact]
+    public async Task Results_that_exceed_a_native_message_are_returned_whole()
+    {
+        var value = new string('x', 900_000);
+        for (var i = 0; i < 8; i++) await _etcd.PutAsync($"big/{i}", value);
+        var all = new RangeRequest { Key = B("big/"), RangeEnd = EndOf("big/") };
+        Assert.Equal(8, (await _etcd.RangeAsync(all)).Kvs.Count(item => item.Value.Length == value.Length));
+
+        var delete = new DeleteRangeRequest { Key = B("big/0"), RangeEnd = B("big/4"), PrevKv = true };
+        var txn = await _etcd.TxnAsync(
+            PutOp("big/7", "small"), new() { RequestDeleteRange = delete }, new() { RequestRange = all });
+        var (deleted, range) = (txn.Responses[1].ResponseDeleteRange, txn.Responses[2].ResponseRange);
+        Assert.Equal((4, 4), (deleted.Deleted, deleted.PrevKvs.Count));
+        Assert.Equal((await _etcd.RangeAsync(all)).Kvs, range.Kvs);
+        Assert.Equal((4, false, 2), (range.Count, range.More, range.Kvs[^1].Version));
+    }
+
+    [Fact]
+    public async Task A_transaction_that_only_reads_takes_no_log_entry()
+    {
+        await _etcd.PutAsync("read-only");
+        var before = (await _etcd.StatusAsync()).RaftIndex;
+        var txn = await _etcd.TxnAsync(new RequestOp { RequestRange = new() { Key = B("read-only") } });
+        Assert.Single(txn.Responses[0].ResponseRange.Kvs);
+        Assert.Equal(before, (await _etcd.StatusAsync()).RaftIndex);
+    }
+
+    [Fact]
+    public async Task A_range_that_ends_before_it_starts_or_has_overlong_bounds_is_no_error()
+    {
+        var longest = "long/" + new string('k', 1019);
+        await _etcd.PutAsync(longest);
+        async Task<long> CountAsync(string from, string to) =>
+            (await _etcd.RangeAsync(new() { Key = B(from), RangeEnd = B(to) })).Count;
+        Assert.Equal(0, await CountAsync("z", "a"));
+        Assert.Equal(1, await CountAsync("long/", longest + "xyz"));
+        Assert.Equal(0, await CountAsync(longest + "xyz", "long0"));
+        Assert.Equal(0, await CountAsync(longest + "xyz", ""));
+    }
+
+    [Fact]
+    public async Task Errors_have_the_codes_and_texts_that_clients_match()
+    {
+        static async Task AssertFailsAsync(StatusCode code, string text, Task call) => Assert.Equal(
+            (code, text), (await Assert.ThrowsAsync<RpcException>(() => call)).Status is var s
+                ? (s.StatusCode, s.Detail) : default);
+        await AssertFailsAsync(
+            StatusCode.InvalidArgument, "etcdserver: request is too large",
+            _etcd.PutAsync("k", new string('x', 1_600_000)));
+        await AssertFailsAsync(
+            StatusCode.OutOfRange, "etcdserver: mvcc: required revision is a future revision",
+            _etcd.RangeAsync(new() { Key = B("k"), Revision = long.MaxValue }));
+        await AssertFailsAsync(
+            StatusCode.FailedPrecondition, "etcdserver: authentication is not enabled",
+            _etcd.CallAsync<AuthenticateResponse>("etcdserverpb.Auth/Authenticate", new AuthenticateRequest()));
+        var unknown = await Assert.ThrowsAsync<RpcException>(
+            () => _etcd.CallAsync<RangeResponse>("etcdserverpb.KV/RangeStream", new RangeRequest()));
+        Assert.Equal(StatusCode.Unimplemented, unknown.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("{\"key\":", null, HttpStatusCode.BadRequest)]
+    [InlineData("[1]", null, HttpStatusCode.BadRequest)]
+    [InlineData("{\"key\":\"not base64\"}", null, HttpStatusCode.BadRequest)]
+    [InlineData("", null, HttpStatusCode.BadRequest)]
+    [InlineData("{\"key\":\"YQ==\"}", "http://example.test", HttpStatusCode.Forbidden)]
+    public async Task The_json_gateway_refuses_bad_requests_with_a_reason(
+        string body, string? origin, HttpStatusCode code)
+    {
+        using var content = new StringContent(body);
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/kv/put") { Content = content };
+        if (origin is not null) request.Headers.Add("Origin", origin);
+        using var response = await _etcd.Http.SendAsync(request);
+        using var error = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
+        Assert.Equal(code, response.StatusCode);
+        Assert.NotEmpty(error.RootElement.GetProperty("message").GetString()!);
+    }
+}

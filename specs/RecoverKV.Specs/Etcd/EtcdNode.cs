@@ -1,0 +1,55 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Host.Etcd;
+using RecoverKV.Specs.Host;
+using RecoverKV.Specs.Network;
+
+namespace RecoverKV.Specs.Etcd;
+
+/// <summary>A cluster of one node in this process, with etcd's API on a free loopback port.</summary>
+internal sealed class EtcdNode : IAsyncDisposable
+{
+    private readonly RunningNodes _nodes = new();
+    private readonly int _port = RunningUp.FreePorts();
+    private EtcdEndpoint _endpoint = null!;
+
+    private EtcdNode() => Client = new EtcdClient(_port + 1);
+
+    public EtcdClient Client { get; }
+
+    /// <summary>Starts the node, with further settings below <c>recoverkv</c>, and waits until it is ready.</summary>
+    public static async Task<EtcdNode> StartAsync(string settings = "")
+    {
+        var node = new EtcdNode();
+        var loaded = NodeSettings.Load(NodeSettings.Parse($$"""
+            recoverkv {
+              node = a
+              members = ["a@127.0.0.1:{{node._port}}"]
+              data = "{{node._nodes.Folder.Path.Replace('\\', '/')}}/a"
+              durability = os
+              etcd { enabled = on, port = {{node._port + 1}} }
+              {{settings}}
+            }
+            """));
+        node._endpoint = await EtcdEndpoint.StartAsync(loaded, _ => { });
+        node._endpoint.Attach(await node._nodes.StartAsync(loaded));
+        await node.Client.WaitUntilReadyAsync();
+        return node;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        await _endpoint.DisposeAsync();
+        await _nodes.DisposeAsync();
+    }
+}
+
+/// <summary>An <see cref="EtcdNode"/> that the specs of one class share.</summary>
+public sealed class SharedEtcdNode : IAsyncLifetime
+{
+    internal EtcdNode Node { get; private set; } = null!;
+
+    public async Task InitializeAsync() => Node = await EtcdNode.StartAsync();
+
+    public async Task DisposeAsync() => await Node.DisposeAsync();
+}
