@@ -33,6 +33,7 @@ public sealed class PortSpec : MultiNodeSpec
             folder.Delete(recursive: true);
         }
 
-        Assert.Equal(NodeMode.Alive, (await cluster.StatusesAsync())[first]?.Mode);
+        // A pause of the process lets the read lease lapse for a moment. The wait fails if the node has ended.
+        Assert.Equal(NodeMode.Alive, (await cluster.WaitUntilHealedAsync())[first]?.Mode);
     }
 }
