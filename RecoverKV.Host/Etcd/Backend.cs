@@ -33,6 +33,7 @@ internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
         OwnNode.Contact(settings), new RecoverKvClientOptions { Tls = OwnNode.Tls(settings) }, followsNewCluster: true);
 
     private readonly ulong _memberId = MemberId(settings.Self.Node.Name);
+    private readonly TaskCompletionSource _attached = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile GatewayLink? _gateway;
     private volatile CachedStatus? _status;
 
@@ -51,11 +52,18 @@ internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
     public static ulong MemberId(string node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(node));
 
     /// <summary>The node has started, or has started again.</summary>
-    public void Attach(RecoverKvNode node) => _gateway = new GatewayLink(node);
+    public void Attach(RecoverKvNode node)
+    {
+        _gateway = new GatewayLink(node);
+        _attached.TrySetResult();
+    }
 
     /// <summary>The status of this node now.</summary>
     public async Task<NodeStatus> StatusAsync(CancellationToken cancellation)
     {
+        // The port opens before the node has started.
+        await _attached.Task.WaitAsync(ReadTimeout, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var status = _gateway is { } gateway
             ? await gateway.AskAsync<NodeStatus>(id => new NodeStatusRequest(id), ReadTimeout, cancellation)
             : null;
@@ -104,8 +112,7 @@ internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
                 case ReadStatus.Compacted: throw EtcdErrors.Compacted;
                 case ReadStatus.RevisionUnknown: throw EtcdErrors.Future;
                 case ReadStatus.Invalid:
-                    throw EtcdErrors.Other(
-                    StatusCode.InvalidArgument, page.Text ?? "invalid read");
+                    throw EtcdErrors.Other(StatusCode.InvalidArgument, page.Text ?? "invalid read");
             }
 
             await Task.Delay(RetryPause, cancellation);

@@ -15,8 +15,15 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
     /// node knows none.</summary>
     public async ValueTask CheckAsync(HttpContext http)
     {
-        var status = await backend.RecentStatusAsync(http.RequestAborted);
-        if (status.Sequencer is not null) return;
+        try
+        {
+            if ((await backend.RecentStatusAsync(http.RequestAborted)).Sequencer is not null) return;
+        }
+        catch (RpcException)
+        {
+            // The node is still starting. Clients do not repeat a write, so it waits for the cluster instead.
+        }
+
         var headers = http.Request.Headers;
         if (headers["hasleader"] == "true" || headers["Grpc-Metadata-hasleader"] == "true") throw EtcdErrors.NoLeader;
     }

@@ -18,6 +18,19 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
         public EtcdFactAttribute() => Skip = EtcdProcess.Missing();
     }
 
+    [Fact]
+    public async Task A_write_that_arrives_while_the_node_starts_waits_for_it()
+    {
+        Task<long> put = null!;
+        await using var node = await EtcdNode.StartAsync(early: async etcd =>
+        {
+            put = etcd.PutAsync("early");
+            await Task.WhenAny(put, Task.Delay(TimeSpan.FromSeconds(1)));
+        });
+
+        Assert.Equal(await put, (await node.Client.RangeAsync(new() { Key = B("early") })).Kvs[0].ModRevision);
+    }
+
     [EtcdFact]
     public async Task The_json_gateway_answers_random_requests_as_etcd_does()
     {

@@ -16,8 +16,9 @@ internal sealed class EtcdNode : IAsyncDisposable
 
     public EtcdClient Client { get; }
 
-    /// <summary>Starts the node, with further settings below <c>recoverkv</c>, and waits until it is ready.</summary>
-    public static async Task<EtcdNode> StartAsync(string settings = "")
+    /// <summary>Starts the node, with further settings below <c>recoverkv</c>, and waits until it is ready.
+    /// <paramref name="early"/> runs when the port is open and the node has not started.</summary>
+    public static async Task<EtcdNode> StartAsync(string settings = "", Func<EtcdClient, Task>? early = null)
     {
         var node = new EtcdNode();
         var loaded = NodeSettings.Load(NodeSettings.Parse($$"""
@@ -31,6 +32,7 @@ internal sealed class EtcdNode : IAsyncDisposable
             }
             """));
         node._endpoint = await EtcdEndpoint.StartAsync(loaded, _ => { });
+        if (early is not null) await early(node.Client);
         node._endpoint.Attach(await node._nodes.StartAsync(loaded));
         await node.Client.WaitUntilReadyAsync();
         return node;
