@@ -55,8 +55,7 @@ internal sealed record ActorApiSettings
             PublicPort = read.Int("actors.public-port", 0, 65535),
             Tls = FrontTls.Read(
                 read, "actors", "The actor API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
-            IsOptional = read.Choice(
-                "actors.port-in-use", new Dictionary<string, bool> { ["fail"] = false, ["warn"] = true }),
+            IsOptional = read.Choice("actors.port-in-use", SettingsReader.FailWarn),
             MaxRequests = read.Int("actors.max-requests", 1, 1_000_000),
             MaxWatches = read.Int("actors.max-watches", 1, 65_536),
         };

@@ -45,8 +45,7 @@ internal sealed record EtcdSettings
             Advertised = advertised.Count > 0 ? advertised : [.. members.Select(member => member with { Port = port })],
             Tls = FrontTls.Read(
                 read, "etcd", "The etcd API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
-            IsOptional = read.Choice(
-                "etcd.port-in-use", new Dictionary<string, bool> { ["fail"] = false, ["warn"] = true }),
+            IsOptional = read.Choice("etcd.port-in-use", SettingsReader.FailWarn),
             Version = ReadVersion(read),
         };
     }

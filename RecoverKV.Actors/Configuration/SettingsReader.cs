@@ -23,6 +23,10 @@ internal sealed class SettingsReader
         ["0"] = false,
     };
 
+    /// <summary>The choices of a <c>port-in-use</c> setting: whether the node may run without the port.</summary>
+    public static readonly IReadOnlyDictionary<string, bool> FailWarn =
+        new Dictionary<string, bool> { ["fail"] = false, ["warn"] = true };
+
     private readonly Config _config;
     private readonly List<string> _warnings = [];
 
