@@ -17,13 +17,13 @@ internal static class NodeHandshake
         "the cluster secret does not match; recoverkv.secret must be the same on all nodes";
 
     /// <summary>The side that has made the connection.</summary>
-    /// <param name="stream">What is said over it.</param>
-    /// <param name="incoming">What has come.</param>
-    /// <param name="context">Of this node.</param>
-    /// <param name="to">Who is meant.</param>
+    /// <param name="stream">The stream of the connection.</param>
+    /// <param name="incoming">The reader of incoming frames.</param>
+    /// <param name="context">This node's network context.</param>
+    /// <param name="to">The node that should answer.</param>
     /// <param name="role">What the connection is for.</param>
-    /// <param name="port">Of a lane: whose.</param>
-    /// <param name="objection">Why the other side is not taken, by its certificate; null if it is.</param>
+    /// <param name="port">For a lane, the port that identifies its owner.</param>
+    /// <param name="objection">Why the peer's certificate is rejected; null if it is accepted.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="IOException">Refused, here or there.</exception>
     internal static async Task ConnectAsync(
@@ -39,8 +39,8 @@ internal static class NodeHandshake
             objection ??= WrongSecret;
         if (objection is not null)
         {
-            // So that it is named there, too; but nothing that is made of the secret goes to who has not proven to know
-            // it.
+            // The peer gets the reason for its log. It has not proven that it knows the secret, so it gets nothing
+            // derived from it.
             await Handshake.SendAsync(stream, new HandshakeResponse(0, objection).Encode(), cancellation)
                 .ConfigureAwait(false);
             throw new IOException($"rejected {to}: {objection}");

@@ -28,7 +28,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Func<ClusterView> _currentView;
 
-    // What redirected clients are told. The replica sends a new one with each change of role.
+    // The view for redirects to clients. The replica sends a new one with each change of role.
     private ClusterView _view;
 
     /// <summary>Created by <see cref="PropsFor"/>.</summary>

@@ -14,7 +14,7 @@ namespace RecoverKV.Actors.Sequencing;
 /// <param name="options">The protocol's options.</param>
 /// <param name="gateway">The node's gateway.</param>
 /// <param name="links">The replica's links, whose restriction applies to the sequencer too.</param>
-/// <param name="view">Returns what clients are told about the cluster now.</param>
+/// <param name="view">Returns the current view of the cluster, for redirects to clients.</param>
 internal sealed class SequencerLink(
     IActorContext replica, NodeSettings settings, ProtocolOptions options, IActorRef gateway, PeerLinks links,
     Func<ClusterView> view)

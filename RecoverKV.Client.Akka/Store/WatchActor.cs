@@ -85,7 +85,8 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
         Close();
     }
 
-    /// <summary>A batch or its acknowledgement may be lost, so the watch ends. The subscriber is told when it is back.
+    /// <summary>
+    /// A batch or its acknowledgement may be lost, so the watch ends. The subscriber is notified when it reconnects.
     /// </summary>
     private void AwaitReconnection()
     {

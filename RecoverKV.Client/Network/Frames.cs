@@ -36,7 +36,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     private int _toSkip;
     private long _since;
 
-    /// <summary>If set, a frame that is too long is discarded as it arrives, and this is told its length.</summary>
+    /// <summary>If set, an oversized frame is discarded as it arrives, and this is called with its length.</summary>
     internal Action<int>? Skipping { get; set; }
 
     /// <summary>Lets go of its memory, and gives back what it takes of the budget.</summary>

@@ -31,7 +31,7 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
         : base(local, new Address(local.Protocol, local.System, HostOf(client), client.From.Port)) =>
         (Client, _link, _all) = (client, link, all);
 
-    /// <summary>Who has connected.</summary>
+    /// <summary>The client of this connection.</summary>
     public AcceptedClient Client { get; }
 
     /// <summary>Starts to read once Akka is ready for the frames.</summary>

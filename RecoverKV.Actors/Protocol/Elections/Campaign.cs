@@ -36,7 +36,7 @@ internal sealed class Campaign(
     /// <summary>The epoch of the new view.</summary>
     public Epoch Epoch { get; } = epoch;
 
-    /// <summary>Why it is wanted.</summary>
+    /// <summary>The reason for the election.</summary>
     public ElectionPurpose Purpose { get; } = purpose;
 
     /// <summary>Whether the candidate was the sequencer when the campaign began.</summary>

@@ -52,7 +52,7 @@ internal sealed class StateTransfer(
     /// <summary>Whether fetching entries is pointless, because every peer has truncated them or does not respond. If
     /// so, a transfer begins when it can.</summary>
     /// <param name="peers">The peers that may be asked.</param>
-    /// <param name="target">The last uid that is wanted. Only a checkpoint up to it is known to be committed.</param>
+    /// <param name="target">The last uid to fetch. Only a checkpoint up to it is known to be committed.</param>
     public bool IsNeeded(NodeId[] peers, Uid target)
     {
         Uid? CheckpointOf(NodeId peer) => fetches.CheckpointOf(context.Now, peer, log.Entries.Held.Contiguous);

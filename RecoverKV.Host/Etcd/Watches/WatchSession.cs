@@ -87,7 +87,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     {
         if (message is not WatchReplies replies) return;
         var size = SizeOf(replies);
-        // Progress alone is dropped while the client does not read, because it arrives whether or not it is wanted.
+        // Progress notifications ignore backpressure, so they are dropped while the client does not read.
         if (Interlocked.Read(ref _queuedBytes) >= MaxQueuedBytes
             && replies.Answers.All(answer => answer is { Id: 0, Status: WatchStatus.Done }))
             return;
