@@ -55,6 +55,18 @@ internal sealed class EtcdCluster : IAsyncDisposable
         await process.WaitForExitAsync();
     }
 
+    /// <summary>Kills every node in turn, the sequencer first. The check runs after each one is back.</summary>
+    public async Task KillEachAsync(Func<Task> check)
+    {
+        var sequencer = await SequencerAsync();
+        for (var i = 0; i < 3; i++)
+        {
+            await KillAsync((sequencer + i) % 3);
+            await WaitUntilReadyAsync();
+            await check();
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _up.DisposeAsync();
@@ -62,7 +74,10 @@ internal sealed class EtcdCluster : IAsyncDisposable
     }
 }
 
-/// <summary>A fact that needs a program on the path. Where that is missing it is skipped, and says why.</summary>
+/// <summary>
+/// A fact that needs a program on the path, or a file with an absolute path. Where that is missing it is skipped, and
+/// says why.
+/// </summary>
 internal sealed class ProgramFactAttribute : FactAttribute
 {
     public ProgramFactAttribute(string program, string remedy)
