@@ -7,7 +7,8 @@ namespace RecoverKV.Actors.Storage;
 /// their own, but pages have bytes that nothing else looks at.</summary>
 internal static class BackupSeal
 {
-    private const int Length = 16;
+    /// <summary>Its length in bytes.</summary>
+    public const int Length = 16;
 
     private static ReadOnlySpan<byte> Mark => "rkv-seal"u8;
 
@@ -20,29 +21,37 @@ internal static class BackupSeal
         FileSync.Flush(file);
     }
 
-    /// <summary>Whether a file has its seal, and is as it was sealed.</summary>
+    /// <summary>Whether a file has its seal, and is as it was sealed. A <see cref="SnapshotTrailer"/> may follow
+    /// the seal, and is checked too.</summary>
     public static bool IsWhole(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         if (file.Length < Length) return false;
-        var expected = Of(file, file.Length - Length);
+        var trailer = SnapshotTrailer.IsPresent(file.Length) ? SnapshotTrailer.Length : 0;
+        var expected = Of(file, file.Length - trailer - Length);
         var found = new byte[Length];
         file.ReadExactly(found);
-        return found.AsSpan().SequenceEqual(expected);
+        return found.AsSpan().SequenceEqual(expected) && (trailer == 0 || SnapshotTrailer.Matches(file));
+    }
+
+    /// <summary>Passes the next so many bytes of a file to a hash function.</summary>
+    public static void Read(FileStream file, long length, Action<ReadOnlySpan<byte>> append)
+    {
+        var buffer = new byte[64 * 1024];
+        while (length > 0)
+        {
+            var read = file.Read(buffer, 0, (int)Math.Min(buffer.Length, length));
+            if (read == 0) throw new EndOfStreamException($"{file.Name} was truncated while it was being read");
+            append(buffer.AsSpan(0, read));
+            length -= read;
+        }
     }
 
     // Of the first so many bytes; the file is behind them then.
     private static byte[] Of(FileStream file, long length)
     {
-        var (hash, buffer) = (new XxHash3(), new byte[64 * 1024]);
-        while (length > 0)
-        {
-            var read = file.Read(buffer, 0, (int)Math.Min(buffer.Length, length));
-            if (read == 0) throw new EndOfStreamException($"{file.Name} was truncated while it was being read");
-            hash.Append(buffer.AsSpan(0, read));
-            length -= read;
-        }
-
+        var hash = new XxHash3();
+        Read(file, length, hash.Append);
         var seal = new byte[Length];
         Mark.CopyTo(seal);
         BinaryPrimitives.WriteUInt64LittleEndian(seal.AsSpan(Mark.Length), hash.GetCurrentHashAsUInt64());

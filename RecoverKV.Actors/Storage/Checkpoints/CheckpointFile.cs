@@ -23,6 +23,9 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>R10: what follows its name in that of one that is made anew, as it is damaged.</summary>
     public const string Anew = ".anew";
 
+    /// <summary>What follows its name in that of a backup that is being sent to a client of etcd's API.</summary>
+    public const string Outgoing = ".outgoing";
+
     // What follows its name while it is made.
     private const string New = ".new";
 

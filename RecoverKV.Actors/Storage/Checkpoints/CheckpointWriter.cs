@@ -282,6 +282,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         CheckpointFile.DeleteUnfinished(_path);
         CheckpointFile.Delete(AnewPath);
         CheckpointFile.DeleteUnfinished(IncomingPath);
+        CheckpointFile.Delete(_path + CheckpointFile.Outgoing);
     });
 
     /// <inheritdoc/>

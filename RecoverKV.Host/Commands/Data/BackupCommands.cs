@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Host.Loading;
@@ -228,11 +227,8 @@ internal static class BackupCommands
             for (; hasPart; hasPart = await parts.MoveNextAsync())
             {
                 var (part, chunk) = parts.Current;
-                file.Take(new Uid(part.At), chunk.Part);
                 keys += chunk.Part.Keys.Count;
-                if (chunk.Next is null)
-                    return Backup.Finish(
-                        file, new BackupInfo(part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize));
+                if (StateParts.Save(file, part, chunk) is { } info) return info;
             }
 
             throw new BadBackupException("the node did not send the last part of the backup");

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using Version = RecoverKV.Client.Contracts.Version;
@@ -35,6 +37,16 @@ internal static class StateParts
             if (part.At < 0)
                 throw new NotDoneException($"Node {from} wrote a newer checkpoint during the transfer; try again.");
         }
+    }
+
+    /// <summary>Writes a part into a backup. The last part completes the file; before it, the result is null.</summary>
+    /// <exception cref="BadBackupException">The parts are not what the node announced.</exception>
+    public static BackupInfo? Save(CheckpointFile file, BackupPart part, StateChunk chunk)
+    {
+        file.Take(new Uid(part.At), chunk.Part);
+        return chunk.Next is null
+            ? Backup.Finish(file, new BackupInfo(part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize))
+            : null;
     }
 
     // Whatever was answered by now the sequencer has committed; the checkpoint must have it, too.

@@ -30,6 +30,9 @@ internal sealed class EtcdMethods : IServiceMethodProvider<EtcdMethods>
         var leases = new LeaseService(backend);
         AddLeases(leases);
         AddCluster(cluster);
+        AddStream<Api.SnapshotRequest, Api.SnapshotResponse>(
+            $"{Core}.Maintenance/Snapshot", ["maintenance/snapshot"],
+            new SnapshotService(backend, SnapshotService.SendTimeout).SnapshotAsync);
         AddConcurrency(new ConcurrencyService(backend, reader, kv, leases));
     }
 
