@@ -43,6 +43,7 @@ internal static class Cli
         root.Add(BackupCommands.CreateVerify(terminal));
         root.Add(BackupCommands.CreateRestore(terminal));
         root.Add(RescueCommand.Create(terminal));
+        root.Add(ImportCommand.Create(terminal));
         root.Add(BenchCommand.Create(terminal));
         root.Add(ShellCommand.Create(context));
         root.Add(NodeCommand.Create(terminal));

@@ -26,7 +26,7 @@ internal static class HelpTopics
         new("Run a cluster", "up", "node", "certs"),
         new("Read and write keys", "put", "get", "delete", "scan", "cas", "incr", "txn", "shell"),
         new("Coordinate", "watch", "lease", "lock", "elect"),
-        new("Import and export", "load", "dump"),
+        new("Import and export", "load", "dump", "import"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "restore", "rescue"),
         new("Test and benchmark", "bench", "check", "stop", "partition"),
         new("Get help", "help", "completion"),
@@ -304,6 +304,17 @@ internal static class HelpTopics
             """,
             "recoverkv restore monday.rkv restored --bump-revision 1000000000",
             "recoverkv restore monday.rkv restored --nodes a,b,c"),
+        "import" => new(
+            """
+            Copies all keys at one revision, with their revisions, versions and leases, and compares the copy with etcd.
+            The new cluster continues above etcd's revision. Stop etcd's writers first: later writes are not copied.
+
+            Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. Existing data is
+            never overwritten. To read a file into a running cluster, use `load`.
+            """,
+            "recoverkv import --etcd 10.0.0.1:2379",
+            "recoverkv import --etcd 10.0.0.1:2379 imported --nodes a,b,c",
+            "recoverkv import --etcd etcd1 --cacert ca.crt --cert me.crt --key me.key"),
         "rescue" => new(
             """
             Use this when a majority of the nodes have lost their data. Stop all nodes and pass every data directory

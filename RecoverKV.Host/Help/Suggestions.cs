@@ -19,7 +19,6 @@ internal static class Suggestions
         "set" => "put",
         "rm" or "remove" => "delete",
         "ls" or "list" or "keys" => "scan",
-        "import" => "load",
         "export" => "dump",
         "snapshot" => "backup",
         "endpoint" or "member" => "status",

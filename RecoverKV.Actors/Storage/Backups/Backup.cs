@@ -87,6 +87,10 @@ internal static class Backup
         {
             // Nor is a pipe, which somebody would have to write to before it could be opened.
             if (new FileInfo(path).Length == 0) throw new FormatException("it is empty");
+            if (IsEtcdDatabase(path))
+                throw new BadBackupException(
+                    $"{path} is a snapshot of etcd, not a RecoverKV backup; run etcd on it, and copy that with "
+                    + "`recoverkv import --etcd ENDPOINT`");
             using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
             if (JournalFile.Scalar(connection, "PRAGMA application_id") is not (long)CheckpointFile.ApplicationId)
                 throw new BadBackupException($"{path} is not a RecoverKV backup");
@@ -114,16 +118,25 @@ internal static class Backup
         }
     }
 
+    // The magic number of bbolt, after the header of the first page.
+    private static bool IsEtcdDatabase(string path)
+    {
+        using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
+        Span<byte> magic = stackalloc byte[4];
+        return RandomAccess.Read(file, magic, 16) == magic.Length && magic is [0xED, 0xDA, 0x0C, 0xED];
+    }
+
     /// <summary>Makes the data folders of a new store of a backup, one for each node; they appear when all of them are
     /// whole.</summary>
     /// <param name="path">The backup.</param>
     /// <param name="folder">Gets a folder for each node, of its name.</param>
     /// <param name="nodes">The nodes, in the order of the configuration that they will have.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
+    /// <param name="check">Gets the path of each node's checkpoint before any folder appears, and may throw.</param>
     /// <returns>The backup, and the id of the new store.</returns>
     /// <exception cref="BadBackupException">It cannot be used, or one of the folders has data.</exception>
     public static (BackupInfo Backup, Guid Cluster) Restore(
-        string path, string folder, IReadOnlyList<string> nodes, long bump = 0)
+        string path, string folder, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null)
     {
         var backup = Verify(path);
         var info = backup.Bumped(bump);
@@ -154,6 +167,7 @@ internal static class Backup
                 if (Directory.Exists(temporary)) Directory.Delete(temporary, recursive: true);
                 made.Add((temporary, target));
                 Restore(path, temporary, member, view, info);
+                check?.Invoke(Path.Combine(temporary, CheckpointFile.Name));
             }
 
             // A node may have been started there meanwhile.
@@ -214,7 +228,7 @@ internal static class Backup
         using (var to = new FileStream(store, FileMode.CreateNew, FileAccess.Write, FileShare.None))
         {
             from.CopyTo(to);
-            // Without the seal.
+            // Without the seal, and the trailer of a snapshot.
             to.SetLength(to.Length / CheckpointFile.PageBytes * CheckpointFile.PageBytes);
         }
 

@@ -8,16 +8,24 @@ namespace RecoverKV.Host.Commands;
 /// them.</summary>
 internal sealed class TlsArguments
 {
-    private readonly Option<string> _authority = File("--cacert", "RECOVERKV_CACERT",
-        "Use TLS and verify the nodes with the CA certificates in this PEM file.");
+    private readonly Option<string> _authority, _certificate, _key;
+    private readonly string _server;
 
-    private readonly Option<string> _certificate = File(
-        "--cert", "RECOVERKV_CERT", "The client certificate (PEM).");
-
-    private readonly Option<string> _key = File("--key", "RECOVERKV_KEY", "The client's private key (PEM).");
-
-    public TlsArguments(Command command)
+    /// <param name="command">Gets the options.</param>
+    /// <param name="otherServer">The server's name, if it is not a node. The environment has no defaults for
+    /// it.</param>
+    public TlsArguments(Command command, string? otherServer = null)
     {
+        Option<string> File(string name, string description) => Arguments.NeverEmpty(new Option<string>(name)
+        {
+            Description = otherServer is null ? $"{description} Default: ${Variable(name)}." : description,
+            HelpName = "FILE",
+        });
+
+        _server = otherServer ?? "the nodes";
+        _authority = File("--cacert", $"Use TLS and verify {_server} with the CA certificates in this PEM file.");
+        _certificate = File("--cert", "The client certificate (PEM).");
+        _key = File("--key", "The client's private key (PEM).");
         command.Add(_authority);
         command.Add(_certificate);
         command.Add(_key);
@@ -30,14 +38,16 @@ internal sealed class TlsArguments
     public TlsOptions? Read(ParseResult parsed, bool ofNodes = true)
     {
         string? Value(Option<string> option) => parsed.GetValue(option)
-            ?? (ofNodes && Environment.GetEnvironmentVariable(Variable(option)) is { Length: > 0 } text ? text : null);
+            ?? (ofNodes && Environment.GetEnvironmentVariable(Variable(option.Name)) is { Length: > 0 } text
+                ? text
+                : null);
 
         var (authority, certificate, key) = (Value(_authority), Value(_certificate), Value(_key));
         if (authority is null)
         {
             return certificate is null && key is null ? null
                 : throw new UsageException(
-                    "--cert and --key require --cacert, the CA certificate used to verify the nodes");
+                    $"--cert and --key require --cacert, the CA certificate used to verify {_server}");
         }
 
         try
@@ -58,10 +68,5 @@ internal sealed class TlsArguments
         }
     }
 
-    private static string Variable(Option<string> option) =>
-        $"RECOVERKV_{option.Name.TrimStart('-').ToUpperInvariant()}";
-
-    private static Option<string> File(string name, string variable, string description) =>
-        Arguments.NeverEmpty(
-            new Option<string>(name) { Description = $"{description} Default: ${variable}.", HelpName = "FILE" });
+    private static string Variable(string option) => $"RECOVERKV_{option.TrimStart('-').ToUpperInvariant()}";
 }

@@ -17,7 +17,9 @@ internal static class FileSignatures
         (0, "PK\u0005\u0006", "an empty zip archive"),
         (0, "\u00D0\u00CF\u0011\u00E0", "an Office document (.xls); save the sheet as CSV"),
         (0, "SQLite format 3\0", $"an SQLite database; {Export}"),
-        (16, "\u00ED\u00DA\u000C\u00ED", "an etcd snapshot; load the output of `etcdctl get \"\" --prefix -w json`"),
+        (16, "\u00ED\u00DA\u000C\u00ED",
+            "an etcd snapshot; run etcd on it and use `recoverkv import`, or load the output of "
+            + "`etcdctl get \"\" --prefix -w json`"),
         (0, "REDIS00", $"a Redis snapshot; {Export}"),
         (0, "PAR1\u0015", $"a Parquet file; {Export}"),
         (257, "ustar\0", "a tar archive; extract it first"),

@@ -1,0 +1,84 @@
+using System.CommandLine;
+using System.Text.Json;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Importing;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>import --etcd ENDPOINT [DIR] [--nodes NAMES] [--bump-revision N] [--set KEY=VALUE]</c></summary>
+internal static class ImportCommand
+{
+    private const string Failed = "the import failed";
+
+    // The least that a node file must say. Only the limits are taken from it, and no node runs with it.
+    private const string AnyNode = """recoverkv { node = a, members = ["a@127.0.0.1:1"], data = unused }""";
+
+    public static Command Create(Terminal terminal)
+    {
+        var folder = Arguments.NeverEmpty(new Argument<string>("DIR")
+        {
+            Description = "The directory in which to create one data directory per node, named after the node.",
+            DefaultValueFactory = _ => "data",
+        });
+        var command = new Command("import", "Create a new cluster from the data of a running etcd") { folder };
+        var source = new EtcdOptions(command);
+        var nodes = BackupCommands.NodesOption();
+        var bumpRevision = new BumpRevisionOption();
+        var settings = SettingsOption.Create();
+        settings.Description = "A limit that the new nodes will have, such as recoverkv.limits.value. Can be repeated.";
+        foreach (var option in (Option[])[nodes, bumpRevision.Option, settings, JsonOutput.NewOption()])
+            command.Add(option);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var names = BackupCommands.NodesOf(parsed, nodes);
+            var target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(parsed.GetRequiredValue(folder)));
+            var options = OptionsOf(parsed.GetValue(settings) ?? []);
+            using var etcd = source.Connect(parsed);
+            var imported = await RunAsync(
+                new ImportRun(terminal, etcd, options, target, names, bumpRevision.ValueOf(parsed)), cancellation);
+            var copied = imported.Source.Totals;
+            JsonOutput.Print(
+                terminal, parsed,
+                $"{target}: {copied.Keys} keys and {copied.Leases} leases of {etcd.Name} at revision "
+                + $"{copied.Revision}, verified{terminal.Out.NewLine}imported as a new store, {imported.Cluster:D}, of "
+                + $"{string.Join(", ", names)}, which continues from revision {imported.Revision}",
+                json => Write(json, target, names, etcd.Name, imported));
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private static ProtocolOptions OptionsOf(string[] settings) =>
+        NodeConfig.Of(AnyNode, settings).ProtocolOptions(Guid.Empty, 1, 0);
+
+    private static async Task<Imported> RunAsync(ImportRun run, CancellationToken cancellation)
+    {
+        try
+        {
+            return await InterruptSource.RunAsync(Failed, run.RunAsync, cancellation);
+        }
+        catch (Exception e) when (e is ImportException or BadBackupException or IOException
+            or UnauthorizedAccessException or SqliteException or FormatException)
+        {
+            var why = JournalFile.IsPassing(e) ? JournalFile.InWords(e, "the copy") : e.Message;
+            throw new CommandFailedException($"{Failed}: {why}");
+        }
+    }
+
+    private static void Write(Utf8JsonWriter json, string target, string[] nodes, string endpoint, Imported imported)
+    {
+        json.WriteString("directory", target);
+        json.WriteString("store", imported.Cluster);
+        json.WriteStrings("nodes", nodes);
+        json.WriteNumber("revision", imported.Revision);
+        json.WriteStartObject("source");
+        json.WriteString("endpoint", endpoint);
+        json.WriteNumber("keys", imported.Source.Totals.Keys);
+        json.WriteNumber("leases", imported.Source.Totals.Leases);
+        json.WriteNumber("revision", imported.Source.Totals.Revision);
+        json.WriteBoolean("changed", imported.SourceChanged);
+        json.WriteEndObject();
+    }
+}

@@ -1,0 +1,62 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Host.Records;
+
+namespace RecoverKV.Host.Importing;
+
+/// <summary>Writes etcd's keys at one revision, and its leases, as a backup. A key keeps its revisions and its version,
+/// and its mod revision becomes its uid.</summary>
+/// <param name="source">etcd.</param>
+/// <param name="revision">The revision to copy.</param>
+/// <param name="options">The limits of the new cluster.</param>
+internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions options)
+{
+    /// <summary>The leases.</summary>
+    public ImportedLeases Leases { get; } = new(source, revision);
+
+    /// <summary>The number of keys that are written so far.</summary>
+    public long Keys { get; private set; }
+
+    /// <summary>Creates the backup.</summary>
+    /// <exception cref="ImportException">etcd cannot be read, or has a key that the cluster cannot hold.</exception>
+    public async Task<BackupInfo> WriteAsync(string path, CancellationToken cancellation)
+    {
+        var (at, digest) = (new Uid(revision), 0UL);
+        using var file = CheckpointFile.Open(path);
+        await Leases.AddAsync(await source.LeaseIdsAsync(cancellation), cancellation);
+        await foreach (var page in source.PagesAsync(revision, cancellation))
+        {
+            await Leases.AddAsync(page.Select(item => item.Lease), cancellation);
+            var part = new StatePart();
+            part.Keys.AddRange(page.Select(Record));
+            foreach (var record in part.Keys) digest += KeySpace.DigestOf(record);
+            file.Take(at, part);
+            Keys += page.Count;
+        }
+
+        file.Take(at, new StatePart { Leases = [.. Leases.All.Values] });
+        foreach (var lease in Leases.All.Values) digest += LeaseTable.DigestOf(lease);
+        var totals = new StateTotals(revision, Keys, digest, 0, 0, Compacted: revision, Leases: Leases.All.Count);
+        return Backup.Finish(file, new BackupInfo(Guid.Empty, at, totals, options.FrameSize));
+    }
+
+    private static ImportException TooLarge(KeyValue item, string part, int length, int limit) => new(
+        $"the {(part == "key" ? "key" : "value of")} {Excerpt.Of(item.Key.Span)} has {length} bytes, and the limit is "
+        + $"{limit}; raise it with --set recoverkv.limits.{part}=SIZE, here and on the new nodes");
+
+    private KeyRecord Record(KeyValue item)
+    {
+        if (ReservedKeys.Holds(new Client.Key(item.Key.Memory)))
+            throw new ImportException(
+                $"the key {Excerpt.Of(item.Key.Span)} has a prefix that RecoverKV reserves; rename or delete it");
+        if (item.Key.Length > options.MaxKeyBytes) throw TooLarge(item, "key", item.Key.Length, options.MaxKeyBytes);
+        if (item.Value.Length > options.MaxValueBytes)
+            throw TooLarge(item, "value", item.Value.Length, options.MaxValueBytes);
+        return new KeyRecord(
+            item.Key.Memory, item.Value.Memory,
+            new RecordFields(
+                item.ModRevision, item.CreateRevision, item.ModRevision, item.Version, Leases.IdOf(item.Lease)));
+    }
+}

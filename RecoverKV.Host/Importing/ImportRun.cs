@@ -1,0 +1,124 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Loading;
+
+namespace RecoverKV.Host.Importing;
+
+/// <summary>What an import has created.</summary>
+/// <param name="Source">What was copied.</param>
+/// <param name="Cluster">The id of the new cluster.</param>
+/// <param name="Revision">The revision at which the new cluster starts.</param>
+/// <param name="SourceChanged">Whether etcd went on to later revisions during the import.</param>
+internal sealed record Imported(BackupInfo Source, Guid Cluster, long Revision, bool SourceChanged);
+
+/// <summary>One import: it copies etcd into a temporary backup, compares that with etcd, and restores it.</summary>
+/// <param name="terminal">Where progress and warnings go.</param>
+/// <param name="etcd">etcd.</param>
+/// <param name="options">The limits of the new cluster.</param>
+/// <param name="target">Gets a data directory for each node.</param>
+/// <param name="nodes">The nodes of the new cluster.</param>
+/// <param name="bump">What to add to the revision; see <see cref="BackupInfo.Bumped"/>.</param>
+internal sealed class ImportRun(
+    Terminal terminal, EtcdConnection etcd, ProtocolOptions options, string target, string[] nodes, long bump)
+{
+    /// <summary>The name of the temporary backup in the target directory.</summary>
+    public const string Partial = "import.partial";
+
+    private const int MaxLeaseWarnings = 10;
+
+    private readonly EtcdSource _source = new(etcd);
+
+    /// <summary>Runs it. If it fails, it leaves nothing behind.</summary>
+    /// <exception cref="ImportException">etcd cannot be copied.</exception>
+    /// <exception cref="BadBackupException">A data directory is not empty.</exception>
+    public async Task<Imported> RunAsync(CancellationToken cancellation)
+    {
+        if (File.Exists(target)) throw new ImportException($"{target} is a file, not a directory");
+        if (RescueFolder.IsDataFolder(target))
+            throw new ImportException($"{target} already contains data: it is the data directory of a node");
+        Backup.CheckTargets(target, nodes);
+        var first = DurableFiles.FirstMissing(target);
+        try
+        {
+            DurableFiles.CreateFolder(target);
+            using var exclusive = Lock();
+            var backup = Path.Combine(target, Partial);
+            try
+            {
+                // An import that was killed has left one.
+                CheckpointFile.Delete(backup);
+                return await RunAsync(backup, cancellation);
+            }
+            finally
+            {
+                CheckpointFile.Delete(backup);
+            }
+        }
+        finally
+        {
+            DurableFiles.DeleteEmpty(target, first);
+        }
+    }
+
+    private FileStream Lock()
+    {
+        try
+        {
+            return new FileStream(
+                Path.Combine(target, "import.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 0,
+                FileOptions.DeleteOnClose);
+        }
+        catch (IOException e) when (DurableFiles.IsHeld(e))
+        {
+            throw new ImportException($"another import is writing to {target}");
+        }
+    }
+
+    private async Task<Imported> RunAsync(string backup, CancellationToken cancellation)
+    {
+        var (revision, count) = await _source.HeadAsync(cancellation);
+        Report($"copying {count} keys at revision {revision} from {etcd.Name}");
+        var copy = new EtcdCopy(_source, revision, options);
+        var info = await LoadProgress.ShowAsync(
+            terminal, count, () => copy.Keys, () => copy.Keys, () => copy.WriteAsync(backup, cancellation));
+
+        Report("comparing the copy with etcd");
+        var verifier = new ImportVerifier(_source, revision, copy.Leases);
+        var latest = await LoadProgress.ShowAsync(terminal, count, () => verifier.Keys, () => verifier.Keys, async () =>
+        {
+            await verifier.CompareAsync(backup, count, cancellation);
+            return (await _source.HeadAsync(cancellation)).Revision;
+        });
+
+        // A client that has seen revision R resumes its watch at R + 1, which succeeds if the cluster starts there. If
+        // etcd has moved on, the copy lacks changes that a client may have seen, so every such watch must fail.
+        var changed = latest > revision;
+        var step = bump + (changed ? latest - revision + 2 : 1);
+        Report("creating the data directories");
+        var (_, cluster) = Backup.Restore(backup, target, nodes, step, checkpoint =>
+        {
+            cancellation.ThrowIfCancellationRequested();
+            ImportVerifier.CheckNode(checkpoint, info.Totals);
+        });
+        if (changed)
+            Report($"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
+        if (etcd.HasLoggedIn) Report("warning: etcd's users and roles are not copied");
+        WarnAbout(copy.Leases);
+        return new Imported(info, cluster, revision + step, changed);
+    }
+
+    private void WarnAbout(ImportedLeases leases)
+    {
+        if (leases.Gone.Count > 0)
+            Report(
+                $"warning: {leases.Gone.Count} of the leases expired or were revoked during the copy; they expire "
+                + $"{ImportedLeases.GoneSeconds} s after the new cluster starts");
+        var renumbered = leases.All.Where(lease => lease.Key != lease.Value.Id).ToList();
+        foreach (var (id, lease) in renumbered.Take(MaxLeaseWarnings))
+            Report($"warning: RecoverKV cannot use the lease id {id}; that lease has the id {lease.Id} now");
+        if (renumbered.Count > MaxLeaseWarnings)
+            Report($"warning: {renumbered.Count - MaxLeaseWarnings} more leases have a new id");
+    }
+
+    private void Report(string line) => terminal.Error.WriteLine(Failures.Prefix + line);
+}
