@@ -1,0 +1,55 @@
+using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Host.Etcd;
+using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Specs.Network;
+
+namespace RecoverKV.Specs.Etcd.Migration;
+
+/// <summary>The only node, <c>a</c>, of a cluster in a given directory. It runs in this process, with etcd's API.
+/// </summary>
+internal sealed class DirectoryNode : IAsyncDisposable
+{
+    private readonly RunningNodes _nodes = new();
+    private EtcdEndpoint _endpoint = null!;
+
+    private DirectoryNode(NodeSettings settings) => (Settings, Client) = (settings, new EtcdClient(settings.Etcd.Port));
+
+    public NodeSettings Settings { get; }
+
+    public EtcdClient Client { get; }
+
+    public RecoverKvNode Node { get; private set; } = null!;
+
+    public string Url => $"http://127.0.0.1:{Settings.Etcd.Port}";
+
+    public static async Task<DirectoryNode> StartAsync(string directory, string settings = "")
+    {
+        var ports = SourceEtcd.FreePorts(2);
+        var node = new DirectoryNode(NodeSettings.Load(NodeSettings.Parse($$"""
+            recoverkv {
+              node = a
+              members = ["a@127.0.0.1:{{ports[0]}}"]
+              data = "{{directory.Replace('\\', '/')}}/a"
+              durability = os
+              etcd { enabled = on, port = {{ports[1]}} }
+              {{settings}}
+            }
+            """)));
+        node._endpoint = await EtcdEndpoint.StartAsync(node.Settings, _ => { });
+        node._endpoint.Attach(node.Node = await node._nodes.StartAsync(node.Settings));
+        await node.Client.WaitUntilReadyAsync();
+        return node;
+    }
+
+    /// <summary>All keys of a server, with all their fields.</summary>
+    public static Task<RangeResponse> AllAsync(EtcdClient client) =>
+        client.RangeAsync(new() { Key = EtcdClient.B("\0"), RangeEnd = EtcdClient.B("\0") });
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        await _endpoint.DisposeAsync();
+        await _nodes.DisposeAsync();
+    }
+}

@@ -1,0 +1,155 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Grpc.Core;
+using RecoverKV.Host.Etcd;
+using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Specs.Host;
+using static RecoverKV.Specs.Etcd.EtcdClient;
+
+namespace RecoverKV.Specs.Etcd.Migration;
+
+/// <summary>etcd's <c>Maintenance.Snapshot</c>, and what <c>verify</c> and <c>restore</c> make of its stream.</summary>
+[Trait(Tier.Name, Tier.Slow)]
+public sealed class SnapshotSpec : IDisposable
+{
+    private const string Method = "etcdserverpb.Maintenance/Snapshot";
+
+    private readonly TemporaryFolder _folder = new();
+
+    private string Saved => _folder.File("snapshot.db");
+
+    private string Restored => _folder.File("restored");
+
+    private string[] Temporary => Directory.GetFiles(_folder.File("old/a"), "*.outgoing*");
+
+    public void Dispose() => _folder.Dispose();
+
+    [ProgramFact("etcdctl", SourceEtcd.Remedy)]
+    public async Task What_etcdctl_saves_is_restored()
+    {
+        await using var old = await StartAsync(megabytes: 3);
+        var lease = await old.Client.GrantAsync(600);
+        await old.Client.TxnAsync(new RequestOp { RequestPut = new() { Key = B("leased"), Lease = lease } });
+
+        await SourceEtcd.EtcdctlAsync(old.Url, "snapshot", "save", Saved);
+
+        Assert.Empty(Temporary);
+        Assert.Equal(0, (await CommandRun.OfAsync(["verify", Saved])).Code);
+        Assert.Equal(0, (await CommandRun.OfAsync(["restore", Saved, Restored, "--nodes", "a"])).Code);
+        await using var restored = await DirectoryNode.StartAsync(Restored);
+        var expected = await DirectoryNode.AllAsync(old.Client);
+        var found = await DirectoryNode.AllAsync(restored.Client);
+        Assert.Equal(expected.Kvs, found.Kvs);
+        Assert.Equal(expected.Header.Revision, found.Header.Revision);
+    }
+
+    [Fact]
+    public async Task The_json_stream_has_etcds_shape_and_any_damage_to_it_is_refused()
+    {
+        await using var node = await StartAsync(megabytes: 1);
+        using var response = await node.Client.Http.PostAsync("/v3/maintenance/snapshot", null);
+        var results = (await response.Content.ReadAsStringAsync()).TrimEnd().Split('\n')
+            .Select(line => JsonElement.Parse(line).GetProperty("result")).ToList();
+        var blobs = results.Select(result => result.GetProperty("blob").GetBytesFromBase64()).ToList();
+        byte[] whole = [.. blobs.SelectMany(blob => blob)];
+
+        Assert.Equal(32, whole.Length % 512);
+        Assert.Equal(SHA256.HashData(whole.AsSpan(..^32)), blobs[^1]);
+        Assert.Equal($"{whole.Length - 32 - blobs[0].Length}", results[0].GetProperty("remaining_bytes").GetString());
+        await File.WriteAllBytesAsync(Saved, whole);
+        Assert.Equal(0, (await CommandRun.OfAsync(["verify", Saved])).Code);
+
+        // In the hash, the padding, the seal and the data.
+        foreach (var fromEnd in new[] { 1, 32, 100, 530, 544, 8192, whole.Length / 2 })
+        {
+            byte[] altered = [.. whole];
+            altered[^fromEnd] ^= 1;
+            await AssertRefusedAsync(altered, "is damaged");
+            await AssertRefusedAsync(whole[..^fromEnd], "is damaged");
+        }
+    }
+
+    [ProgramFact("etcd", SourceEtcd.Remedy)]
+    public async Task A_snapshot_of_etcd_is_refused_with_a_hint()
+    {
+        using var etcd = await SourceEtcd.StartAsync();
+        await SourceEtcd.EtcdctlAsync(etcd.Url, "snapshot", "save", Saved);
+        await AssertRefusedAsync(await File.ReadAllBytesAsync(Saved), "snapshot of etcd.*recoverkv import --etcd");
+    }
+
+    [Fact]
+    public async Task Snapshots_take_turns_and_a_client_that_goes_away_leaves_no_file()
+    {
+        // More than the buffers of a connection hold.
+        await using var node = await StartAsync(megabytes: 16);
+        using var other = new EtcdClient(node.Settings.Etcd.Port);
+        using var first = node.Client.Stream<SnapshotResponse>(Method);
+        await first.AskAsync(new SnapshotRequest());
+        using var second = other.Stream<SnapshotResponse>(Method);
+        var waiting = second.AskAsync(new SnapshotRequest());
+
+        await Assert.ThrowsAsync<TimeoutException>(() => waiting.WaitAsync(TimeSpan.FromMilliseconds(700)));
+        first.Dispose();
+        await waiting;
+        Assert.Single(Temporary);
+        second.Dispose();
+
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while (Temporary.Length > 0) await Task.Delay(20, limit.Token);
+    }
+
+    [Fact]
+    public async Task A_client_that_reads_nothing_loses_its_turn()
+    {
+        await using var node = await StartAsync(megabytes: 0);
+        await using var backend = new Backend(node.Settings);
+        backend.Attach(node.Node);
+        var service = new SnapshotService(backend, TimeSpan.FromMilliseconds(50));
+        var requests = System.Threading.Channels.Channel.CreateUnbounded<SnapshotRequest>();
+        requests.Writer.Complete();
+
+        for (var turn = 0; turn < 2; turn++)
+        {
+            var failure = await Assert.ThrowsAsync<RpcException>(() => service.SnapshotAsync(
+                requests.Reader.ReadAllAsync(), _ => new TaskCompletionSource().Task, default));
+            Assert.Equal(StatusCode.DeadlineExceeded, failure.StatusCode);
+            Assert.Empty(Temporary);
+        }
+    }
+
+    [Fact]
+    public async Task A_node_removes_what_a_crash_has_left_and_refuses_a_snapshot_that_would_exceed_its_quota()
+    {
+        await (await StartAsync(megabytes: 0)).DisposeAsync();
+        await File.WriteAllTextAsync(_folder.File("old/a/store.db.outgoing"), "left by a crash");
+        await using var node = await DirectoryNode.StartAsync(_folder.File("old"), "quota.disk = 64MiB");
+        Assert.Empty(Temporary);
+
+        await using (var ballast = File.Create(_folder.File("old/a/ballast"))) ballast.SetLength(64 << 20);
+        using var call = node.Client.Stream<SnapshotResponse>(Method);
+        var failure = await Assert.ThrowsAsync<RpcException>(() => call.AskAsync(new SnapshotRequest()));
+        Assert.Equal(StatusCode.ResourceExhausted, failure.StatusCode);
+        Assert.Contains("in the node's data directory", failure.Status.Detail, StringComparison.Ordinal);
+    }
+
+    private async Task<DirectoryNode> StartAsync(int megabytes)
+    {
+        var node = await DirectoryNode.StartAsync(_folder.File("old"));
+        await node.Client.PutAsync("small");
+        for (var i = 0; i < megabytes; i++) await node.Client.PutAsync($"large/{i}", new string('v', 1_000_000));
+        return node;
+    }
+
+    private async Task AssertRefusedAsync(byte[] contents, string reason)
+    {
+        await File.WriteAllBytesAsync(Saved, contents);
+        foreach (var command in new string[][] { ["verify", Saved], ["restore", Saved, Restored] })
+        {
+            var run = await CommandRun.OfAsync(command);
+            Assert.Equal(3, run.Code);
+            Assert.Matches($"^recoverkv: .*{reason}.*\n$", run.Error);
+        }
+
+        Assert.False(Directory.Exists(Restored));
+    }
+}
