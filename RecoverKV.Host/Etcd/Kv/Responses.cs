@@ -36,26 +36,38 @@ internal static class Responses
     public static Api.DeleteRangeResponse Delete(Api.ResponseHeader header, OperationOutcome outcome) =>
         new() { Header = header, Deleted = outcome.Count, PrevKvs = { outcome.Items.Select(KeyValue) } };
 
+    /// <summary>As in etcd, the header of each operation has only the revision, which is the previous one until the
+    /// first change. The header of a nested transaction is empty.</summary>
     public static Api.TxnResponse Txn(Api.ResponseHeader header, Transaction transaction, TransactionOutcome outcome)
     {
-        // As in etcd, the responses inside have a header with only the revision.
-        var inner = new Api.ResponseHeader { Revision = header.Revision };
-        var operations = outcome.Succeeded ? transaction.Then : transaction.Else;
-        return new Api.TxnResponse
-        {
-            Header = header,
-            Succeeded = outcome.Succeeded,
-            Responses = { operations.Zip(outcome.Outcomes, (operation, its) => Operation(inner, operation, its)) },
-        };
-    }
+        var (inner, changed) = (new Api.ResponseHeader { Revision = header.Revision }, false);
+        return Nested(header, transaction, outcome);
 
-    private static Api.ResponseOp Operation(
-        Api.ResponseHeader header, TransactionOperation operation, OperationOutcome outcome) => operation switch
+        Api.TxnResponse Nested(Api.ResponseHeader own, Transaction asked, TransactionOutcome done) => new()
         {
-            TransactionOperation.Put => new() { ResponsePut = Put(header, outcome) },
-            TransactionOperation.Delete => new() { ResponseDeleteRange = Delete(header, outcome) },
-            TransactionOperation.Nested nested =>
-                new() { ResponseTxn = Txn(header, nested.Transaction, outcome.Transaction!) },
-            _ => new() { ResponseRange = Range(header, outcome) },
+            Header = own,
+            Succeeded = done.Succeeded,
+            Responses = { (done.Succeeded ? asked.Then : asked.Else).Zip(done.Outcomes, Operation) },
         };
+
+        Api.ResponseOp Operation(TransactionOperation operation, OperationOutcome its)
+        {
+            if (!changed && (operation is TransactionOperation.Put
+                || (operation is TransactionOperation.Delete && its.Count > 0)))
+            {
+                // The responses so far share this header.
+                inner.Revision--;
+                (inner, changed) = (new Api.ResponseHeader { Revision = header.Revision }, true);
+            }
+
+            return operation switch
+            {
+                TransactionOperation.Put => new() { ResponsePut = Put(inner, its) },
+                TransactionOperation.Delete => new() { ResponseDeleteRange = Delete(inner, its) },
+                TransactionOperation.Nested nested =>
+                    new() { ResponseTxn = Nested(new(), nested.Transaction, its.Transaction!) },
+                _ => new() { ResponseRange = Range(inner, its) },
+            };
+        }
+    }
 }

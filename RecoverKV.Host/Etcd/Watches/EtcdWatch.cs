@@ -12,6 +12,7 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
 {
     // The changes of a revision that has not arrived completely.
     private readonly List<WatchChange> _partial = [];
+    private readonly bool _withoutPuts = request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Noput);
 
     /// <summary>Its id in the stream.</summary>
     public long Id { get; } = id;
@@ -37,8 +38,7 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
         _partial.Clear();
         (NativeId, IsRunning) = (nativeId, false);
         return new WatchRequest(
-            nativeId, range, Complete + 1, Request.PrevKv,
-            Request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Noput),
+            nativeId, range, Complete + 1, Request.PrevKv, _withoutPuts && !Request.PrevKv,
             Request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Nodelete));
     }
 
@@ -53,9 +53,20 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
         Complete = Math.Max(Complete, answer.Revision);
         _partial.AddRange(answer.Changes);
         var count = _partial.FindLastIndex(change => change.Item.ModRevision <= Complete) + 1;
-        Api.Event[] events = [.. _partial.Take(count).Select(Responses.Event)];
+        var wanted = _partial.Take(count).Where(change => !_withoutPuts || change.Item.Version == 0);
+        Api.Event[] events = [.. wanted.Select(WithPreviousRevision).Select(Responses.Event)];
         _partial.RemoveRange(0, count);
-        IsIdle &= count == 0;
+        IsIdle &= events.Length == 0;
         return events;
     }
+
+    // Nested transactions can put a key and then delete it. etcd reports the version before that put with both events,
+    // so the native watch includes puts even if the client has filtered them out.
+    private WatchChange WithPreviousRevision(WatchChange change) =>
+        change.Previous is { } put && put.ModRevision == change.Item.ModRevision
+            ? change with { Previous = FirstChange(put).Previous }
+            : change;
+
+    private WatchChange FirstChange(KeyValue put) =>
+        _partial.First(change => change.Item.ModRevision == put.ModRevision && change.Item.Key == put.Key);
 }

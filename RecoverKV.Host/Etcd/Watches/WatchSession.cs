@@ -190,7 +190,9 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         _byNativeId.Remove(watch.NativeId);
         _interrupted.Remove(watch);
         _connection!.Send(new CancelWatch(watch.NativeId));
-        return SendAsync(new() { WatchId = watch.Id, Canceled = true, CompactRevision = compactRevision });
+        // As in etcd, a watch that has lost events to a compaction is not told a revision that it has not reached.
+        var header = backend.Header(compactRevision > 0 ? 0 : _revision);
+        return send(new() { Header = header, WatchId = watch.Id, Canceled = true, CompactRevision = compactRevision });
     }
 
     private void RequestProgress()
