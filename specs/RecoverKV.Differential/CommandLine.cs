@@ -25,6 +25,12 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         DefaultValueFactory = _ => 1,
     };
 
+    private readonly Option<Target> _target = new("--target")
+    {
+        Description = "What is compared with etcd: the state machine, or a node's etcd port through gRPC or JSON.",
+        DefaultValueFactory = _ => Target.State,
+    };
+
     private readonly Option<string?> _results = new("--results")
     {
         Description = "The page whose section gets the results.",
@@ -32,9 +38,9 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     public async Task<int> RunAsync(string[] arguments)
     {
-        var root = new RootCommand("Makes random requests to RecoverKV's state machine and to etcd, and compares.")
+        var root = new RootCommand("Makes random requests to RecoverKV and to etcd, and compares.")
         {
-            _operations, _seed, _results,
+            _operations, _seed, _target, _results,
         };
         root.SetAction(CompareAsync);
         var parsed = root.Parse(arguments);
@@ -64,20 +70,21 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private async Task<int> CompareAsync(ParseResult options, CancellationToken cancellation)
     {
-        var (requests, seed, page) =
-            (options.GetValue(_operations), options.GetValue(_seed), options.GetValue(_results));
+        var (requests, seed) = (options.GetValue(_operations), options.GetValue(_seed));
+        var (target, page) = (options.GetValue(_target), options.GetValue(_results));
         if (EtcdProcess.Missing() is { } missing) return Refuse(missing);
-        if (page is not null) ResultsPage.Check(page, Report.Section);
+        if (page is not null) ResultsPage.Check(page, Report.Section(target));
         var (tally, time) = (new Tally(), Stopwatch.StartNew());
-        var difference = await CompareAsync(seed, requests, tally, cancellation);
+        var difference = await CompareAsync(target, seed, requests, tally, cancellation);
         output.WriteLine(difference ?? $"RecoverKV answers as etcd does: {Report.Rate(tally, time.Elapsed)}");
         if (page is not null)
-            ResultsPage.Write(page, Report.Section, Report.Page(seed, requests, difference, tally, time.Elapsed));
+            ResultsPage.Write(
+                page, Report.Section(target), Report.Page(target, seed, requests, difference, tally, time.Elapsed));
         return difference is null ? 0 : 1;
     }
 
     private static async Task<string?> CompareAsync(
-        ulong seed, int requests, Tally tally, CancellationToken cancellation)
+        Target target, ulong seed, int requests, Tally tally, CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var threads = new ParallelOptions
@@ -91,7 +98,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             await Parallel.ForAsync(0, (requests + RequestsOfRun - 1) / RequestsOfRun, threads, async (run, stopped) =>
             {
                 var length = Math.Min(RequestsOfRun, requests - run * RequestsOfRun);
-                if (await RunAsync(seed + (ulong)run, length, tally, stopped) is not { } found) return;
+                if (await RunAsync(target, seed + (ulong)run, length, tally, stopped) is not { } found) return;
                 difference ??= found;
                 await stop.CancelAsync();
             });
@@ -105,13 +112,15 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     }
 
     private static async Task<string?> RunAsync(
-        ulong seed, int requests, Tally tally, CancellationToken cancellation)
+        Target target, ulong seed, int requests, Tally tally, CancellationToken cancellation)
     {
-        await using var etcd = await EtcdStore.StartAsync();
-        await using var state = new StateStore(seed, tally);
-        var run = new DifferentialRun(etcd, state, seed, tally);
+        var (atPort, grpc) = (target != Target.State, target == Target.Grpc);
+        await using var etcd = new EtcdStore(await EtcdProcess.StartAsync(), grpc);
+        await using IStore ours =
+            atPort ? new EtcdStore(await NodeProcess.StartAsync(), grpc) : new StateStore(seed, tally);
+        var run = new DifferentialRun(etcd, ours, seed, tally, atPort);
         return await run.RunAsync(requests, cancellation) is { } difference
-            ? $"{difference}\nagain: {Report.Command} --seed {seed} --operations {run.Asked}"
+            ? $"{difference}\nagain: {Report.Command(target)} --seed {seed} --operations {run.Asked}"
             : null;
     }
 }

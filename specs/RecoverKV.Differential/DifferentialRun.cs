@@ -9,7 +9,8 @@ namespace RecoverKV.Differential;
 /// <param name="other">Shall mean the same.</param>
 /// <param name="seed">Draws the requests.</param>
 /// <param name="tally">Counts them.</param>
-internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tally tally)
+/// <param name="atPort">Whether both serve etcd's API. Then more is asked, and whole responses must be equal.</param>
+internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tally tally, bool atPort = false)
 {
     /// <summary>What the tally calls them all.</summary>
     public const string AllRequests = "requests";
@@ -18,7 +19,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
     private const int Remembered = 10;
 
     private readonly Prng _random = new(seed);
-    private readonly Requests _requests = new(new Prng(seed).Fork());
+    private readonly Requests _requests = new(new Prng(seed).Fork(), atPort);
     private readonly Queue<string> _before = new();
     private readonly List<Watch> _watches = [];
 
@@ -72,8 +73,12 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
             throw new DifferenceException($"{Words.Of(request)}\n  etcd:      {Words.Of(expected)}\n  RecoverKV: {e}");
         }
 
-        if (!KnownDifferences.AreSame(request, expected, answer))
-            throw Difference(Words.Of(request), Words.Of(expected), Words.Of(answer));
+        if (!KnownDifferences.IsOtherOfTwoMistakes(request, expected, answer))
+        {
+            Expect(Words.Of(request), Words.Of(expected), Words.Of(answer));
+            if (atPort) Expect(Words.Of(request), KnownDifferences.WithNewStatus(expected.Wire!), answer.Wire);
+        }
+
         if (expected.Refusal is { } refusal) tally.Add($"refused: {refusal}");
         _requests.Learn(request, expected);
         Remember($"{Words.Of(request)}\n    {Words.Of(expected)}");
@@ -120,8 +125,10 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
 
     private async Task CompareAsync(Watch watch, long revision)
     {
-        var (expected, told) = KnownDifferences.Rest(
-            await watch.Etcd.TakeAsync(revision), await watch.Other.TakeAsync(revision), watch.Compacted);
+        var (expected, told) = (await watch.Etcd.TakeAsync(revision), await watch.Other.TakeAsync(revision));
+        told = KnownDifferences.WithoutLostDeletions(told, expected, watch.Request, watch.Compacted);
+        (expected, told) = KnownDifferences.WithoutOtherPrevious(expected, told, watch.Compacted, atPort);
+        if (atPort) Expect(Words.Of(watch.Request), expected.Wire, told.Wire);
         tally.Add("watch events", expected.Changes.Count);
         if (Words.Of(expected) == Words.Of(told)) return;
         var same = expected.Changes.Zip(told.Changes, (a, b) => Words.Of(a) == Words.Of(b)).TakeWhile(s => s).Count();
@@ -135,7 +142,12 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
         if (_before.Count > Remembered) _before.Dequeue();
     }
 
-    private static DifferenceException Difference(string asked, string expected, string found) =>
+    private static void Expect(string asked, string? expected, string? found)
+    {
+        if (expected != found) throw Difference(asked, expected, found);
+    }
+
+    private static DifferenceException Difference(string asked, string? expected, string? found) =>
         new($"{asked}\n  etcd:      {expected}\n  RecoverKV: {found}");
 
     private static string KindOf(Request request) => request switch

@@ -24,7 +24,9 @@ internal interface IEvents : IAsyncDisposable
 /// <param name="Changes">In their order.</param>
 /// <param name="Compacted">It has ended, as history begins with this revision; 0: it goes on.</param>
 /// <param name="Refusal">There is no watch, and why.</param>
-internal sealed record Told(IReadOnlyList<WatchChange> Changes, long Compacted = 0, Refusal? Refusal = null);
+/// <param name="Wire">With etcd's API, the whole responses that created and canceled the watch.</param>
+internal sealed record Told(
+    IReadOnlyList<WatchChange> Changes, long Compacted = 0, Refusal? Refusal = null, string? Wire = null);
 
 /// <summary>Something that is asked of both stores. The set is closed.</summary>
 internal abstract record Request
@@ -51,8 +53,10 @@ internal abstract record Request
 /// <param name="Revision">The store's, afterwards; 0 with a refusal.</param>
 /// <param name="Outcome">What an operation did, or read.</param>
 /// <param name="Leases">The leases that were asked for.</param>
+/// <param name="Wire">With etcd's API, the whole response or error.</param>
 internal sealed record Answer(
-    Refusal? Refusal, long Revision = 0, OperationOutcome? Outcome = null, IReadOnlyList<LeaseState>? Leases = null);
+    Refusal? Refusal, long Revision = 0, OperationOutcome? Outcome = null, IReadOnlyList<LeaseState>? Leases = null,
+    string? Wire = null);
 
 /// <summary>Why something is not done.</summary>
 internal enum Refusal

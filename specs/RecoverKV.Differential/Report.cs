@@ -7,21 +7,23 @@ namespace RecoverKV.Differential;
 /// <summary>Formats the result of a comparison for the console and for the results page.</summary>
 internal static class Report
 {
-    public const string Section = "comparison with etcd";
+    public static string Section(Target target) => $"comparison with etcd{Through(target)}";
 
-    public const string Command = "dotnet run --project specs/RecoverKV.Differential -c Release --";
+    public static string Command(Target target) =>
+        $"dotnet run --project specs/RecoverKV.Differential -c Release -- --target {$"{target}".ToLowerInvariant()}";
 
     public static string Rate(Tally tally, TimeSpan elapsed) => string.Create(CultureInfo.InvariantCulture,
         $"{tally[DifferentialRun.AllRequests]:N0} requests in {elapsed.TotalMinutes:N1} minutes");
 
-    public static string Page(ulong seed, int operations, string? difference, Tally tally, TimeSpan elapsed)
+    public static string Page(
+        Target target, ulong seed, int operations, string? difference, Tally tally, TimeSpan elapsed)
     {
         var page = new StringBuilder(string.Create(CultureInfo.InvariantCulture,
             $"""
-            ## Differential test against etcd
+            ## Differential test against etcd{Through(target)}
 
             ```sh
-            {Command} \
+            {Command(target)} \
               --operations {operations} --seed {seed} --results {ResultsPage.Location}
             ```
 
@@ -38,4 +40,11 @@ internal static class Report
         page.Append(ResultsPage.Folded("Counts", "| Item | Count |\n|---|---|\n" + string.Concat(counts)));
         return difference is null ? page.ToString() : $"{page}\n```\n{difference}\n```\n";
     }
+
+    private static string Through(Target target) => target switch
+    {
+        Target.Grpc => " through gRPC",
+        Target.Json => " through JSON",
+        _ => "",
+    };
 }

@@ -7,7 +7,10 @@ namespace RecoverKV.Differential;
 
 /// <summary>Draws requests: of few keys, values, leases and revisions, so that everything meets; a few of them are
 /// bad.</summary>
-internal sealed class Requests(Prng random)
+/// <param name="random">Draws them.</param>
+/// <param name="atPort">Adds what etcd's API takes and the native one refuses: ranges that end before they start, and
+/// negative numbers.</param>
+internal sealed class Requests(Prng random, bool atPort)
 {
     private const double Bad = 0.01;
 
@@ -49,7 +52,7 @@ internal sealed class Requests(Prng random)
     {
         < 250 => new Request.Operate(Put(AnyKey())),
         < 340 => new Request.Operate(new TransactionOperation.Delete(Range(), random.Chance(0.5))),
-        < 600 => new Request.Operate(new TransactionOperation.Read(Query())),
+        < 600 => new Request.Operate(new TransactionOperation.Read(WithNegative(Query()))),
         < 920 => new Request.Operate(new TransactionOperation.Nested(Transaction(2))),
         < 955 => new Request.Order(new GrantLease(Lease(), random.Chance(0.1)
             ? 9_000_000_001_000
@@ -63,6 +66,7 @@ internal sealed class Requests(Prng random)
     public WatchRequest Watch(long id)
     {
         var (range, from) = (Range(), random.Chance(0.5) ? 0 : AnyRevision());
+        if (atPort && random.Chance(0.3)) from = Math.Max(0, Compacted - random.Below(2));
         var (withoutPuts, withoutDeletes) = (random.Chance(0.2), random.Chance(0.2));
         return new WatchRequest(
             id, KeyWithin(range).Length == 0 ? KeyRange.All : range, from, random.Chance(0.5), withoutPuts,
@@ -78,6 +82,8 @@ internal sealed class Requests(Prng random)
     private KeyRange Range()
     {
         Key one = AnyKey(), other = AnyKey();
+        if (atPort && other.Length > 0 && other < one && random.Chance(0.1))
+            return KeyRange.OfBounds(one.Bytes, other.Bytes);
         return random.Below(10) switch
         {
             < 5 => KeyRange.Only(one),
@@ -116,17 +122,37 @@ internal sealed class Requests(Prng random)
         MaxCreateRevision = Bound(),
     };
 
+    private RangeQuery WithNegative(RangeQuery query) => !atPort ? query : random.Below(100) switch
+    {
+        0 => query with { Limit = -2 },
+        1 => query with { Revision = -1 },
+        2 => query with { MinModRevision = -1 },
+        3 => query with { MaxModRevision = -1 },
+        4 => query with { MinCreateRevision = -1 },
+        5 => query with { MaxCreateRevision = -1 },
+        _ => query,
+    };
+
     private long Bound() => random.Chance(0.1) ? Seen() : 0;
 
     private long Seen() => random.Pick([.. _seen]) + random.Below(2);
 
     private Transaction Transaction(int depth)
     {
+        if (atPort && random.Chance(Bad)) return PutAndDelete(AnyKey());
         // Most of them change no key twice.
         var keys = new Queue<Key>(random.Sample(Keys, Keys.Length));
         return new Transaction(
             [.. Enumerable.Range(0, random.Below(4)).Select(_ => Condition())], Operations(keys, depth),
             Operations(keys, depth));
+    }
+
+    // The one way to change a key twice in a revision.
+    private Transaction PutAndDelete(Key key)
+    {
+        static TransactionOperation Alone(TransactionOperation operation) =>
+            new TransactionOperation.Nested(new Transaction([], [operation], []));
+        return new Transaction([], [Alone(Put(key)), Alone(new TransactionOperation.Delete(KeyRange.Only(key)))], []);
     }
 
     private TransactionOperation[] Operations(Queue<Key> keys, int depth)

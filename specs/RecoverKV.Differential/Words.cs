@@ -51,14 +51,14 @@ internal static class Words
     };
 
     private static string Of(RangeQuery m) =>
-        $"read {Of(m.Range)}{If(m.Revision > 0, $" at {m.Revision}")}{If(m.Limit > 0, $", limit {m.Limit}")}"
+        $"read {Of(m.Range)}{If(m.Revision != 0, $" at {m.Revision}")}{If(m.Limit != 0, $", limit {m.Limit}")}"
         + $"{If(m.SortBy != SortTarget.Key, $", by {m.SortBy}")}{If(m.Descending, ", descending")}"
         + $"{If(m.KeysOnly, ", keys only")}{If(m.CountOnly, ", count only")}"
         + $"{Bounds("put last", m.MinModRevision, m.MaxModRevision)}"
         + $"{Bounds("created", m.MinCreateRevision, m.MaxCreateRevision)}";
 
     private static string Bounds(string what, long low, long high) =>
-        If(low > 0 || high > 0, $", {what} in {If(low > 0, $"{low}")}..{If(high > 0, $"{high}")}");
+        If(low != 0 || high != 0, $", {what} in {If(low != 0, $"{low}")}..{If(high != 0, $"{high}")}");
 
     private static string Of(Condition m) =>
         $"{m.Target} of {Of(m.Range)} {m.Comparison} "

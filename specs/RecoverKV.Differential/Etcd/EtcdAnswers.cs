@@ -49,12 +49,16 @@ internal static class EtcdAnswers
     /// <summary>Why a request is refused.</summary>
     public static Refusal RefusalOf(string text) => Refusals.TryGetValue(text, out var refusal)
         ? refusal
-        : throw new InvalidDataException($"etcd says \"{text}\", which means nothing here");
+        : throw new InvalidDataException($"the server says \"{text}\", which means nothing here");
 
     /// <summary>A change, as a watch tells of it.</summary>
-    public static WatchChange Change(JsonElement body) => new(
-        KeyValue(body.GetProperty("kv")),
-        body.TryGetProperty("prev_kv", out var before) ? KeyValue(before) : null);
+    public static WatchChange Change(JsonElement body)
+    {
+        var item = KeyValue(body.GetProperty("kv"));
+        if ((body.TryGetProperty("type", out var type) && type.ValueEquals("DELETE")) != (item.Version == 0))
+            throw new DifferenceException($"the type of an event does not fit its version: {body}");
+        return new(item, body.TryGetProperty("prev_kv", out var before) ? KeyValue(before) : null);
+    }
 
     /// <summary>A number; 0 if it is not there.</summary>
     public static long Number(JsonElement body, string name) => body.TryGetProperty(name, out var number)

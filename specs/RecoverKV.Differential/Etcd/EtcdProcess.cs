@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 
 namespace RecoverKV.Differential.Etcd;
 
 /// <summary>An etcd of its own for one run: one node with an empty data folder, in memory where the system has a file
 /// system there. It listens on Unix sockets in that folder: no port can be taken, and nobody else finds it.</summary>
-internal sealed class EtcdProcess : IDisposable
+internal sealed class EtcdProcess : IEtcdServer
 {
     /// <summary>The most conditions, or operations, of a transaction: few, so that some have too many.</summary>
     public const int TransactionLimit = 8;
@@ -45,8 +47,7 @@ internal sealed class EtcdProcess : IDisposable
         _process = Process.Start(start)!;
     }
 
-    /// <summary>The socket where it answers.</summary>
-    public string Socket => Path.Combine(_folder, ClientSocket);
+    public EndPoint Address => new UnixDomainSocketEndPoint(Path.Combine(_folder, ClientSocket));
 
     /// <summary>Why this machine has none to compare with, and what to do; null if it has.</summary>
     public static string? Missing()

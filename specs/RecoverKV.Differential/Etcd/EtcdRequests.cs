@@ -32,6 +32,8 @@ internal static class EtcdRequests
     public static JsonObject Of(WatchRequest watch)
     {
         var body = Of(watch.Range);
+        // In a watch, the empty key stands for the lowest one.
+        if (watch.Range.From.IsEmpty) body.Remove("key");
         body["start_revision"] = watch.From;
         body["prev_kv"] = watch.Previous;
         var filters = new JsonArray();
@@ -78,8 +80,10 @@ internal static class EtcdRequests
             SortTarget.ModRevision => "MOD",
             _ => "VALUE",
         };
-        // Without an order keys come in theirs, too, on another way.
-        body["sort_order"] = query.Descending ? "DESCEND" : query.SortBy == SortTarget.Key ? "NONE" : "ASCEND";
+        // Unrelated options choose between spellings that mean the same. See KnownDifferences about the limit.
+        var omitsOrder = query.Revision % 2 == 0 && (query.SortBy == SortTarget.Key || query.Limit <= 0);
+        body["sort_order"] = query.Descending ? "DESCEND" : omitsOrder ? "NONE" : "ASCEND";
+        body["serializable"] = query.Limit % 2 == 1;
         body["keys_only"] = query.KeysOnly;
         body["count_only"] = query.CountOnly;
         body["min_mod_revision"] = query.MinModRevision;

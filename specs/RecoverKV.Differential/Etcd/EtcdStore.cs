@@ -1,35 +1,49 @@
-using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Differential.Etcd;
 
-/// <summary>An etcd, asked by its JSON gateway.</summary>
+/// <summary>A server of etcd's API, which it owns, called through gRPC or through the JSON gateway.</summary>
 internal sealed class EtcdStore : IStore
 {
-    private readonly EtcdProcess? _process;
-    private readonly HttpClient _http;
+    private readonly IEtcdServer _server;
+    private readonly IEtcdTransport _transport;
 
-    private EtcdStore(EtcdProcess process)
+    public EtcdStore(IEtcdServer server, bool grpc = false)
     {
-        _process = process;
-        _http = new HttpClient(new SocketsHttpHandler { ConnectCallback = ConnectAsync, UseProxy = false })
+        _server = server;
+        var connections = new SocketsHttpHandler { ConnectCallback = ConnectAsync, UseProxy = false };
+        _transport = grpc ? new GrpcTransport(connections) : new JsonTransport(connections);
+    }
+
+    public async Task<Answer> DoAsync(Request request)
+    {
+        var (path, body) = EtcdRequests.Of(request);
+        var response = await _transport.CallAsync(path, body);
+        return EtcdAnswers.Of(request, JsonSerializer.SerializeToElement(response)) with
         {
-            BaseAddress = new Uri("http://etcd/v3/"),
+            Wire = WireText.Of(response),
         };
     }
 
-    private EtcdStore(Uri server) =>
-        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(server, "/v3/") };
+    public async Task<IEvents> WatchAsync(WatchRequest request) =>
+        await EtcdEvents.BeginAsync(_transport, EtcdRequests.Of(request));
+
+    public ValueTask DisposeAsync()
+    {
+        _transport.Dispose();
+        _server.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext _, CancellationToken cancellation)
     {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        var socket = new Socket(_server.Address.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(_process!.Socket), cancellation);
+            if (socket.AddressFamily != AddressFamily.Unix) socket.NoDelay = true;
+            await socket.ConnectAsync(_server.Address, cancellation);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch
@@ -37,37 +51,5 @@ internal sealed class EtcdStore : IStore
             socket.Dispose();
             throw;
         }
-    }
-
-    /// <summary>Any running server of etcd's API.</summary>
-    public static EtcdStore At(Uri server) => new(server);
-
-    /// <summary>Starts an empty one.</summary>
-    public static async Task<EtcdStore> StartAsync() => new(await EtcdProcess.StartAsync());
-
-    public async Task<Answer> DoAsync(Request request)
-    {
-        var (path, body) = EtcdRequests.Of(request);
-        using var response = await SendAsync(path, body, HttpCompletionOption.ResponseContentRead);
-        using var answer = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync());
-        return EtcdAnswers.Of(request, answer.RootElement);
-    }
-
-    public async Task<IEvents> WatchAsync(WatchRequest request) => await EtcdEvents.BeginAsync(
-        await SendAsync("watch", EtcdRequests.Of(request), HttpCompletionOption.ResponseHeadersRead));
-
-    private async Task<HttpResponseMessage> SendAsync(string path, JsonObject body, HttpCompletionOption until)
-    {
-        using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body));
-        content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = content };
-        return await _http.SendAsync(request, until);
-    }
-
-    public ValueTask DisposeAsync()
-    {
-        _http.Dispose();
-        _process?.Dispose();
-        return ValueTask.CompletedTask;
     }
 }

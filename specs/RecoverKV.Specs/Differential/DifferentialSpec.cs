@@ -9,18 +9,12 @@ namespace RecoverKV.Specs.Differential;
 /// wrong.</summary>
 public sealed class DifferentialSpec
 {
-    /// <summary>A fact that needs an etcd. Where there is none it is skipped, and says why.</summary>
-    private sealed class EtcdTheoryAttribute : TheoryAttribute
-    {
-        public EtcdTheoryAttribute() => Skip = EtcdProcess.Missing();
-    }
-
     [EtcdTheory]
     [InlineData(1)]
     [InlineData(2)]
     public async Task The_state_machine_answers_as_etcd_does(ulong seed)
     {
-        await using var etcd = await EtcdStore.StartAsync();
+        await using var etcd = new EtcdStore(await EtcdProcess.StartAsync());
         AssertEqual(await RunAsync(etcd, new StateStore(seed, new Tally()), seed));
     }
 
@@ -60,6 +54,7 @@ public sealed class DifferentialSpec
     [InlineData("--operations", "0")]
     [InlineData("--operations", "many")]
     [InlineData("--seed", "-1")]
+    [InlineData("--target", "other")]
     [InlineData("--results", "no/such/folder/page.md")]
     [InlineData("--no-such-option")]
     public async Task Bad_input_gets_one_line_and_exit_code_2(params string[] arguments)

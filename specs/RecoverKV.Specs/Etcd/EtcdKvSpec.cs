@@ -1,8 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Grpc.Core;
-using RecoverKV.Differential;
-using RecoverKV.Differential.Etcd;
 using RecoverKV.Host.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
@@ -12,11 +10,6 @@ namespace RecoverKV.Specs.Etcd;
 public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcdNode>
 {
     private readonly EtcdClient _etcd = shared.Node.Client;
-
-    private sealed class EtcdFactAttribute : FactAttribute
-    {
-        public EtcdFactAttribute() => Skip = EtcdProcess.Missing();
-    }
 
     [Fact]
     public async Task A_write_that_arrives_while_the_node_starts_waits_for_it()
@@ -29,16 +22,6 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
         });
 
         Assert.Equal(await put, (await node.Client.RangeAsync(new() { Key = B("early") })).Kvs[0].ModRevision);
-    }
-
-    [EtcdFact]
-    public async Task The_json_gateway_answers_random_requests_as_etcd_does()
-    {
-        await using var node = await EtcdNode.StartAsync($"limits.transaction = {EtcdProcess.TransactionLimit}");
-        await using var etcd = await EtcdStore.StartAsync();
-        await using var ours = EtcdStore.At(node.Client.Http.BaseAddress!);
-        var difference = await new DifferentialRun(etcd, ours, seed: 1, new Tally()).RunAsync(3000);
-        Assert.True(difference is null, difference);
     }
 
     [Fact]

@@ -1,0 +1,14 @@
+namespace RecoverKV.Differential;
+
+/// <summary>What is compared with etcd.</summary>
+internal enum Target
+{
+    /// <summary>The state machine, in this process.</summary>
+    State,
+
+    /// <summary>A node's etcd port, through gRPC.</summary>
+    Grpc,
+
+    /// <summary>A node's etcd port, through the JSON gateway.</summary>
+    Json,
+}
