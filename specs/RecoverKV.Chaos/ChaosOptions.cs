@@ -9,8 +9,11 @@ internal sealed record ChaosOptions
     /// <summary>How long faults are injected.</summary>
     public TimeSpan Time { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Client processes.</summary>
+    /// <summary>Client processes that use the client library.</summary>
     public int Clients { get; init; } = 4;
+
+    /// <summary>Client processes that use etcd's API. As many watchers use it too.</summary>
+    public int EtcdClients { get; init; }
 
     /// <summary>Logical clients of each.</summary>
     public int Workers { get; init; } = 4;

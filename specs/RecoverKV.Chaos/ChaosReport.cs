@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using RecoverKV.Chaos.Coordination;
+using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.Faults;
 using RecoverKV.Simulation;
 using RecoverKV.Simulation.Linearizability;
@@ -37,6 +38,8 @@ internal static class ChaosReport
         void Row(params string[] cells) => text.Append("| ").AppendJoin(" | ", cells).Append(" |\n");
         string Number(long n) => n.ToString("N0", CultureInfo.InvariantCulture);
         long Count(Outcome outcome) => result.History.Count(h => h.Outcome == outcome);
+        long Applied(bool writes) =>
+            result.History.Count(h => h.Outcome == Outcome.Applied && h.ToOperation().IsWrite == writes);
         Row("Item", "Result");
         text.Append("|---|---|\n");
         Row("Date", result.Began.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture));
@@ -46,13 +49,20 @@ internal static class ChaosReport
             CultureInfo.InvariantCulture, $"{result.Took.TotalMinutes:F1} minutes, including start-up and checks"));
         Row(
             "Operations",
-            $"{Number(result.History.Count)} by {options.Clients} × {options.Workers} client workers");
+            $"{Number(result.History.Count)} by {options.Clients + options.EtcdClients} × {options.Workers} "
+            + "client workers");
         Row(
             "Acknowledged writes, failed conditions, reads",
-            $"{Number(result.History.Count(h => h.Uid != 0 && h.Outcome == Outcome.Applied))}, "
-            + $"{Number(Count(Outcome.Refused))}, "
-            + $"{Number(result.History.Count(h => h.Uid == 0 && h.Outcome == Outcome.Applied))}");
+            $"{Number(Applied(writes: true))}, {Number(Count(Outcome.Refused))}, {Number(Applied(writes: false))}");
         Row("Writes with unknown outcome", Number(Count(Outcome.Unknown)));
+        if (options.EtcdClients > 0 && EtcdUse.Of(result.History) is var etcd)
+        {
+            Row(
+                "Of these through etcd's API: writes, failed conditions, reads, unknown",
+                $"{Number(etcd.Writes)}, {Number(etcd.Refused)}, {Number(etcd.Reads)}, {Number(etcd.Unknown)}");
+            Row("Watch events through etcd's API", Number(result.Coordination?.EtcdEvents ?? 0));
+        }
+
         Row(
             "Linearizability",
             result.Decided
@@ -98,9 +108,10 @@ internal static class ChaosReport
     private static void RowsOf(ChaosOptions options, CoordinationResult result, Action<string[]> row)
     {
         string Seconds(long nanoseconds) => string.Create(CultureInfo.InvariantCulture, $"{nanoseconds / 1e9:F1} s");
+        var watchers = Companions.Watchers + options.EtcdClients;
         row(
         [
-            $"Events delivered to {Companions.Watchers} watchers, watches overtaken by compaction",
+            $"Events delivered to {watchers} watchers, watches overtaken by compaction",
             string.Create(CultureInfo.InvariantCulture, $"{result.Events:N0}, {result.Compacted}"),
         ]);
         row(

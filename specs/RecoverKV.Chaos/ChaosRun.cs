@@ -1,5 +1,6 @@
 using RecoverKV.Chaos.Cluster;
 using RecoverKV.Chaos.Coordination;
+using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
@@ -44,15 +45,16 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Wanted(FaultKind.ClockJump) ? FakeTime.Library : null,
             Wanted(FaultKind.SlowDisk) ? await SlowDisk.CompileAsync(_folder) : null);
         await using var cluster = await ChaosCluster.StartAsync(
-            options.Nodes, _folder, network, preloads, options.Tls, ForgetsSoon);
+            options.Nodes, _folder, network, preloads, options.Tls, ForgetsSoon, etcd: options.EtcdClients > 0);
         var kinds = Injector.Possible(cluster).Where(Wanted).ToList();
         if (kinds.Count == 0) throw new ChaosException("this machine can do none of these faults");
         await output.WriteLineAsync(
-            $"{options.Nodes} nodes, {options.Clients} client processes, {kinds.Count} kinds of faults; "
-            + $"{network.Description}");
+            $"{options.Nodes} nodes, {options.Clients + options.EtcdClients} client processes, "
+            + $"{kinds.Count} kinds of faults; {network.Description}");
         if (await cluster.WaitAsync(cluster.IsWell, Nemesis.Timeout, cancellation) is null)
             throw new ChaosException($"the cluster did not start; see the logs in {_folder}");
-        await using var companions = new Companions(cluster, options.Contenders, new Random(options.Seed));
+        await using var companions =
+            new Companions(cluster, options.Contenders, new Random(options.Seed), options.EtcdClients);
         companions.Start();
         var clients = await LoadClients.StartAsync(cluster, options, _folder, output);
         var nemesis = new Nemesis(cluster, new Random(options.Seed), kinds, output);
@@ -63,6 +65,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         // The load goes on: while its writes are acknowledged, leases must end in time.
         if (nemesis.Violation is null) await companions.EndHoldersAsync();
         var history = await clients.EndAsync(violations);
+        if (options.EtcdClients > 0) violations.AddRange(EtcdUse.Of(history).Lacks);
         var whole = history;
         CoordinationResult? coordination = null;
         if (nemesis.Violation is null)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using RecoverKV.Chaos.Coordination;
+using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.Figures;
 using RecoverKV.Chaos.History;
@@ -18,7 +19,7 @@ internal static partial class Program
     private static async Task<int> Main(string[] arguments)
     {
         Network.AcceptOnlyFromAmong("auto", "namespaces", "loopback");
-        foreach (var option in new[] { Clients, Workers, Think, Keys, Count, Runs, Contenders, Stop })
+        foreach (var option in new[] { Clients, EtcdClients, Workers, Think, Keys, Count, Runs, Contenders, Stop })
             Check(
                 option,
                 text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n > 0,
@@ -32,24 +33,25 @@ internal static partial class Program
 
         var root = new RootCommand("Breaks a cluster of real processes in every way, and checks what its clients saw.")
         {
-            Nodes, Minutes, Clients, Workers, Think, Seed, Network, Tls, Kinds, Folder, Results,
+            Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Kinds, Folder, Results,
         };
         root.SetAction(RunAsync);
         var check = new Command("check", "Checks the history of an earlier run again.") { File };
         check.SetAction(Check);
         var client = new Command("client")
         {
-            Contact, HistoryPath, FirstWorker, Workers, Think, ValueBytes, Seed,
+            Contact, UsesEtcd, HistoryPath, FirstWorker, Workers, Think, ValueBytes, Seed,
         };
         client.Hidden = true;
         client.SetAction((o, _) => LoadProcess.RunAsync(
-            o.GetRequiredValue(Contact).Split(','), o.GetRequiredValue(HistoryPath), o.GetValue(FirstWorker),
-            o.GetValue(Workers), TimeSpan.FromMilliseconds(o.GetValue(Think)), o.GetValue(ValueBytes),
-            o.GetValue(Seed)));
+            o.GetRequiredValue(Contact).Split(','), o.GetValue(UsesEtcd), o.GetRequiredValue(HistoryPath),
+            o.GetValue(FirstWorker), o.GetValue(Workers), TimeSpan.FromMilliseconds(o.GetValue(Think)),
+            o.GetValue(ValueBytes), o.GetValue(Seed)));
         foreach (var (name, act) in new (string, Func<string[], Task<int>>)[]
         {
             ("watch", WatchProcess.RunAsync), ("watch-keys", WatcherProcess.RunAsync),
             ("hold-leases", LeaseProcess.RunAsync), ("hold-lock", LockProcess.RunAsync),
+            ("watch-etcd", EtcdWatcherProcess.RunAsync),
         })
         {
             var companion = new Command(name) { Contact };
@@ -120,6 +122,7 @@ internal static partial class Program
         {
             Nodes = parsed.GetValue(Nodes),
             Clients = parsed.GetValue(Clients),
+            EtcdClients = parsed.GetValue(EtcdClients),
             Workers = parsed.GetValue(Workers),
             Think = TimeSpan.FromMilliseconds(parsed.GetValue(Think)),
             Tls = parsed.GetValue(Tls),

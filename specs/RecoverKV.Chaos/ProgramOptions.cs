@@ -21,8 +21,14 @@ internal static partial class Program
 
     private static readonly Option<int> Clients = new("--clients")
     {
-        Description = "Client processes.",
+        Description = "Client processes that use the client library.",
         DefaultValueFactory = _ => 4
+    };
+
+    private static readonly Option<int> EtcdClients = new("--etcd-clients")
+    {
+        Description = "Client processes that use etcd's API through gRPC, and watchers that do.",
+        DefaultValueFactory = _ => 2
     };
 
     private static readonly Option<int> Workers = new("--workers")
@@ -139,6 +145,8 @@ internal static partial class Program
     };
 
     private static readonly Option<string> Contact = new("--contact") { Required = true };
+
+    private static readonly Option<bool> UsesEtcd = new("--etcd");
 
     private static readonly Option<string> HistoryPath = new("--history") { Required = true };
 

@@ -4,15 +4,15 @@ using RecoverKV.Simulation.Linearizability;
 
 namespace RecoverKV.Chaos;
 
-/// <summary>How long each fault stopped service: the longest time without a success of any client, from the last one
-/// before the fault to when all was well.</summary>
+/// <summary>How long each fault stopped service: the longest time without a success of any native client, from the last
+/// one before the fault to when all was well.</summary>
 internal static class ServiceStops
 {
     /// <summary>Seconds for each fault, in the same order.</summary>
     public static IEnumerable<(FaultRecord Fault, double Writes, double Reads)> Of(
         IReadOnlyList<FaultRecord> faults, IReadOnlyCollection<HistoryEntry> history)
     {
-        var done = history.Where(h => h.Outcome != Outcome.Unknown).ToList();
+        var done = history.Where(h => h.Outcome != Outcome.Unknown && !h.IsEtcd).ToList();
         var writes = done.Where(h => h.Uid != 0).Select(h => h.Return).Order().ToArray();
         var reads = done.Where(h => h.Uid == 0).Select(h => h.Return).Order().ToArray();
         return faults.Select(f => (f, Longest(writes, f), Longest(reads, f)));

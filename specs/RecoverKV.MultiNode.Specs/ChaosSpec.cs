@@ -12,16 +12,17 @@ public sealed class ChaosSpec(ITestOutputHelper output)
     public async Task What_clients_see_through_all_kinds_of_faults_is_linearizable_and_nothing_is_lost()
     {
         using var log = new StringWriter();
-        var result = await new ChaosRun(
-            new ChaosOptions { Nodes = 3, Time = TimeSpan.FromSeconds(45), Clients = 2 }, TextWriter.Synchronized(log))
-            .RunAsync(CancellationToken.None);
+        var options = new ChaosOptions { Nodes = 3, Time = TimeSpan.FromSeconds(45), Clients = 2, EtcdClients = 1 };
+        var result = await new ChaosRun(options, TextWriter.Synchronized(log)).RunAsync(CancellationToken.None);
         output.WriteLine(log.ToString());
         Assert.Empty(result.Violations);
         Assert.NotEmpty(result.Faults);
         Assert.Contains(result.History, h => h.Uid != 0);
-        Assert.Contains(result.History, h => h.Uid == 0);
+        Assert.Contains(result.History, h => h.Uid == 0 && !h.IsEtcd);
+        Assert.Contains(result.History, h => h.IsEtcd);
         Assert.NotEqual(0, result.Compared);
         Assert.NotEqual(0, result.Coordination!.Events);
+        Assert.NotEqual(0, result.Coordination.EtcdEvents);
         Assert.NotEqual(0, result.Coordination.Leases);
         Assert.NotEqual(0, result.Coordination.Locks);
     }

@@ -56,6 +56,11 @@ internal sealed class ChaosCluster : IAsyncDisposable
         [.. Nodes.Select(n => string.Create(
             CultureInfo.InvariantCulture, $"{Network.Host(n.Number)}:{Network.Port(n.Number)}"))];
 
+    /// <summary>Where the nodes serve etcd's API, if they were started with it.</summary>
+    public string[] EtcdEndpoints =>
+        [.. Nodes.Select(n => string.Create(
+            CultureInfo.InvariantCulture, $"{Network.Host(n.Number)}:{Network.EtcdPort(n.Number)}"))];
+
     /// <summary>Starts the nodes.</summary>
     /// <param name="count">How many.</param>
     /// <param name="folder">Gets a folder for each.</param>
@@ -63,8 +68,10 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <param name="preloads">What their processes are started with.</param>
     /// <param name="tls">Whether connections are encrypted.</param>
     /// <param name="settings">Further lines of each one's configuration.</param>
+    /// <param name="etcd">Whether they serve etcd's API.</param>
     public static async Task<ChaosCluster> StartAsync(
-        int count, string folder, IChaosNetwork network, Preloads preloads, bool tls, string settings = "")
+        int count, string folder, IChaosNetwork network, Preloads preloads, bool tls, string settings = "",
+        bool etcd = false)
     {
         var folders = Enumerable.Range(1, count).Select(n => Path.Combine(folder, $"node{n}")).ToList();
         var disks = await Disks.CreateAsync(folders);
@@ -74,7 +81,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             [.. folders.Select((f, i) => new ChaosNode(i + 1, f, network, preloads))], settings);
         foreach (var node in cluster.Nodes)
         {
-            File.WriteAllText(node.ConfigFile, cluster.ConfigOf(node));
+            File.WriteAllText(node.ConfigFile, cluster.ConfigOf(node) + (etcd ? cluster.EtcdConfigOf(node) : ""));
             node.Start();
         }
 
@@ -142,6 +149,16 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
             """;
     }
+
+    private string EtcdConfigOf(ChaosNode node) => $$"""
+        recoverkv.etcd {
+          enabled = on
+          host = "{{Network.Host(node.Number)}}"
+          port = {{Network.EtcdPort(node.Number)}}
+          tls = {{(Tls is null ? "off" : "on")}}
+        }
+
+        """;
 
     /// <summary>The settings of TLS.</summary>
     public string TlsOf(ChaosNode node) => Tls?.Hocon(node.Name) ?? "tls.mode = off";

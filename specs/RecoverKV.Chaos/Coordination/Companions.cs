@@ -12,15 +12,18 @@ namespace RecoverKV.Chaos.Coordination;
 /// <param name="cluster">The store.</param>
 /// <param name="contenders">Processes that contend for one lock.</param>
 /// <param name="random">Draws who is killed, and when.</param>
-internal sealed class Companions(ChaosCluster cluster, int contenders, Random random) : IAsyncDisposable
+/// <param name="etcdWatchers">Further watchers, which use etcd's API.</param>
+internal sealed class Companions(ChaosCluster cluster, int contenders, Random random, int etcdWatchers = 0)
+    : IAsyncDisposable
 {
-    /// <summary>Watchers of a run.</summary>
+    /// <summary>Native watchers of a run. They come first.</summary>
     public const int Watchers = 3;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly WatchCheck[] _watches = [.. Enumerable.Range(0, Watchers).Select(_ => new WatchCheck())];
+    private readonly WatchCheck[] _watches =
+        [.. Enumerable.Range(0, Watchers + etcdWatchers).Select(_ => new WatchCheck())];
     private readonly Dictionary<string, (Hold Hold, ReportingProcess By)> _holds = [];
     private readonly List<ReportingProcess> _watchers = [], _contenders = [];
     private readonly CancellationTokenSource _end = new();
@@ -32,9 +35,11 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
     /// <summary>Starts all of them. The store must be empty.</summary>
     public void Start()
     {
-        foreach (var watch in _watches)
+        foreach (var (i, watch) in _watches.Index())
         {
-            _watchers.Add(Start<WatchTold>("watch-keys", (_, told) =>
+            var (command, contacts) =
+                i < Watchers ? ("watch-keys", cluster.Contacts) : ("watch-etcd", cluster.EtcdEndpoints);
+            _watchers.Add(Start<WatchTold>(command, contacts, (_, told) =>
             {
                 lock (_gate) watch.Take(told);
             }));
@@ -132,12 +137,13 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
         _end.Dispose();
     }
 
-    private ReportingProcess Start<T>(string command, Action<ReportingProcess, T> told) => ReportingProcess.Start(
-        cluster.Network.AtClients(Commands.Program(
-            "recoverkv-chaos", command, "--contact", string.Join(',', cluster.Contacts))),
-        told);
+    private ReportingProcess Start<T>(string command, string[] contacts, Action<ReportingProcess, T> told) =>
+        ReportingProcess.Start(
+            cluster.Network.AtClients(Commands.Program(
+                "recoverkv-chaos", command, "--contact", string.Join(',', contacts))),
+            told);
 
-    private ReportingProcess StartHolder(string command) => Start<Hold>(command, (by, hold) =>
+    private ReportingProcess StartHolder(string command) => Start<Hold>(command, cluster.Contacts, (by, hold) =>
     {
         lock (_gate) _holds[hold.Key] = (hold, by);
     });

@@ -12,6 +12,9 @@ internal sealed record CoordinationResult
     /// <summary>Changes that watchers were told.</summary>
     public required long Events { get; init; }
 
+    /// <summary>Those of them that went through etcd's API.</summary>
+    public required long EtcdEvents { get; init; }
+
     /// <summary>How often a watcher was told that history does not reach back to where it was.</summary>
     public required int Compacted { get; init; }
 
@@ -59,6 +62,7 @@ internal sealed record CoordinationResult
                 .. HoldChecks.OfFreeLocks(holds, kills, served),
             ],
             Events = watches.Sum(w => (long)w.Times.Count),
+            EtcdEvents = watches.Skip(Companions.Watchers).Sum(w => (long)w.Times.Count),
             Compacted = watches.Sum(w => w.Compacted.Count),
             Leases = holds.Count,
             Latest = holds.Select(h => HoldChecks.LatenessOf(h, ended, served)).DefaultIfEmpty().Max(),

@@ -13,7 +13,7 @@ namespace RecoverKV.Chaos.Coordination;
 internal sealed class WatchCheck
 {
     private readonly Dictionary<string, WatchTold> _keys = [];
-    private readonly HashSet<(long Revision, int Key, long Uid)> _told = [];
+    private readonly Dictionary<(long Revision, int Key), WatchTold> _told = [];
     private readonly HashSet<string> _ofRevision = [];
     private readonly List<string> _wrong = [];
     private WatchTold _last = new(0, 0, null);
@@ -59,7 +59,7 @@ internal sealed class WatchCheck
         if (told.Revision != _last.Revision) _ofRevision.Clear();
         if (!_ofRevision.Add(told.Key)) Say(told, "a second time");
         Follow(told);
-        if (Words.TryNumber(told.Key, out var number)) _told.Add((told.Revision, number, told.Uid));
+        if (Words.TryNumber(told.Key, out var number)) _told[(told.Revision, number)] = told;
         _last = told;
     }
 
@@ -67,10 +67,10 @@ internal sealed class WatchCheck
     public IEnumerable<string> Missing(IEnumerable<HistoryEntry> history) =>
         from write in history
         where write is { Outcome: Outcome.Applied, Revision: > 0 } && !IsLacked(write.Revision)
-        from change in write.Actions.Select((action, i) => (Action: action, Seen: write.Seen![i]))
-        where change.Action.Kind == ActionKind.Put || change.Action.Kind == ActionKind.Delete && change.Seen != 0
-        let uid = change.Action.Kind == ActionKind.Put ? write.Uid : 0
-        where !_told.Contains((write.Revision, change.Action.Key, uid))
+        from change in write.Actions
+        where change.Kind == ActionKind.Put || change.Kind == ActionKind.Delete && change.Observed != 0
+        where !_told.TryGetValue((write.Revision, change.Key), out var told) || told.Value != change.Value
+            || told.Uid != 0 && write.Uid != 0 && told.Uid != write.Uid
         select string.Create(CultureInfo.InvariantCulture,
             $"was not told of an acknowledged write, revision {write.Revision}, uid {write.Uid}: "
             + $"{write.ToOperation()}");

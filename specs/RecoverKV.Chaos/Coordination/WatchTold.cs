@@ -5,7 +5,7 @@ namespace RecoverKV.Chaos.Coordination;
 /// <param name="Revision">In which revision the key changed.</param>
 /// <param name="Key">The key; null: the watch ended as compacted, and goes on from this revision.</param>
 /// <param name="Version">The key's version after it; 0: deleted.</param>
-/// <param name="Uid">Of the put; 0: deleted.</param>
+/// <param name="Uid">Of the put; 0: deleted, or reported by etcd's API.</param>
 /// <param name="Value">The number that was put, 0 for none.</param>
 /// <param name="IsLast">Whether nothing more of this revision follows.</param>
 internal sealed record WatchTold(

@@ -7,7 +7,7 @@ namespace RecoverKV.Chaos.Coordination;
 internal static class WatcherProcess
 {
     /// <summary>An empty store has revision 1.</summary>
-    private const long FirstChange = 2;
+    public const long FirstChange = 2;
 
     public static Task<int> RunAsync(string[] contacts) => ClientProcess.RunAsync(contacts, 1, WatchAsync);
 

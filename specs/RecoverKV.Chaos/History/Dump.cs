@@ -32,7 +32,7 @@ internal static class Dump
         IReadOnlyCollection<HistoryEntry> history, IReadOnlyDictionary<int, long> dump, long call, long @return)
     {
         var uids = new Dictionary<long, long>();
-        foreach (var entry in history.Where(h => h.Outcome != Outcome.Unknown))
+        foreach (var entry in history.Where(h => h.Outcome != Outcome.Unknown && !h.IsEtcd))
         {
             for (var i = 0; i < entry.Actions.Length; i++)
             {
@@ -55,13 +55,13 @@ internal static class Dump
     public static IEnumerable<string> Missing(
         IReadOnlyCollection<HistoryEntry> history, IReadOnlyDictionary<int, long> dump)
     {
-        var writes = history.Where(h => h.Outcome == Outcome.Applied && h.Uid != 0)
-            .SelectMany(h => h.Actions.Select(a => (h.Uid, Action: a)))
+        var writes = history.Where(h => h.Outcome == Outcome.Applied)
+            .SelectMany(h => h.Actions.Select(a => (h.Revision, h.Uid, Action: a)))
             .Where(w => w.Action.Kind is ActionKind.Put or ActionKind.Delete)
-            .GroupBy(w => w.Action.Key).ToDictionary(g => g.Key, g => g.MaxBy(w => w.Uid));
+            .GroupBy(w => w.Action.Key).ToDictionary(g => g.Key, g => g.MaxBy(w => (w.Revision, w.Uid)));
         var unsure = history.Where(h => h.Outcome == Outcome.Unknown).SelectMany(h => h.Actions)
             .GroupBy(a => a.Key).ToDictionary(g => g.Key, g => g.ToList());
-        foreach (var (key, (uid, last)) in writes)
+        foreach (var (key, (revision, _, last)) in writes)
         {
             var value = dump.GetValueOrDefault(key);
             if (value == (last.Kind == ActionKind.Put ? last.Value : 0)) continue;
@@ -71,7 +71,7 @@ internal static class Dump
                 : others.Any(a => a.Kind == ActionKind.Put && a.Value == value);
             if (!explained)
                 yield return $"key {key}: the dump has {value}, "
-                    + $"its last acknowledged write is {last.Value} with uid {uid}";
+                    + $"its last acknowledged write is {last.Value} in revision {revision}";
         }
     }
 }

@@ -15,6 +15,7 @@ public static class HistoryChecks
         var wrong = new List<string>();
         wrong.AddRange(UidsAgainstTime(history).Take(10));
         wrong.AddRange(AnswersAgainstUids(history).Take(10));
+        wrong.AddRange(RevisionsAgainstTime(history).Take(10));
         var verdict = Checker.Check([.. history.Select(h => h.ToOperation())]);
         if (verdict.Kind == VerdictKind.NotLinearizable) wrong.Add($"not linearizable: {verdict}");
         return (
@@ -36,6 +37,23 @@ public static class HistoryChecks
             if (write.Uid <= highest)
                 yield return $"uid {write.Uid} was given to {write.ToOperation()} "
                     + $"when {highest} had been answered before its call";
+        }
+    }
+
+    /// <summary>No response has an older revision than one that was answered before its call, and a put has a newer
+    /// one. This is what remains of the uid checks in etcd's API.</summary>
+    private static IEnumerable<string> RevisionsAgainstTime(IEnumerable<HistoryEntry> history)
+    {
+        var answered = history.Where(h => h.Revision != 0).OrderBy(h => h.Return).ToList();
+        var (next, highest) = (0, 0L);
+        foreach (var entry in answered.OrderBy(h => h.Call))
+        {
+            for (; next < answered.Count && answered[next].Return < entry.Call; next++)
+                highest = Math.Max(highest, answered[next].Revision);
+            var puts = entry.Outcome == Outcome.Applied && entry.Actions.Any(a => a.Kind == ActionKind.Put);
+            if (entry.Revision < highest + (puts ? 1 : 0))
+                yield return $"{entry.ToOperation()} has revision {entry.Revision}, "
+                    + $"although {highest} had been answered before its call";
         }
     }
 

@@ -11,10 +11,12 @@ namespace RecoverKV.Chaos.History;
 /// <param name="Actions">What it did to which keys.</param>
 /// <param name="Seen">For each action the uid of the version observed, 0 for absent; null if the outcome is
 /// unknown.</param>
-/// <param name="Revision">Of a write that was applied: the revision that it made; 0 if it is not known.</param>
+/// <param name="Revision">The store's revision after it, which a write that changed something made; 0 if it is not
+/// known.</param>
+/// <param name="IsEtcd">Whether it went through etcd's API. That reports no uids, so they are all 0.</param>
 public sealed record HistoryEntry(
     int Client, long Call, long Return, Outcome Outcome, long Uid, KeyAction[] Actions, long[]? Seen,
-    long Revision = 0)
+    long Revision = 0, bool IsEtcd = false)
 {
     public Operation ToOperation() =>
         new(Client, Call, Outcome == Outcome.Unknown ? Operation.Never : Return, Outcome, Actions);

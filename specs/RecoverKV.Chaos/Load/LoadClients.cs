@@ -19,12 +19,14 @@ internal sealed class LoadClients
         ChaosCluster cluster, ChaosOptions options, string folder, TextWriter output)
     {
         var clients = new LoadClients();
-        for (var i = 0; i < options.Clients; i++)
+        for (var i = 0; i < options.Clients + options.EtcdClients; i++)
         {
+            var etcd = i >= options.Clients;
             var file = Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"client{i + 1}.json"));
             string Number(int n) => n.ToString(CultureInfo.InvariantCulture);
             var process = Process.Start(Commands.Of(cluster.Network.AtClients(Commands.Program("recoverkv-chaos",
-                "client", "--contact", string.Join(',', cluster.Contacts), "--history", file,
+                "client", "--contact", string.Join(',', etcd ? cluster.EtcdEndpoints : cluster.Contacts),
+                "--etcd", $"{etcd}", "--history", file,
                 "--first-worker", Number(1 + i * options.Workers), "--workers", Number(options.Workers),
                 "--think", Number((int)options.Think.TotalMilliseconds), "--value-bytes", Number(options.ValueBytes),
                 "--seed", Number(options.Seed * 1000 + i * 100)))))!;

@@ -1,3 +1,4 @@
+using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.History;
 
 namespace RecoverKV.Chaos.Load;
@@ -7,9 +8,12 @@ internal static class LoadProcess
 {
     /// <summary>The two halves of the workers: those that write, and those that only read.</summary>
     public static async Task<int> RunAsync(
-        string[] contacts, string historyFile, int firstWorker, int workers, TimeSpan think, int valueBytes, int seed)
+        string[] contacts, bool etcd, string historyFile, int firstWorker, int workers, TimeSpan think, int valueBytes,
+        int seed)
     {
-        await using var client = await ClientProcess.ConnectAsync(contacts);
+        await using var native = etcd ? null : await ClientProcess.ConnectAsync(contacts);
+        using var channels = etcd ? new EtcdChannels(contacts) : null;
+        ILoadClient client = etcd ? new EtcdLoadClient(channels!) : new NativeLoadClient(native!);
         using var history = new HistoryFile.Writer(historyFile);
         using var end = new CancellationTokenSource();
         Console.WriteLine("ready");

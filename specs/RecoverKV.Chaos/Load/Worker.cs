@@ -1,8 +1,6 @@
 using RecoverKV.Chaos.History;
-using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Linearizability;
-using Version = RecoverKV.Client.Contracts.Version;
 
 namespace RecoverKV.Chaos.Load;
 
@@ -10,7 +8,7 @@ namespace RecoverKV.Chaos.Load;
 /// <param name="number">Unique among all workers of the run.</param>
 /// <param name="readsOnly">So that reads are seen to go on while writes wait.</param>
 internal sealed class Worker(
-    int number, bool readsOnly, RecoverKvClient client, HistoryFile.Writer history, TimeSpan think,
+    int number, bool readsOnly, ILoadClient client, HistoryFile.Writer history, TimeSpan think,
     int valueBytes, int seed)
 {
     private readonly Random _random = new(seed);
@@ -58,16 +56,9 @@ internal sealed class Worker(
     private async Task ReadAsync(params int[] keys)
     {
         var call = MonotonicClock.Now;
-        try
-        {
-            var results = await client.GetManyAsync([.. keys.Select(Words.Key)]);
-            var versions = results.Select(r => r.Version).ToArray();
-            Record(call, Outcome.Applied, 0, [.. keys.Select(k => new KeyAction(ActionKind.Get, k))], versions);
-        }
-        catch (RecoverKvException)
-        {
-            // A read without an answer says nothing.
-        }
+        // A read without an answer says nothing.
+        if (await client.ReadAsync([.. keys.Select(Words.Key)]) is { } result)
+            Record(call, result, [.. keys.Select(k => new KeyAction(ActionKind.Get, k))]);
     }
 
     private async Task WriteAsync(params (int Key, long Value, OperationKind Kind, long? ExpectedUid)[] parts)
@@ -79,40 +70,35 @@ internal sealed class Worker(
             p.Kind == OperationKind.Put ? Words.Value(p.Value, _random.Next(20, valueBytes)) : default,
             p.ExpectedUid)).ToArray();
         var call = MonotonicClock.Now;
-        try
-        {
-            var result = await client.WriteAsync(operations, returnPrevious: true);
-            Record(call, result.Applied ? Outcome.Applied : Outcome.Refused, result.Uid, actions, result.Previous,
-                result.Applied ? result.Revision : 0);
-            if (!result.Applied) return;
-            foreach (var part in parts.Where(p => p.Kind != OperationKind.Check))
-                _seen[part.Key] = part.Kind == OperationKind.Put ? (result.Uid, part.Value) : default;
-        }
-        catch (OutcomeUnknownException)
-        {
-            history.Add(new HistoryEntry(number, call, 0, Outcome.Unknown, 0, actions, null));
-        }
-        catch (NotDoneException)
-        {
-            // Nothing was changed: as if it had not been called.
-        }
+        // A write that was not applied is left out, so the check fails if its effect is seen.
+        if (await client.WriteAsync(operations) is not { } result) return;
+        Record(call, result, actions);
+        if (result.Outcome != Outcome.Applied) return;
+        var own = client.IsEtcd ? result.Revision : result.Uid;
+        foreach (var part in parts.Where(p => p.Kind != OperationKind.Check))
+            _seen[part.Key] = part.Kind == OperationKind.Put ? (own, part.Value) : default;
     }
 
-    private void Record(
-        long call, Outcome outcome, long uid, KeyAction[] actions, IReadOnlyList<Version?> versions,
-        long revision = 0)
+    private void Record(long call, LoadResult result, KeyAction[] actions)
     {
+        if (result.Outcome == Outcome.Unknown)
+        {
+            history.Add(new HistoryEntry(number, call, 0, Outcome.Unknown, 0, actions, null, IsEtcd: client.IsEtcd));
+            return;
+        }
+
         var @return = MonotonicClock.Now;
         var seen = new long[actions.Length];
         for (var i = 0; i < actions.Length; i++)
         {
-            seen[i] = versions[i]?.Uid ?? 0;
-            var value = versions[i] is { } version ? Words.Number(version.Value.Span) : 0;
+            var (uid, value) = result.Versions[i] is { } old ? (old.Uid, Words.Number(old.Value.Span)) : (0, 0);
             actions[i] = actions[i] with { Observed = value };
-            _seen[actions[i].Key] = (seen[i], value);
+            _seen[actions[i].Key] = (uid, value);
+            seen[i] = client.IsEtcd ? 0 : uid;
         }
 
-        history.Add(new HistoryEntry(number, call, @return, outcome, uid, actions, seen, revision));
+        history.Add(new HistoryEntry(
+            number, call, @return, result.Outcome, result.Uid, actions, seen, result.Revision, client.IsEtcd));
     }
 
     private static ActionKind KindOf(OperationKind kind) => kind switch

@@ -18,6 +18,9 @@ internal interface IChaosNetwork : IAsyncDisposable
     /// <summary>The port of a node.</summary>
     int Port(int node);
 
+    /// <summary>The port for etcd's API of a node.</summary>
+    int EtcdPort(int node);
+
     /// <summary>A command that runs where the node runs.</summary>
     string[] AtNode(int node, params string[] command);
 

@@ -8,23 +8,18 @@ namespace RecoverKV.Chaos.Network;
 /// they get: both directions at once.</summary>
 internal sealed class LoopbackNetwork : IChaosNetwork
 {
-    private readonly int[] _ports;
+    private readonly int[] _ports, _etcdPorts;
 
     /// <summary>Free ports, as far as can be known.</summary>
     /// <param name="nodes">How many.</param>
     /// <param name="firstPort">These from here on; 0: any.</param>
     public LoopbackNetwork(int nodes, int firstPort = 0)
     {
-        if (firstPort > 0)
-        {
-            _ports = [.. Enumerable.Range(firstPort, nodes)];
-            return;
-        }
-
-        var listeners = Enumerable.Range(0, nodes).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
+        var listeners = Enumerable.Range(0, 2 * nodes).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
         listeners.ForEach(l => l.Start());
-        _ports = [.. listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port)];
+        int[] free = [.. listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port)];
         listeners.ForEach(l => l.Dispose());
+        (_ports, _etcdPorts) = (firstPort > 0 ? [.. Enumerable.Range(firstPort, nodes)] : free[..nodes], free[nodes..]);
     }
 
     public string Description => "loopback, partitioned with `recoverkv partition`";
@@ -36,6 +31,8 @@ internal sealed class LoopbackNetwork : IChaosNetwork
     public string Host(int node) => "127.0.0.1";
 
     public int Port(int node) => _ports[node - 1];
+
+    public int EtcdPort(int node) => _etcdPorts[node - 1];
 
     public string[] AtNode(int node, params string[] command) => command;
 

@@ -59,6 +59,8 @@ internal sealed class NamespaceNetwork : IChaosNetwork
 
     public int Port(int node) => 4050 + node;
 
+    public int EtcdPort(int node) => 4150 + node;
+
     public string[] AtNode(int node, params string[] command) => ["ip", "netns", "exec", Name(node), .. command];
 
     public string[] AtClients(params string[] command) => AtNode(0, command);

@@ -25,7 +25,7 @@ public sealed class WatchCheckSpec
     }
 
     private static HistoryEntry Write(long revision, ActionKind kind, int key, long value = 0, long seen = 0) =>
-        new(1, 0, 1, Outcome.Applied, revision + 100, [new KeyAction(kind, key, value)], [seen], revision);
+        new(1, 0, 1, Outcome.Applied, revision + 100, [new KeyAction(kind, key, value, null, seen)], [seen], revision);
 
     [Fact]
     public void A_good_watch_passes()
@@ -33,7 +33,9 @@ public sealed class WatchCheckSpec
         var check = Told(Good);
         Assert.Empty(check.Wrong);
         Assert.Empty(check.Missing(
-            [Write(2, ActionKind.Put, 1), Write(4, ActionKind.Delete, 2, seen: 103), Write(5, ActionKind.Delete, 3)]));
+        [
+            Write(2, ActionKind.Put, 1, 10), Write(4, ActionKind.Delete, 2, seen: 103), Write(5, ActionKind.Delete, 3),
+        ]));
         Assert.Empty(check.Differences(new Dictionary<int, long> { [1] = 11, [2] = 21 }));
     }
 
@@ -71,6 +73,16 @@ public sealed class WatchCheckSpec
         Assert.Single(Told(Good).Missing([Write(7, ActionKind.Put, 1, 12)]));
         Assert.Single(Told(Good).Missing([Write(7, ActionKind.Delete, 1, seen: 103)]));
         Assert.Single(Told(Good).Missing([Write(2, ActionKind.Put, 1, 10) with { Uid = 101 }]));
+    }
+
+    [Fact]
+    public void Without_uids_a_write_is_recognized_by_its_revision_and_value()
+    {
+        var write = Write(2, ActionKind.Put, 1, 10);
+        var check = Told(Good.Select(told => told with { Uid = 0 }));
+        Assert.Empty(check.Missing([write]));
+        Assert.Empty(Told(Good).Missing([write with { Uid = 0 }]));
+        Assert.Single(check.Missing([write with { Uid = 0, Revision = 3 }]));
     }
 
     [Fact]
