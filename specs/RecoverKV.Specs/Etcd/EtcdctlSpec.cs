@@ -40,8 +40,8 @@ public sealed class EtcdctlSpec
         ("! etcdctl watch a --rev 2", "^watch was canceled .*required revision has been compacted"),
         ("""
             etcdctl put from/old 1; etcdctl watch to/ --prefix --rev 8 > out &
-            etcdctl make-mirror --prefix from/ --dest-prefix to/ "${ETCDCTL_ENDPOINTS##*,}" & expect to/old out
-            etcdctl put from/new 2; etcdctl del from/old; expect DELETE out; etcdctl get to/ --prefix
+            etcdctl make-mirror --prefix from/ --dest-prefix to/ "${ETCDCTL_ENDPOINTS##*,}" > /dev/null &
+            expect to/old out; etcdctl put from/new 2; etcdctl del from/old; expect DELETE out; etcdctl get to/ --prefix
             """, "^OK\nOK\n1\nto/new\n2\n$"),
     ];
 
@@ -67,8 +67,8 @@ public sealed class EtcdctlSpec
             echo first; kill $holder; wait
             """, "^first\nsecond\n$"),
         ("""
-            etcdctl elect vote one > /dev/null & leader=$!; etcdctl elect -l vote > out & expect one out
-            etcdctl elect vote two > /dev/null & kill $leader; expect two out; cat out
+            etcdctl elect vote one > first & leader=$!; expect one first; etcdctl elect -l vote > out & expect one out
+            etcdctl elect vote two > second & kill $leader; expect two second; expect two out; cat out
             """, "^vote/.*\none\nvote/.*\ntwo\n$"),
     ];
 
