@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Measures the headline figures of docs/performance.md: RecoverKV as it is released, and etcd, in alternating runs.
 # Usage: specs/compare-with-etcd.sh [--runs 5] [--results docs/performance.md]
+#        specs/compare-with-etcd.sh api [-runs 3] [-loads shared,separate,single,update,list]
+# The second form drives both stores through etcd's API.
 # Needs Debian's etcd and its Go client: apt-get install etcd-server golang-go golang-etcd-server-dev
 set -euo pipefail
 specs=$(cd "$(dirname "$0")" && pwd)
@@ -14,5 +16,9 @@ trap 'rm -rf "$work"' EXIT
 (cd "$specs/etcd-bench" && GO111MODULE=off GOPATH=/usr/share/gocode go build -o "$work/etcd-bench")
 rid=$(dotnet msbuild "$specs/../RecoverKV.Host" -getProperty:NETCoreSdkPortableRuntimeIdentifier)
 dotnet publish "$specs/../RecoverKV.Host" -c Release -r "$rid" --self-contained -o "$work/bin" -v quiet
+if [ "${1:-}" = api ]; then
+  "$work/etcd-bench" -recoverkv "$work/bin/recoverkv" "${@:2}"
+  exit
+fi
 dotnet run --project "$specs/RecoverKV.Chaos" -c Release -- \
   figures --program "$work/bin/recoverkv" --etcd-bench "$work/etcd-bench" "$@"

@@ -18,21 +18,24 @@ import (
 
 const members = 3
 
-// cluster is three etcd processes with default settings except for the given flags, and a client for each.
+// cluster is three processes with default settings except for the given flags, and a client for each. They are etcd,
+// unless program is the path of recoverkv.
 type cluster struct {
 	dir       string
 	port      int
+	program   string
 	flags     []string
 	processes [members]*exec.Cmd
 	clients   [members]*clientv3.Client
+	others    []*clientv3.Client
 }
 
-func startCluster(port int, flags []string) (*cluster, error) {
+func startCluster(port int, program string, flags []string) (*cluster, error) {
 	dir, err := os.MkdirTemp("", "etcd-bench-")
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{dir: dir, port: port, flags: flags}
+	c := &cluster{dir: dir, port: port, program: program, flags: flags}
 	for i := 0; i < members && err == nil; i++ {
 		if err = c.start(i); err == nil {
 			c.clients[i], err = connect(c.clientURL(i))
@@ -55,7 +58,18 @@ func connect(url string) (*clientv3.Client, error) {
 func (c *cluster) clientURL(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", c.port+i) }
 func (c *cluster) peerURL(i int) string   { return fmt.Sprintf("http://127.0.0.1:%d", c.port+members+i) }
 
-func (c *cluster) start(i int) error {
+func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
+	var nodes []string
+	for j := 0; j < members; j++ {
+		nodes = append(nodes, fmt.Sprintf(`"n%d@127.0.0.1:%d"`, j, c.port+members+j))
+	}
+	data := filepath.Join(c.dir, fmt.Sprintf("n%d", i))
+	config := fmt.Sprintf("recoverkv { node = n%d, members = [%s], data = %q, etcd { enabled = on, port = %d } }",
+		i, strings.Join(nodes, ", "), data, c.port+i)
+	return exec.Command(c.program, "node", "--config", data+".conf"), os.WriteFile(data+".conf", []byte(config), 0o600)
+}
+
+func (c *cluster) etcd(i int) (*exec.Cmd, error) {
 	var peers []string
 	for j := 0; j < members; j++ {
 		peers = append(peers, fmt.Sprintf("n%d=%s", j, c.peerURL(j)))
@@ -66,6 +80,18 @@ func (c *cluster) start(i int) error {
 		"--listen-peer-urls", c.peerURL(i), "--initial-advertise-peer-urls", c.peerURL(i),
 		"--initial-cluster", strings.Join(peers, ","), "--logger", "zap", "--log-level", "error")
 	process.Args = append(process.Args, c.flags...)
+	return process, nil
+}
+
+func (c *cluster) start(i int) error {
+	command := c.etcd
+	if c.program != "" {
+		command = c.recoverKV
+	}
+	process, err := command(i)
+	if err != nil {
+		return err
+	}
 	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := process.Start(); err != nil {
 		return err
@@ -83,6 +109,11 @@ func (c *cluster) kill(i int) {
 }
 
 func (c *cluster) stop() {
+	for _, client := range append(c.others, c.clients[:]...) {
+		if client != nil {
+			_ = client.Close()
+		}
+	}
 	for i := range c.processes {
 		c.kill(i)
 	}
@@ -101,6 +132,19 @@ func (c *cluster) leader() (int, error) {
 		}
 	}
 	return 0, errors.New("no leader after 30 s; are the ports free?")
+}
+
+// cpuTime is that of all nodes since their start. The kernel reports it in ticks of 10 ms.
+func (c *cluster) cpuTime() (total time.Duration) {
+	for _, process := range c.processes {
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", process.Process.Pid))
+		if fields := strings.Fields(string(stat)); len(fields) > 14 {
+			var user, system time.Duration
+			_, _ = fmt.Sscan(fields[13]+" "+fields[14], &user, &system)
+			total += (user + system) * 10 * time.Millisecond
+		}
+	}
+	return total
 }
 
 func (c *cluster) residentBytes(i int) (int64, error) {

@@ -1,5 +1,7 @@
 // etcd-bench runs the workloads of `recoverkv bench` against three etcd processes on this machine, through etcd's own
 // Go client, and prints the same JSON fields. The `figures` command of RecoverKV.Chaos builds and runs it.
+//
+// With -recoverkv it instead compares the two stores through etcd's API, and prints a table.
 package main
 
 import (
@@ -35,16 +37,30 @@ func main() {
 	count := flag.Int("count", 50000, "keys")
 	warmup := flag.Duration("warmup", 2*time.Second, "time of puts and gets before the measurement")
 	port := flag.Int("port", 23790, "the first of six ports on loopback")
+	program := flag.String("recoverkv", "", "the program to compare with etcd through etcd's API")
+	loads := flag.String("loads", "shared,separate,single,update,list", "with -recoverkv: the loads")
+	runs := flag.Int("runs", 3, "with -recoverkv: runs of each store")
+	duration := flag.Duration("duration", 8*time.Second, "with -recoverkv: time of a warm-up, and of a measurement")
 	flag.Parse()
 
-	result, err := run(*workload, *callers, *count, *warmup, *port)
-	if err == nil {
-		err = json.NewEncoder(os.Stdout).Encode(result)
+	var err error
+	if *program != "" {
+		err = compare(*program, *loads, *runs, *duration, *port)
+	} else {
+		err = printReport(*workload, *callers, *count, *warmup, *port)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "etcd-bench:", err)
 		os.Exit(1)
 	}
+}
+
+func printReport(workload string, callers, count int, warmup time.Duration, port int) error {
+	result, err := run(workload, callers, count, warmup, port)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(result)
 }
 
 func run(workload string, callers, count int, warmup time.Duration, port int) (*report, error) {
@@ -53,7 +69,7 @@ func run(workload string, callers, count int, warmup time.Duration, port int) (*
 		// etcd counts log entries, 100,000 by default. This takes a snapshot as often as single puts would.
 		flags = []string{"--snapshot-count", fmt.Sprint(100000 / restartBatch)}
 	}
-	c, err := startCluster(port, flags)
+	c, err := startCluster(port, "", flags)
 	if err != nil {
 		return nil, err
 	}

@@ -125,21 +125,27 @@ func failOver(c *cluster, leader, callers int) (*report, error) {
 	return &report{Kill: &kill{longest.Seconds()}}, err
 }
 
+// fill writes the keys from first up to end, in transactions of batch puts.
+func fill(client *clientv3.Client, first, end, batch int) error {
+	_, err := measure("", 256, (end-first)/batch, func(ctx context.Context, i int) error {
+		puts := make([]clientv3.Op, batch)
+		for j := range puts {
+			puts[j] = clientv3.OpPut(key(first+i*batch+j), value(first+i*batch+j))
+		}
+		_, err := client.Txn(ctx).Then(puts...).Commit()
+		return err
+	})
+	return err
+}
+
 const restartBatch = 10
 
 // restart fills the cluster, kills a follower, writes 1,000 more keys, and measures the time from the follower's start
 // to its first linearizable read. It fills by transactions of restartBatch puts, because single puts take minutes.
 func restart(c *cluster, leader, count int) (*report, error) {
-	const batch, more = restartBatch, 1000
+	const more = 1000
 	client, follower := c.clients[leader], (leader+1)%members
-	if _, err := measure("", 256, count/batch, func(ctx context.Context, i int) error {
-		puts := make([]clientv3.Op, batch)
-		for j := range puts {
-			puts[j] = clientv3.OpPut(key(i*batch+j), value(i*batch+j))
-		}
-		_, err := client.Txn(ctx).Then(puts...).Commit()
-		return err
-	}); err != nil {
+	if err := fill(client, 0, count, restartBatch); err != nil {
 		return nil, err
 	}
 	c.kill(follower)
