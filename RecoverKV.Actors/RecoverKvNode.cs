@@ -56,6 +56,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>What it was started with.</summary>
     public NodeSettings Settings { get; }
 
+    /// <summary>Whether its cluster keeps the small <see cref="SizeLimits">default limits</see>.</summary>
+    internal bool HasSmallLimits => _folder.HasSmallLimits;
+
     /// <summary>Its actor system.</summary>
     internal ActorSystem System { get; }
 
@@ -136,7 +139,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
 
     /// <summary>Connects a client in this process to the node's gateway.</summary>
     internal LocalConnection Connect(Action<IClientMessage> received, Func<bool> takesChanges) =>
-        new(((ExtendedActorSystem)System).Provider, _gateway, received, takesChanges);
+        new((ExtendedActorSystem)System, _gateway, received, takesChanges);
 
     /// <summary>Leaves in good order (R8): hands over or gives its lease back first, so that the others need not wait.
     /// Ends after a few lease times and a few seconds for a checkpoint in any case.</summary>
@@ -207,7 +210,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
     {
         var storage = JournalFile.Setups(
             folder.Journal, settings.Durability,
-            newState: () => ReplicaCore.NewState(settings.ProtocolOptions(Guid.Empty, 1, 0)),
+            newState: () => ReplicaCore.NewState(
+                settings.WithLimits(folder.HasSmallLimits).ProtocolOptions(Guid.Empty, 1, 0)),
             logRoom: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var setup = ActorSystemSetup.Create(

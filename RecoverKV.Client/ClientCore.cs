@@ -11,7 +11,7 @@ namespace RecoverKV.Client;
 /// <summary>
 /// A client without its network, threads and timer: what calls and messages do. It is given all that it takes from
 /// outside, so that the simulator runs the same code. Thread-safe, but for <see cref="Received"/>: one message at a
-/// time.
+/// time, except for replies to writes.
 /// </summary>
 internal sealed class ClientCore
 {

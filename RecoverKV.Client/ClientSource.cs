@@ -50,7 +50,10 @@ internal sealed class ClientSource : IAsyncDisposable
 
     /// <summary>Waits for the client.</summary>
     /// <exception cref="NotDoneException">No node answered within the <see cref="Deadline"/>.</exception>
-    internal async Task<RecoverKvClient> GetAsync(CancellationToken cancellation)
+    internal Task<RecoverKvClient> GetAsync(CancellationToken cancellation) =>
+        Current is { IsCompletedSuccessfully: true } connected ? connected : WaitAsync(cancellation);
+
+    private async Task<RecoverKvClient> WaitAsync(CancellationToken cancellation)
     {
         try
         {

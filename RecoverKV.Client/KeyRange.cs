@@ -78,6 +78,9 @@ public readonly struct KeyRange
     internal bool IsPrefix => From.IsEmpty ? To is null : Prefix(new Key(From)) is var prefix
         && (To is { } to ? prefix.To is { } end && end.Span.SequenceEqual(to.Span) : prefix.To is null);
 
+    /// <summary>The size of its bounds.</summary>
+    internal long Bytes => (long)From.Length + (To?.Length ?? 0);
+
     internal KeyRange Detach() => To is { } to ? new(From.ToArray(), to.ToArray()) : new(From.ToArray(), null);
 
     internal static KeyRange OfBounds(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to) => new(from, to);

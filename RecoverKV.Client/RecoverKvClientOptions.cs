@@ -1,3 +1,4 @@
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client;
@@ -27,6 +28,9 @@ public sealed record RecoverKvClientOptions
 
     /// <summary>Whether keys of <see cref="ReservedPrefix"/> may be written: by the gRPC endpoint only.</summary>
     internal bool WritesReservedKeys { get; init; }
+
+    /// <summary>The node in this process, or null.</summary>
+    internal ILocalNode? LocalNode { get; init; }
 
     internal void Validate()
     {

@@ -1,12 +1,33 @@
 using System.Globalization;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Client;
+using RecoverKV.Client.Connection;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host;
 
-/// <summary>How an endpoint in a node's process reaches the cluster: as a client of its own node.</summary>
-internal static class OwnNode
+/// <summary>How an endpoint in a node's process reaches the cluster: as a client of its own node. An instance follows
+/// the node through its restarts within the process, and connects clients to its gateway directly.
+/// Thread-safe.</summary>
+internal sealed class OwnNode(NodeSettings settings) : ILocalNode
 {
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile RecoverKvNode? _current;
+
+    /// <summary>The settings of the node.</summary>
+    public NodeSettings Settings { get; } = settings;
+
+    /// <inheritdoc/>
+    public ContactPoint Address { get; } = new(settings.Self.Host, settings.Self.Port);
+
+    /// <summary>The latest run of the node; null before the first.</summary>
+    public RecoverKvNode? Current => _current;
+
+    /// <summary>Completes with the first run.</summary>
+    public Task Started => _started.Task;
+
     /// <summary>The contact points. The node tells its clients where the other nodes are.</summary>
     public static string[] Contact(NodeSettings settings) =>
         [string.Create(CultureInfo.InvariantCulture, $"{settings.Self.Host}:{settings.Self.Port}")];
@@ -15,4 +36,43 @@ internal static class OwnNode
     public static TlsOptions? Tls(NodeSettings settings) => settings.Tls is { On: true } tls
         ? new TlsOptions { Authority = tls.Authority, Certificate = tls.Certificate, Key = tls.Key }
         : null;
+
+    /// <summary>The node has started, or has started again.</summary>
+    public void Attach(RecoverKvNode node)
+    {
+        _current = node;
+        _started.TrySetResult();
+    }
+
+    /// <inheritdoc/>
+    public Func<IClientMessage, bool> Connect(Action<IClientMessage> received, Action lost) =>
+        new Link(this, received, lost).TrySend;
+
+    /// <summary>One client's connection to whichever run of the node is current.</summary>
+    private sealed class Link(OwnNode own, Action<IClientMessage> received, Action lost)
+    {
+        private readonly Lock _gate = new();
+        private (RecoverKvNode? Node, LocalConnection Connection) _latest;
+
+        public bool TrySend(IClientMessage message)
+        {
+            if (own.Current is not { Completion.IsCompleted: false } node) return false;
+            // The replica keeps a write, so it gets the encoded copy and none of the caller's memory.
+            if (message is WriteBatch(var requests, var cluster))
+                message = new WriteBatch([.. requests.Select(r => WriteRequestCodec.Decode(r.Encoded))], cluster);
+            ConnectionTo(node).Send(message);
+            return true;
+        }
+
+        private LocalConnection ConnectionTo(RecoverKvNode node)
+        {
+            lock (_gate)
+            {
+                if (_latest.Node == node) return _latest.Connection;
+                _latest = (node, node.Connect(received, static () => true));
+                _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
+                return _latest.Connection;
+            }
+        }
+    }
 }

@@ -30,8 +30,8 @@ public sealed record NodeSettings
     /// <summary>Bytes of a message besides keys and values.</summary>
     private const long FrameOverhead = ClientLimits.FrameOverhead;
 
-    /// <summary>Bytes of a write of one operation besides its key and value, and of one request in a batch.</summary>
-    private const int WriteOverhead = 128, RequestOverhead = 6;
+    /// <summary>Bytes of one request in a batch, besides the request.</summary>
+    private const int RequestOverhead = 6;
 
     /// <summary>This node, as the others reach it.</summary>
     public required Member Self { get; init; }
@@ -90,6 +90,8 @@ public sealed record NodeSettings
 
     /// <summary>The settings of the protocol, complete but for what each start and data folder brings.</summary>
     private ProtocolOptions Protocol { get; init; } = null!;
+
+    private SizeLimits SmallLimits { get; init; } = null!;
 
     /// <summary>Problems of the settings that do not prevent the start.</summary>
     internal IReadOnlyList<string> Warnings { get; private init; } = [];
@@ -152,6 +154,7 @@ public sealed record NodeSettings
         var tls = TlsSettings.Read(read, node, bindHost);
         var quota = QuotaSettings.Read(read, members.Count(m => m.Host == self.Host));
         var frameSize = (int)read.Size("frame-size", ClientLimits.FrameBytesLeast, ClientLimits.FrameBytesMost);
+        var (limits, smallLimits) = SizeLimits.Read(read, frameSize);
 
         return new NodeSettings
         {
@@ -175,10 +178,11 @@ public sealed record NodeSettings
             FrameSize = frameSize,
             BindHost = bindHost,
             BindPort = bindPort > 0 ? bindPort : self.Port,
-            Protocol = WithAgreed(ReadProtocol(read, [.. members.Select(m => m.Node)], frameSize), members) with
+            SmallLimits = smallLimits,
+            Protocol = limits.ApplyTo(ReadProtocol(read, [.. members.Select(m => m.Node)], frameSize), members) with
             {
                 MemoryQuota = quota.Memory,
-                HistoryTime = read.Duration("history.keep-time", mostHours: 24 * 365),
+                HistoryTime = read.DurationOrUnlimited("history.keep-time", mostHours: 24 * 365),
                 HistoryBytes = Math.Min(read.Size("history.keep-bytes", 0, 64L * 1024 * 1024 * 1024), quota.Memory / 4),
             },
             Quota = quota,
@@ -196,6 +200,11 @@ public sealed record NodeSettings
     /// <param name="seed">Any number.</param>
     public ProtocolOptions ProtocolOptions(Guid incarnation, long run, ulong seed) =>
         Protocol with { Self = new MemberId(Self.Node, incarnation), Run = run, Seed = seed };
+
+    /// <summary>These settings in a cluster that has the given set of <see cref="SizeLimits">default
+    /// limits</see>.</summary>
+    internal NodeSettings WithLimits(bool areSmall) =>
+        areSmall ? this with { Protocol = SmallLimits.ApplyTo(Protocol, Members) } : this;
 
     private static string ReadSecret(SettingsReader read, List<Member> members, bool tls)
     {
@@ -252,14 +261,6 @@ public sealed record NodeSettings
 
     private static ProtocolOptions ReadProtocol(SettingsReader read, NodeId[] nodes, int frameSize)
     {
-        var key = (int)read.Size("limits.key", 1, 64 * 1024);
-        var mostValue = (frameSize - FrameOverhead - key) / 2;
-        if (mostValue < 1)
-            throw InvalidSettingsException.Expected(
-                "recoverkv.limits.key", SettingsReader.ShowSize(key),
-                "a size that leaves space for values within recoverkv.frame-size = "
-                + $"{SettingsReader.ShowSize(frameSize)}");
-        var value = (int)read.Size("limits.value", 1, mostValue);
         var requests = read.Int("batch.requests", 1, Batch.MostRequests);
         var mostBatch = frameSize - FrameOverhead;
         var options = new ProtocolOptions
@@ -292,26 +293,11 @@ public sealed record NodeSettings
             LogBytesInMemory = read.Size("log-memory", 0, 64L * 1024 * 1024 * 1024),
             LogBytesKept = read.Size("log.keep", 0, 64L * 1024 * 1024 * 1024),
             AnswerBytes = frameSize / 2,
-            MaxRequestBytes = Math.Max(frameSize / 2, key + value + WriteOverhead),
-            MaxKeyBytes = key,
-            MaxValueBytes = value,
             MaxTransactionOperations = read.Int("limits.transaction", 1, 1024),
         };
         CheckDurations(options);
         return options;
     }
-
-    // R12. The lease is not among them: all members of a view go by the view's.
-    private static ProtocolOptions WithAgreed(ProtocolOptions options, IEnumerable<Member> members) => options with
-    {
-        Agreed =
-        [
-            new Setting("recoverkv.members", $"[{string.Join(", ", members)}]"),
-            new Setting("recoverkv.frame-size", SettingsReader.ShowSize(options.FrameSize)),
-            new Setting("recoverkv.limits.key", SettingsReader.ShowSize(options.MaxKeyBytes)),
-            new Setting("recoverkv.limits.value", SettingsReader.ShowSize(options.MaxValueBytes)),
-        ],
-    };
 
     private static void CheckDurations(ProtocolOptions options)
     {

@@ -27,6 +27,7 @@ internal sealed class SettingsReader
     public static readonly IReadOnlyDictionary<string, bool> FailWarn =
         new Dictionary<string, bool> { ["fail"] = false, ["warn"] = true };
 
+    private readonly Config _given;
     private readonly Config _config;
     private readonly List<string> _warnings = [];
 
@@ -40,11 +41,14 @@ internal sealed class SettingsReader
         if (config.HasPath(Akka) && !config.GetValue(Akka).IsObject())
             throw InvalidSettingsException.Expected(Akka, Show(config.GetValue(Akka)), "a block");
         RefuseUnknown(config.GetValue(Root), reference.GetValue(Root), Root);
-        _config = config.WithFallback(reference);
+        (_given, _config) = (config, config.WithFallback(reference));
     }
 
     /// <summary>The warnings about the settings that have been read.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
+
+    /// <summary>Whether the user has set it.</summary>
+    public bool IsSet(string path) => _given.HasPath(Full(path));
 
     public string Text(string path)
     {
@@ -123,14 +127,20 @@ internal sealed class SettingsReader
                 $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit such as B, kB, KiB, MB or MiB");
     }
 
-    public TimeSpan Duration(string path, int mostHours = 1)
+    /// <summary>A duration, or <see cref="TimeSpan.MaxValue"/> for "unlimited".</summary>
+    public TimeSpan DurationOrUnlimited(string path, int mostHours) =>
+        Text(path).Equals("unlimited", StringComparison.OrdinalIgnoreCase) ? TimeSpan.MaxValue
+            : Duration(path, mostHours, ", or unlimited");
+
+    public TimeSpan Duration(string path, int mostHours = 1, string alternative = "")
     {
         var text = Text(path);
         return Units.Milliseconds(text) is { } milliseconds && milliseconds >= 1
             && milliseconds <= mostHours * 3_600_000m
             ? TimeSpan.FromMilliseconds((double)milliseconds)
             : throw InvalidSettingsException.Expected(
-                Full(path), Quote(text), $"a duration from 1ms to {mostHours}h with a unit such as ms, s, m or h");
+                Full(path), Quote(text),
+                $"a duration from 1ms to {mostHours}h with a unit such as ms, s, m or h{alternative}");
     }
 
     public static string Full(string path) => $"{Root}.{path}";

@@ -61,6 +61,9 @@ public sealed partial class ReplicaCore
     /// <summary>R10: the peers and backups that copy the checkpoint.</summary>
     internal RepairSource RepairSource => _parts.Source;
 
+    /// <inheritdoc cref="Upkeep.CommonVersion"/>
+    internal int CommonVersion => _parts.Upkeep.CommonVersion;
+
     /// <summary>An empty state with the limits of these options.</summary>
     internal static KeyValueState NewState(ProtocolOptions options) => new(options.Sessions, options.RequestLimits);
 
@@ -247,6 +250,14 @@ public sealed partial class ReplicaCore
     {
         if (!Begin(now)) return;
         _parts.Departure.Begin();
+        Settle();
+    }
+
+    /// <summary>R8: if this node leads, asks an in-sync member to take over. The request may be lost.</summary>
+    internal void MoveSequencer(TimeSpan now, NodeId to)
+    {
+        if (!Begin(now) || !_parts.Leadership.IsLeading) return;
+        _parts.Leadership.HandOver(to);
         Settle();
     }
 

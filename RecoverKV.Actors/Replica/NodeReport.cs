@@ -22,7 +22,10 @@ internal sealed class NodeReport(ReplicaCore core, DataFolder folder, NodeSettin
         return new ClusterView(
             id, view.Epoch.Value, core.KnownSequencer(now)?.Name, nodes,
             core.Options.MaxKeyBytes, core.Options.MaxValueBytes, core.FoundedCluster, core.Options.MaxRequestBytes,
-            settings.FrameSize);
+            settings.FrameSize)
+        {
+            CommonVersion = core.CommonVersion,
+        };
     }
 
     /// <summary>How the node is.</summary>

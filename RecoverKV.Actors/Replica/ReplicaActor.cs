@@ -89,7 +89,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     public ReplicaActor(
         NodeSettings settings, DataFolder folder, INodeOwner owner, IActorRef gateway)
     {
-        _settings = settings;
+        _settings = settings = settings.WithLimits(folder.HasSmallLimits);
         _owner = owner;
         _gateway = gateway;
         _folder = folder;
@@ -259,6 +259,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         switch (message)
         {
+            case PeerEnvelope envelope when _core.View.Epoch == Epoch.Zero && HasSmallLimits(envelope.Header):
+                _log.Info("Using the key and value limits of the existing cluster");
+                _folder.KeepSmallLimits();
+                // Its supervisor starts it again with those limits.
+                Context.Stop(Self);
+                return;
             case PeerEnvelope envelope:
                 if (_links.LetsIn(envelope.Header.From.Node)) _core.Receive(Now, envelope.Header, envelope.Message);
                 break;
@@ -292,6 +298,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case WatchProgressRequest:
                 _core.ReportWatchProgress(Caller);
+                break;
+            case MoveSequencer move:
+                _core.MoveSequencer(Now, new NodeId(move.To));
                 break;
             case LeaseRequest leases:
                 _core.Ask(Now, Caller, leases);
@@ -375,6 +384,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     }
 
     private ICaller Caller => _callers.Of(Sender, Now);
+
+    // R12: whether a peer's settings differ from this node's only by the default limits of an older cluster.
+    private bool HasSmallLimits(Header peer) =>
+        peer.Settings != PeerIdentity.Fingerprint(_options.Agreed)
+        && peer.Settings
+            == PeerIdentity.Fingerprint(_settings.WithLimits(areSmall: true).ProtocolOptions(Guid.Empty, 1, 0).Agreed);
 
     private void CarryOut()
     {

@@ -132,7 +132,8 @@ public sealed partial class KeyValueState
     // What a transaction read is read again as it was, if history reaches back to all of it.
     private WriteAnswer AsFirst(WriteRequest request, WriteAnswer answer, long maxBytes)
     {
-        if (answer.Transaction is not { IsOmitted: true } kept || request.Command is not Transaction transaction)
+        if (answer.Transaction is not { IsOmitted: true } kept
+            || request.Command is not Transaction { IsUnbounded: false } transaction)
             return answer;
         var before = answer.Revision - (kept.Changed ? 1 : 0);
         if (before < Compacted) return answer;

@@ -62,6 +62,8 @@ internal sealed class ClusterMap
             {
                 if (!Belongs(view, known, from) || view.Epoch < known.View.Epoch) return;
                 if (view.Cluster == Guid.Empty) view = view with { Cluster = known.View.Cluster };
+                if (view.CommonVersion < known.View.CommonVersion)
+                    view = view with { CommonVersion = known.View.CommonVersion };
                 var doubted = view.Epoch == known.View.Epoch && view.Sequencer is null;
                 if (doubted && known.Sequencer is { } leads && leads != from)
                     view = view with { Sequencer = leads.Node };

@@ -18,6 +18,7 @@ internal sealed class NodeConnections(
 {
     private readonly ConcurrentDictionary<ContactPoint, NodeConnection> _connections = new();
     private volatile bool _closed;
+    private (ContactPoint Address, Func<IClientMessage, bool> TrySend)? _local;
 
     internal EventLoop Loop => loop;
 
@@ -26,8 +27,22 @@ internal sealed class NodeConnections(
     /// <summary>Monotonic milliseconds.</summary>
     internal static long Now => Uptime.Now;
 
+    /// <summary>Reaches this node without a socket from now on. To be called before the first message.</summary>
+    internal void UseLocal(ILocalNode node) => _local = (node.Address, node.Connect(
+        message =>
+        {
+            // The write pipeline has its own lock, so its replies need not wait for the loop's thread to wake.
+            if (message is WriteReplies) received(message, node.Address);
+            else loop.Post(() => received(message, node.Address));
+        },
+        () => loop.Post(() => lost(node.Address))));
+
     internal void Send(ContactPoint node, IClientMessage message)
     {
+        // Watches need the flow control of a socket.
+        if (_local is var (address, trySend) && node == address && message is not (WatchRequest or CancelWatch)
+            && trySend(message))
+            return;
         var connection = _connections.GetOrAdd(node, static (node, owner) => new NodeConnection(owner, node), this);
         // A connection that is added after Close would keep the loop running.
         if (!_closed) connection.Send(message);

@@ -94,7 +94,13 @@ public abstract record Command
 /// </remarks>
 public sealed record Transaction(
     IReadOnlyList<Condition> Conditions, IReadOnlyList<TransactionOperation> Then,
-    IReadOnlyList<TransactionOperation> Else) : Command;
+    IReadOnlyList<TransactionOperation> Else) : Command
+{
+    /// <summary>Whether it runs by etcd's rules, as a command of its own kind: conditions may cover any number of keys,
+    /// and of several errors the first in order is reported. Its reads are checked but return nothing; the caller
+    /// takes their results from the key history. It counts only on the outermost transaction.</summary>
+    internal bool IsUnbounded { get; init; }
+}
 
 /// <summary>
 /// An operation of a transaction. Create one with <see cref="Operation"/> or use one of the nested types. Applications

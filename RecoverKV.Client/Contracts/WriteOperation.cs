@@ -46,6 +46,10 @@ public enum OperationKind
     /// <summary>The sequencer records how much time has passed for leases.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     AdvanceLeaseClock = 9,
+
+    /// <summary>A <see cref="Contracts.Transaction"/> whose conditions may cover any number of keys.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    UnboundedTransaction = 10,
 }
 
 /// <summary>One operation of an atomic write.</summary>

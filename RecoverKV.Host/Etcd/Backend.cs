@@ -4,6 +4,7 @@ using System.Text;
 using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -13,9 +14,9 @@ namespace RecoverKV.Host.Etcd;
 /// <summary>
 /// The cluster, as the services of etcd's API use it. Reads and watches go straight to the gateway of this node. Writes
 /// and keep-alives must reach the sequencer, so they go through a native client, whose session makes each write take
-/// effect once across a fail-over. Thread-safe.
+/// effect once across a fail-over. That client uses a socket only if the sequencer is on another node. Thread-safe.
 /// </summary>
-internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
+internal sealed class Backend(OwnNode own) : IAsyncDisposable
 {
     /// <summary>For how long a read waits for this node's read lease, which covers an election. After that the client
     /// is better served by another node.</summary>
@@ -30,44 +31,38 @@ internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
     private static readonly KeyRange NoKeys = KeyRange.OfBounds(new byte[1], new byte[1]);
 
     private readonly ClientSource _clients = new(
-        OwnNode.Contact(settings), new RecoverKvClientOptions { Tls = OwnNode.Tls(settings) }, followsNewCluster: true);
+        OwnNode.Contact(own.Settings), new RecoverKvClientOptions { Tls = OwnNode.Tls(own.Settings), LocalNode = own },
+        followsNewCluster: true);
 
-    private readonly ulong _memberId = MemberId(settings.Self.Node.Name);
-    private readonly TaskCompletionSource _attached = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile GatewayLink? _gateway;
+    private readonly ulong _memberId = MemberId(own.Settings.Self.Node.Name);
+    private readonly RequestLimits _limits = LimitsOf(own.Settings);
+    private readonly RequestLimits _smallLimits = LimitsOf(own.Settings.WithLimits(areSmall: true));
+    private readonly GatewayLink _gateway = new(own);
     private volatile CachedStatus? _status;
 
     private sealed record CachedStatus(NodeStatus Status, long Until);
 
     /// <summary>The settings of the node.</summary>
-    public NodeSettings Settings { get; } = settings;
+    public NodeSettings Settings => own.Settings;
+
+    /// <summary>The memory that calls may hold.</summary>
+    public CallBudget Budget { get; } = new(own.Settings.Quota.Memory);
 
     /// <summary>The limits of requests.</summary>
-    public RequestLimits Limits { get; } = settings.ProtocolOptions(Guid.Empty, 1, 0).RequestLimits;
+    public RequestLimits Limits => Node is { HasSmallLimits: true } ? _smallLimits : _limits;
 
     /// <summary>The current run of the node; null before the first.</summary>
-    public RecoverKvNode? Node => _gateway?.Node;
+    public RecoverKvNode? Node => own.Current;
 
     /// <summary>The id that etcd's clients know a node by.</summary>
     public static ulong MemberId(string node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(node));
-
-    /// <summary>The node has started, or has started again.</summary>
-    public void Attach(RecoverKvNode node)
-    {
-        _gateway = new GatewayLink(node);
-        _attached.TrySetResult();
-    }
 
     /// <summary>The status of this node now.</summary>
     public async Task<NodeStatus> StatusAsync(CancellationToken cancellation)
     {
         // The port opens before the node has started.
-        await _attached.Task.WaitAsync(ReadTimeout, cancellation)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var status = _gateway is { } gateway
-            ? await gateway.AskAsync<NodeStatus>(id => new NodeStatusRequest(id), ReadTimeout, cancellation)
-            : null;
-        if (status is null) throw EtcdErrors.NoLeader;
+        await own.Started.WaitAsync(ReadTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var status = await _gateway.StatusAsync() ?? throw EtcdErrors.NoLeader;
         if (status.Epoch > 0) _status = new CachedStatus(status, Environment.TickCount64 + StatusMaxAgeMilliseconds);
         return status;
     }
@@ -98,14 +93,13 @@ internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
 
     /// <summary>One page of a scan on this node.</summary>
     /// <exception cref="RpcException">The revision is not available, or the node has no read lease.</exception>
-    public async Task<ScanReply> ScanAsync(ScanRequest request, CancellationToken cancellation)
+    public async ValueTask<ScanReply> ScanAsync(ScanRequest request, CancellationToken cancellation)
     {
         var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
         do
         {
-            var page = _gateway is { } gateway
-                ? await gateway.AskAsync<ScanReply>(id => request with { Id = id }, ReadTimeout, cancellation)
-                : null;
+            cancellation.ThrowIfCancellationRequested();
+            var page = await _gateway.ScanAsync(request);
             switch (page?.Status)
             {
                 case ReadStatus.Done: return page;
@@ -143,6 +137,16 @@ internal sealed class Backend(NodeSettings settings) : IAsyncDisposable
         }
     }
 
+    /// <summary>Asks this node, if it is the sequencer, to hand over. The request may be lost.</summary>
+    public void MoveSequencer(string to) => _gateway.Send(new MoveSequencer(to));
+
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _clients.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _gateway.Dispose();
+        return _clients.DisposeAsync();
+    }
+
+    private static RequestLimits LimitsOf(NodeSettings settings) =>
+        settings.ProtocolOptions(Guid.Empty, 1, 0).RequestLimits;
 }

@@ -1,16 +1,15 @@
+using System.Collections.Frozen;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using RecoverKV.Actors;
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Grpc;
@@ -32,24 +31,26 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     private readonly Backend _backend;
     private readonly WebApplication _server;
 
-    private EtcdEndpoint(NodeSettings settings, IReadOnlyList<IPAddress> addresses, Action<string> log)
+    private EtcdEndpoint(OwnNode node, IReadOnlyList<IPAddress> addresses, Action<string> log)
     {
+        var settings = node.Settings;
         var credentials = settings.Etcd.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
         // The node itself reports what happens to the certificate files.
         _ = credentials?.WatchAsync(static _ => { }, () => _stopping.IsCancellationRequested);
-        _backend = new Backend(settings);
+        _backend = new Backend(node);
         _server = Build(addresses, credentials, new RateLimitedLog(log));
     }
 
-    /// <summary>Starts to listen. Requests wait or fail until the node is <see cref="Attach">attached</see>.</summary>
+    /// <summary>Starts to listen. Requests wait or fail until the node has started.</summary>
     /// <exception cref="CommandFailedException">It cannot listen on its address.</exception>
-    public static async Task<EtcdEndpoint> StartAsync(NodeSettings settings, Action<string> log)
+    public static async Task<EtcdEndpoint> StartAsync(OwnNode node, Action<string> log)
     {
+        var settings = node.Settings;
         EtcdEndpoint? endpoint = null;
         try
         {
             endpoint = new EtcdEndpoint(
-                settings, await ListenAddresses.OfAsync(settings.Etcd.Host, NameResolver.System), log);
+                node, await ListenAddresses.OfAsync(settings.Etcd.Host, NameResolver.System), log);
             await endpoint._server.StartAsync();
             return endpoint;
         }
@@ -64,8 +65,8 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         }
     }
 
-    /// <summary>The node has started, or has started again.</summary>
-    public void Attach(RecoverKvNode node) => _backend.Attach(node);
+    /// <summary>The memory that its calls hold.</summary>
+    public CallBudget Budget => _backend.Budget;
 
     /// <summary>Ends the streams, and gives other calls a moment to finish.</summary>
     public async ValueTask DisposeAsync()
@@ -84,7 +85,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         var cluster = new ClusterService(_backend, reader);
         var admission = new Admission(_backend, _stopping.Token);
         var methods = new EtcdMethods(_backend, reader, cluster, admission);
-        var routes = new HttpRoutes(_backend, cluster, admission, 2 * maxMessageBytes);
+        var routes = new HttpRoutes(_backend, cluster, 2 * maxMessageBytes);
         var silent = new SilentConnections();
 
         // An empty builder reads no files or variables of ASP.NET, and logs nothing.
@@ -105,10 +106,10 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         var services = builder.Services;
         services.AddSingleton<IConnectionListenerFactory>(new BoundedListeners(silent));
         services.AddSingleton<IHostLifetime, NoLifetime>();
-        services.AddSingleton(methods).AddSingleton<IServiceMethodProvider<EtcdMethods>>(methods);
+        // ASP.NET's gRPC library serves only the health service, and UNIMPLEMENTED for unknown methods.
         services.AddRoutingCore().AddGrpc(grpc =>
         {
-            (grpc.MaxReceiveMessageSize, grpc.MaxSendMessageSize) = (maxMessageBytes, null);
+            grpc.MaxReceiveMessageSize = CallBudget.Small;
             // A few compressed bytes could expand into many.
             grpc.CompressionProviders = [];
         });
@@ -116,16 +117,23 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         services.Configure<HealthCheckPublisherOptions>(health => health.Period = TimeSpan.FromSeconds(5));
 
         var server = builder.Build();
+        var byPath = methods.All.ToFrozenDictionary(method => $"/{method.Name}");
         server.Use((http, next) =>
         {
             SilentConnections.Called(http);
-            return next(http);
+            return IsGrpc(http.Request) && byPath.TryGetValue(http.Request.Path.Value ?? "", out var method)
+                ? method.RunAsync(new GrpcCall(http, Budget, maxMessageBytes), Budget)
+                : next(http);
         });
-        server.MapGrpcService<EtcdMethods>();
+        server.UseRouting();
         server.MapGrpcHealthChecksService();
         routes.Map(server, methods);
         return server;
     }
+
+    private static bool IsGrpc(HttpRequest request) =>
+        HttpProtocol.IsHttp2(request.Protocol) && HttpMethods.IsPost(request.Method)
+        && request.ContentType is GrpcCall.ContentType or $"{GrpcCall.ContentType}+proto";
 
     private static void Listen(
         ListenOptions listen, SilentConnections silent, NodeCredentials? credentials, RateLimitedLog log)

@@ -20,6 +20,9 @@ internal static class EtcdErrors
     public static RpcException LeaseNotFound => Server(StatusCode.NotFound, "requested lease not found");
     public static RpcException LeaseExists => Server(StatusCode.FailedPrecondition, "lease already exists");
     public static RpcException LeaseTooLong => Server(StatusCode.OutOfRange, "too large lease TTL");
+    public static RpcException NotLeader => Server(StatusCode.FailedPrecondition, "not leader");
+    public static RpcException BadTransferee => Server(StatusCode.FailedPrecondition, "bad leader transferee");
+    public static RpcException TooManyRequests => Server(StatusCode.ResourceExhausted, "too many requests");
     public static RpcException AuthDisabled => Server(StatusCode.FailedPrecondition, "authentication is not enabled");
 
     /// <summary>The request was not applied, because the cluster could not be reached in time.</summary>

@@ -5,55 +5,80 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
 
-/// <summary>
-/// Requests to the gateway of one run of this process's node, without a socket or any encoding. Thread-safe.
-/// </summary>
-internal sealed class GatewayLink
+/// <summary>Requests to the gateway of this process's node, without a socket or any encoding. A request returns null if
+/// the node is not running, or does not reply within <see cref="Backend.ReadTimeout"/>, which happens when its replica
+/// restarts. Thread-safe.</summary>
+internal sealed class GatewayLink : IDisposable
 {
-    private readonly ConcurrentDictionary<long, TaskCompletionSource<IClientMessage>> _pending = new();
-    private readonly LocalConnection _connection;
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<long, Pending> _pending = new();
+    private readonly OwnNode _own;
+
+    // One timer for all requests, because a timer for each would cost more than a read.
+    private readonly Timer _sweeps;
+    private volatile Run? _run;
     private long _lastId;
 
-    public GatewayLink(RecoverKvNode node) => (Node, _connection) = (node, node.Connect(Received, static () => true));
+    public GatewayLink(OwnNode own) => (_own, _sweeps) = (own, new(_ => Sweep(), null, SweepInterval, SweepInterval));
 
-    /// <summary>The node.</summary>
-    public RecoverKvNode Node { get; }
+    private sealed record Run(RecoverKvNode Node, LocalConnection Connection);
 
-    /// <summary>Sends a request, and returns its reply. Returns null if none arrives in time, which happens when the
-    /// replica restarts.</summary>
-    /// <param name="create">Creates the request with the given id.</param>
-    /// <param name="timeout">How long to wait.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    public async Task<T?> AskAsync<T>(
-        Func<long, IClientMessage> create, TimeSpan timeout, CancellationToken cancellation)
-        where T : class, IClientMessage
+    // The reply arrives on the replica's executor, which must not run the caller's code.
+    private sealed class Pending() : TaskCompletionSource<IClientMessage?>(
+        TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public long Deadline { get; } = Environment.TickCount64 + (long)Backend.ReadTimeout.TotalMilliseconds;
+    }
+
+    private LocalConnection? Connection => _own.Current is not { } node ? null
+        : _run is { } run && run.Node == node ? run.Connection
+        : (_run = new Run(node, node.Connect(Received, static () => true))).Connection;
+
+    public async ValueTask<ScanReply?> ScanAsync(ScanRequest request)
     {
         var id = Interlocked.Increment(ref _lastId);
-        // The reply arrives on the replica's executor, which must not run the caller's code.
-        var reply = _pending[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        try
-        {
-            _connection.Send(create(id));
-            return await reply.Task.WaitAsync(timeout, cancellation) as T;
-        }
-        catch (TimeoutException)
-        {
-            return null;
-        }
-        finally
-        {
-            _pending.TryRemove(id, out _);
-        }
+        return await AskAsync(id, request with { Id = id }) as ScanReply;
+    }
+
+    public async ValueTask<NodeStatus?> StatusAsync()
+    {
+        var id = Interlocked.Increment(ref _lastId);
+        return await AskAsync(id, new NodeStatusRequest(id)) as NodeStatus;
+    }
+
+    /// <summary>Sends a message that has no reply.</summary>
+    public void Send(IClientMessage message) => Connection?.Send(message);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _sweeps.Dispose();
+        foreach (var (id, _) in _pending) Complete(id, null);
+    }
+
+    private Task<IClientMessage?> AskAsync(long id, IClientMessage request)
+    {
+        if (Connection is not { } connection) return Task.FromResult<IClientMessage?>(null);
+        var reply = _pending[id] = new Pending();
+        connection.SendInline(request);
+        return reply.Task;
     }
 
     private void Received(IClientMessage message)
     {
-        var id = message switch
-        {
-            ScanReply reply => reply.Id,
-            NodeStatus status => status.Id,
-            _ => 0,
-        };
-        if (_pending.TryGetValue(id, out var pending)) pending.TrySetResult(message);
+        if (message is ScanReply page) Complete(page.Id, page);
+        else if (message is NodeStatus status) Complete(status.Id, status);
+    }
+
+    private void Complete(long id, IClientMessage? reply)
+    {
+        if (_pending.TryRemove(id, out var pending)) pending.SetResult(reply);
+    }
+
+    private void Sweep()
+    {
+        foreach (var (id, pending) in _pending)
+            if (pending.Deadline <= Environment.TickCount64) Complete(id, null);
     }
 }

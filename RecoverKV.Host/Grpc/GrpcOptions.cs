@@ -29,6 +29,9 @@ internal sealed record GrpcOptions
     /// <summary>The nodes to ask first, as HOST:PORT.</summary>
     public required IReadOnlyList<string> Contact { get; init; }
 
+    /// <summary>The node in the endpoint's process, or null.</summary>
+    public OwnNode? LocalNode { get; init; }
+
     /// <summary>The servers as clients know them.</summary>
     public required ServerNames Servers { get; init; }
 
@@ -65,6 +68,7 @@ internal sealed record GrpcOptions
             ChaosSecret = ChaosSecret,
             WritesReservedKeys = true,
             Tls = Tls,
+            LocalNode = LocalNode,
         },
         followsNewCluster: true);
 }

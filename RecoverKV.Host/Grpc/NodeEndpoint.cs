@@ -9,8 +9,8 @@ internal static class NodeEndpoint
 {
     /// <summary>Listens. In a place of its own: a node without it loads nothing of ASP.NET, and starts as fast as ever.
     /// </summary>
-    public static async Task<IAsyncDisposable> StartAsync(NodeSettings settings) =>
-        await GrpcEndpoint.StartAsync(OptionsOf(settings));
+    public static async Task<IAsyncDisposable> StartAsync(OwnNode node) =>
+        await GrpcEndpoint.StartAsync(OptionsOf(node.Settings) with { LocalNode = node });
 
     /// <summary>Derives the endpoint's options from the node's settings.</summary>
     public static GrpcOptions OptionsOf(NodeSettings settings) => new()

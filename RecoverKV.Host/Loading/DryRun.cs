@@ -1,15 +1,16 @@
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host.Records;
 
 namespace RecoverKV.Host.Loading;
 
 /// <summary>Takes the place of the cluster in <c>load --dry-run</c>. It shows the first records, and refuses those
-/// that a cluster with the default limits would refuse.</summary>
+/// that a new cluster with the default limits would refuse.</summary>
 /// <param name="show">Prints one line.</param>
 internal sealed class DryRun(Action<string> show)
 {
-    public const int MaxKeyBytes = 1024;
-    public const int MaxValueBytes = 1024 * 1024;
+    public static readonly int MaxKeyBytes = SizeLimits.Default.Key;
+    public static readonly int MaxValueBytes = SizeLimits.Default.Value;
 
     private const int ShownRecords = 5;
 

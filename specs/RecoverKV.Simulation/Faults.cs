@@ -69,4 +69,7 @@ public enum Faults
 
     /// <summary>Messages between the sequencer and the replica of its node are held up for a while.</summary>
     MailboxStall = 1048576,
+
+    /// <summary>An operator moves the sequencer to another node, and the old one keeps running.</summary>
+    Handover = 2097152,
 }

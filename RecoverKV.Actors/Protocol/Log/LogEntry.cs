@@ -14,7 +14,12 @@ public readonly record struct LogEntry(
     /// <summary>Roughly what it takes in memory beyond the request's bytes.</summary>
     private const int Overhead = 64;
 
-    private readonly bool _advancesLeaseClock = Decoded?.Command is AdvanceLeaseClock;
+    private readonly byte _commandVersion = Decoded?.Command switch
+    {
+        AdvanceLeaseClock => Header.LeaseClockVersion,
+        Transaction { IsUnbounded: true } => Header.UnboundedVersion,
+        _ => 0,
+    };
 
     /// <summary>That of a request.</summary>
     public LogEntry(Epoch epoch, WriteRequest request) : this(epoch, request.Encoded, request, request.NeedsNewBuild)
@@ -29,7 +34,7 @@ public readonly record struct LogEntry(
 
     /// <summary>R12: the version that a message with it needs.</summary>
     internal int Version =>
-        _advancesLeaseClock ? Header.LeaseClockVersion : NeedsNewBuild ? Header.CommandsVersion : Header.OldestVersion;
+        _commandVersion > 0 ? _commandVersion : NeedsNewBuild ? Header.CommandsVersion : Header.OldestVersion;
 
     internal bool IsNone => Encoded.IsEmpty;
 }

@@ -19,13 +19,16 @@ public readonly record struct Header(
 
     /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
     /// that older builds can read it whenever possible.</summary>
-    internal const int NewestVersion = LeaseClockVersion;
+    internal const int NewestVersion = UnboundedVersion;
 
     /// <summary>The version that adds commands, counters, and states with key history.</summary>
     internal const int CommandsVersion = 3;
 
     /// <summary>The version that adds the lease clock.</summary>
     internal const int LeaseClockVersion = 4;
+
+    /// <summary>The version that adds unbounded transactions.</summary>
+    internal const int UnboundedVersion = 5;
 
     /// <summary>The version of the form that a message needs.</summary>
     public static int VersionOf(PeerMessage message) => message switch

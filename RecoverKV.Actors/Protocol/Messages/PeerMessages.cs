@@ -46,7 +46,7 @@ public sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committ
 /// <summary>A message of <paramref name="Epoch"/> met a replica that has promised a higher one.</summary>
 public sealed record Refuse(Epoch Epoch, Epoch Promised) : PeerMessage(Epoch);
 
-/// <summary>R8: the sequencer of this epoch leaves in good order, or is slow, and asks an in-sync member to
+/// <summary>R8: the sequencer of this epoch is stopping, slow or being moved, and asks an in-sync member to
 /// lead.</summary>
 /// <param name="Epoch">The epoch of the sequencer's view.</param>
 /// <param name="Slow">It stays, but is slow: the set should not have it back at once.</param>

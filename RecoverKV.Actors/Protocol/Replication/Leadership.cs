@@ -122,8 +122,8 @@ internal sealed class Leadership(
     /// <summary>R13: asks the sequencer to log requests that no client sent.</summary>
     public void Propose(IReadOnlyList<WriteRequest> requests) => tell(new SequencerInput.Propose(requests));
 
-    /// <summary>R8: asks the sequencer to find a successor.</summary>
-    public void HandOver() => tell(new SequencerInput.HandOver());
+    /// <summary>R8: asks the sequencer to hand over to the given node, or to any.</summary>
+    public void HandOver(NodeId? to = null) => tell(new SequencerInput.HandOver(to));
 
     /// <summary>Sends the replica's status if it has changed.</summary>
     public void ReportStatus()

@@ -109,7 +109,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         {
             // The members of the next view are not known yet, or the log has yet to say where key history begins.
             if (conditions.View is null || conditions.Status.LacksPast) return (WriteStatus.Busy, null);
-            if (conditions.View.Followers.OlderMember is { } older)
+            if (conditions.View.Followers.OlderThan(new LogEntry(conditions.Epoch, request).Version) is { } older)
             {
                 return (WriteStatus.Busy,
                     $"{older} runs an older version that does not support this request; upgrade it first");

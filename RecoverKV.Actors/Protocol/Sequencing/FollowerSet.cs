@@ -44,15 +44,7 @@ internal sealed class FollowerSet
 
     /// <summary>R12: an in-sync member that has not reported a version with the commands of R13; null if there is
     /// none. Until then the cluster only does what the older version can.</summary>
-    public NodeId? OlderMember
-    {
-        get
-        {
-            foreach (var follower in InSync)
-                if (follower != Own && follower.Version < Header.CommandsVersion) return follower.Member.Node;
-            return null;
-        }
-    }
+    public NodeId? OlderMember => OlderThan(Header.CommandsVersion);
 
     /// <summary>R12: the peer protocol versions that have been reported.</summary>
     public (NodeId Node, int Version)[] Versions =>
@@ -62,6 +54,14 @@ internal sealed class FollowerSet
     public MemberShortage[] Shortages => Array.Exists(InSync, static f => f.Lacks != Lack.None)
         ? [.. InSync.Where(f => f.Lacks != Lack.None).Select(f => new MemberShortage(f.Member.Node, f.Lacks))]
         : [];
+
+    /// <summary>R12: an in-sync member that has not reported at least this version; null if there is none.</summary>
+    public NodeId? OlderThan(int version)
+    {
+        foreach (var follower in InSync)
+            if (follower != Own && follower.Version < version) return follower.Member.Node;
+        return null;
+    }
 
     /// <summary>The progress of a replica; null if it is not known.</summary>
     public FollowerProgress? Find(MemberId member)

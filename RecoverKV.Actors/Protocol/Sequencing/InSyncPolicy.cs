@@ -68,10 +68,12 @@ internal sealed class InSyncPolicy(ProtocolContext context, SlowFollowerDetector
     /// open is not handed over, because only this sequencer knows which read leases it waits for.</summary>
     /// <param name="view">The active view.</param>
     /// <param name="isSlow">Whether this node is slow, so that only a healthy member would be better.</param>
-    public bool TryHandOver(LedView view, bool isSlow)
+    /// <param name="to">The only node that may be asked; null for any.</param>
+    public bool TryHandOver(LedView view, bool isSlow, NodeId? to = null)
     {
         var successor = view.Followers.InSync
             .Where(f => f != view.Followers.Own && !IsSilent(view, f) && (!isSlow || SlowFollowerDetector.IsHealthy(f)))
+            .Where(f => to is null || f.Member.Node == to)
             .MaxBy(f => f.Contiguous);
         if (successor is null || !view.IsOpen) return false;
         context.Send(successor.Member.Node, new Handover(view.Epoch, isSlow));

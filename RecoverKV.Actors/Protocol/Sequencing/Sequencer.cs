@@ -111,8 +111,8 @@ internal sealed class Sequencer
                 foreach (var request in proposal.Requests) _queue.Enqueue(request);
                 view.Batches.Send();
                 break;
-            case SequencerInput.HandOver when _active is { } view:
-                _policy.TryHandOver(view, isSlow: false);
+            case SequencerInput.HandOver handOver when _active is { } view:
+                _policy.TryHandOver(view, isSlow: false, handOver.To);
                 break;
         }
     }

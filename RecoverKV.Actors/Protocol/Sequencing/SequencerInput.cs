@@ -82,8 +82,8 @@ internal abstract record SequencerInput
     /// <summary>R13: requests that no client sent, such as the expiry of leases.</summary>
     public sealed record Propose(IReadOnlyList<WriteRequest> Requests) : SequencerInput;
 
-    /// <summary>R8: the node is shutting down; ask another member to lead.</summary>
-    public sealed record HandOver : SequencerInput;
+    /// <summary>R8: ask another member to lead: the given one, or any if this node is shutting down.</summary>
+    public sealed record HandOver(NodeId? To = null) : SequencerInput;
 }
 
 /// <summary>What a sequencer knows about the replica of its own node.</summary>

@@ -18,11 +18,14 @@ internal sealed class Upkeep(
     /// <summary>Whether this node can log the passing of time and expire leases now.</summary>
     public bool CanExpireLeases => leadership.Status is { HasOlderMember: false } status && CanLogTime(status);
 
+    /// <summary>R12: the peer protocol version that all nodes are known to support; 0 if one has not reported any.
+    /// Nodes that are not in-sync count too, because an older one could not catch up with a log that has newer
+    /// commands.</summary>
+    public int CommonVersion => context.Options.Nodes.Min(node => _versions.GetValueOrDefault(node));
+
     private bool IsCaughtUp => machine.Applied >= log.View.FirstUid.Previous;
 
-    // Nodes that are not in-sync count too, because an older one could never catch up with a log that has the clock.
-    private bool AllKnowLeaseClock =>
-        context.Options.Nodes.All(node => _versions.GetValueOrDefault(node) >= Header.LeaseClockVersion);
+    private bool AllKnowLeaseClock => CommonVersion >= Header.LeaseClockVersion;
 
     /// <summary>The sequencer has reported its status in the view that this node leads.</summary>
     /// <param name="status">The status.</param>

@@ -7,7 +7,8 @@ namespace RecoverKV.Actors.State;
 /// replicas compact at the same uid and none consults a clock. Not thread-safe.</summary>
 /// <param name="state">The state.</param>
 /// <param name="requests">Creates the requests.</param>
-/// <param name="keepFor">For how long history is kept, unless it is larger than <paramref name="maxBytes"/>.</param>
+/// <param name="keepFor">For how long history is kept, unless it is larger than <paramref name="maxBytes"/>;
+/// <see cref="TimeSpan.MaxValue"/> leaves compaction to the clients.</param>
 /// <param name="maxBytes">About how much history is kept at most.</param>
 internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, TimeSpan keepFor, long maxBytes)
 {
@@ -73,6 +74,7 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     {
         var revision = state.Revision;
         if (state.IsPaused || state.Compacted != revision || state.History.KeptBytes < LargeRevisionBytes) return false;
+        if (keepFor == TimeSpan.MaxValue && state.History.KeptBytes <= maxBytes) return false;
         if (_largeRevision.Revision != revision) _largeRevision = (revision, now);
         if (now - _largeRevision.Since < LargeRevisionGrace) return false;
         _largeRevision.Since = now;

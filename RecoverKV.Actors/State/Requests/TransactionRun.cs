@@ -25,6 +25,9 @@ internal sealed class TransactionRun(
 
     private const int DeletedAtOnce = 256;
 
+    // Comparing this many keys takes about as long as deleting that many.
+    private const int ComparedAtOnce = 2048, CostOfComparing = 256;
+
     private readonly long _before = point;
     private readonly Queue<bool> _path = new();
     private long _point = point;
@@ -32,6 +35,7 @@ internal sealed class TransactionRun(
     private long _room = room;
     private int _operation;
     private long _looked;
+    private bool _isUnbounded;
 
     /// <summary>Whether it has changed anything.</summary>
     public bool Changed => _point > _before;
@@ -42,48 +46,69 @@ internal sealed class TransactionRun(
     /// <summary>The outcome, once all steps have run; null unless the status is Done.</summary>
     public TransactionOutcome? Outcome { get; private set; }
 
-    /// <summary>Runs the transaction. Yields 1 after each deleted key, where it may be paused.</summary>
+    /// <summary>Runs the transaction. Where it may be paused, it yields its cost in deleted keys.</summary>
     /// <param name="transaction">The transaction.</param>
     /// <param name="compacted">The first revision that can be read.</param>
     public IEnumerable<int> Steps(Transaction transaction, long compacted)
     {
-        Decide(transaction);
-        Status = _looked > MaxLookedAt ? WriteStatus.Invalid
-            : (isRetry ? null : Refusal(transaction, new Queue<bool>(_path), OfPut))
-            ?? Refusal(transaction, new Queue<bool>(_path), o => OfRead(o, compacted))
-            ?? WriteStatus.Done;
-        if (Status != WriteStatus.Done) return [];
-        return Run(transaction, outcome => Outcome = outcome with { Changed = Changed });
+        _isUnbounded = transaction.IsUnbounded;
+        foreach (var cost in Decide(transaction)) yield return cost;
+        Status = _looked > MaxLookedAt ? WriteStatus.Invalid : Refusal(transaction, compacted) ?? WriteStatus.Done;
+        if (Status != WriteStatus.Done) yield break;
+        foreach (var cost in Run(transaction, outcome => Outcome = outcome with { Changed = Changed }))
+            yield return cost;
     }
 
-    private void Decide(Transaction transaction)
+    private IEnumerable<int> Decide(Transaction transaction)
     {
-        var holds = transaction.Conditions.All(Holds);
-        _path.Enqueue(holds);
-        foreach (var operation in holds ? transaction.Then : transaction.Else)
-            if (operation is TransactionOperation.Nested nested) Decide(nested.Transaction);
-    }
-
-    private bool Holds(Condition condition)
-    {
-        if (condition.Range.Single is { } key) return Holds(condition, keys.Find(key, _before));
-        if (!MayLookAt(condition.Range)) return false;
-        var any = false;
-        foreach (var (_, record) in keys.Within(condition.Range, false, _before))
+        var holds = true;
+        for (var i = 0; holds && i < transaction.Conditions.Count; i++)
         {
-            if (record is null) continue;
-            any = true;
-            if (!Holds(condition, record)) return false;
+            var condition = transaction.Conditions[i];
+            KeyRange? rest = condition.Range;
+            holds = condition.Range.Single is { } key ? Holds(condition, keys.Find(key, _before))
+                : MayLookAt(condition.Range) && HoldsForNextKeys(condition, ref rest, isFirst: true);
+            while (holds && condition.Range.Single is null && rest is not null)
+            {
+                yield return CostOfComparing;
+                holds = HoldsForNextKeys(condition, ref rest, isFirst: false);
+            }
         }
 
-        return any || Holds(condition, null);
+        _path.Enqueue(holds);
+        foreach (var operation in holds ? transaction.Then : transaction.Else)
+        {
+            if (operation is not TransactionOperation.Nested nested) continue;
+            foreach (var cost in Decide(nested.Transaction)) yield return cost;
+        }
+    }
+
+    // Compares the next keys of a range, and leaves what remains of it; null at its end.
+    private bool HoldsForNextKeys(Condition condition, ref KeyRange? rest, bool isFirst)
+    {
+        var (range, compared) = (rest!.Value, 0);
+        foreach (var record in Existing(range, false, _before))
+        {
+            if (!Holds(condition, record)) return false;
+            if (++compared < ComparedAtOnce) continue;
+            rest = range.After(new Key(record.Key), reverse: false);
+            return true;
+        }
+
+        rest = null;
+        return compared > 0 || !isFirst || Holds(condition, null);
     }
 
     private static bool Holds(Condition condition, KeyRecord? record) =>
         Conditions.Holds(condition, record?.Fields.Numbers ?? default, record?.Value);
 
-    // What keeps it from being done. All puts are looked at before any read, as in etcd: where several things are
-    // wrong, clients act on the first.
+    // Why it cannot run. An unbounded transaction checks its operations in order, as etcd 3.6 does. Any other one
+    // checks all puts before any read, as etcd 3.4 does.
+    private WriteStatus? Refusal(Transaction transaction, long compacted) => _isUnbounded
+        ? Refusal(transaction, new Queue<bool>(_path), o => OfPut(o) ?? OfRead(o, compacted))
+        : Refusal(transaction, new Queue<bool>(_path), OfPut)
+            ?? Refusal(transaction, new Queue<bool>(_path), o => OfRead(o, compacted));
+
     private static WriteStatus? Refusal(
         Transaction transaction, Queue<bool> path, Func<TransactionOperation, WriteStatus?> ofOperation)
     {
@@ -100,6 +125,7 @@ internal sealed class TransactionRun(
 
     private WriteStatus? OfPut(TransactionOperation operation) => operation switch
     {
+        _ when isRetry => null,
         TransactionOperation.Put put when (put.KeepValue || put.KeepLease) && keys.Find(put.Key) is null =>
             WriteStatus.KeyUnknown,
         TransactionOperation.Put { Lease: not 0 and var lease } when leases.Find(lease) is null =>
@@ -120,7 +146,7 @@ internal sealed class TransactionRun(
     // How many there are is the same on all replicas. A retry looks for all of them in the past, where none is found by
     // its place; its answer is no part of the state.
     private bool MayLookAt(KeyRange range) =>
-        (_looked += isRetry ? keys.PassedWithin(range) : keys.Keys.CountWithin(range)) <= MaxLookedAt;
+        _isUnbounded || (_looked += isRetry ? keys.PassedWithin(range) : keys.Keys.CountWithin(range)) <= MaxLookedAt;
 
     private static bool LooksAtAll(RangeQuery query) =>
         query is not
@@ -219,7 +245,7 @@ internal sealed class TransactionRun(
 
     private OperationOutcome Do(RangeQuery query)
     {
-        if (!_isHeard) return new OperationOutcome([], More: true);
+        if (!_isHeard || _isUnbounded) return new OperationOutcome([], More: true);
         var at = query.Revision > 0 ? keys.History.LastOf(query.Revision) : _point;
         var count = keys.Count(query.Range, at);
         if (query.CountOnly) return new OperationOutcome([], count);

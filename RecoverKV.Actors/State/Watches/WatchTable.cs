@@ -50,6 +50,9 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     /// <summary>Of ranges that are neither a key nor a prefix: each write looks at all of them.</summary>
     public const int MaxRanges = 4096;
 
+    // The bounds of all watched ranges together.
+    private const long MaxKeyBytes = 256 * 1024 * 1024;
+
     // What is read from history in one step: a millisecond or so. With each change all ranges are looked at.
     private const int StepCost = 8192 * ChangeCost;
     private const int ChangeCost = 16;
@@ -69,6 +72,8 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     private readonly HashSet<Watch> _allLate = [];
     private readonly List<Watch> _found = [];
     private readonly HashSet<Watch> _told = [];
+
+    private long _keyBytes;
 
     // Since the last step that read history: many revisions may be applied at once.
     private long _bytesTold;
@@ -96,7 +101,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             return;
         }
 
-        if (Count >= MaxWatches || caller.Share.Watches >= Share.Of(MaxWatches)
+        if (Count >= MaxWatches || caller.Share.Watches >= Share.Of(MaxWatches) || _keyBytes >= MaxKeyBytes
             || WatchIndex.IsSlow(request.Range) && _present.Ranges + _late.Ranges >= MaxRanges)
         {
             tell(caller, new WatchAnswer(request.Id, WatchStatus.Busy, [], 0));
@@ -108,6 +113,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         if (!_watches.TryGetValue(caller, out var own)) _watches.Add(caller, own = []);
         own.Add(watch.Id, watch);
         caller.Share.Watches++;
+        _keyBytes += watch.Range.Bytes;
         tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], from - 1));
         var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
             && watch.Range.IsAtOrAboveFrom(highest.Bytes.Span) && watch.Range.IsBelowTo(lowest.Bytes.Span);
@@ -121,6 +127,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         if (!_watches.TryGetValue(caller, out var own) || !own.Remove(id, out var watch)) return;
         if (own.Count == 0) _watches.Remove(caller);
         caller.Share.Watches--;
+        _keyBytes -= watch.Range.Bytes;
         if (watch.IsLate) _allLate.Remove(watch);
         (watch.IsLate ? _late : _present).Remove(watch);
     }

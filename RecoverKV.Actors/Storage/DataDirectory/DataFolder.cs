@@ -35,6 +35,7 @@ public sealed class DataFolder : IDisposable
     private readonly Lock _using = new();
     private bool _isClosed;
     private Guid _cluster;
+    private volatile bool _hasSmallLimits;
 
     private DataFolder(string path, NodeId node, FolderLock taken)
     {
@@ -64,10 +65,13 @@ public sealed class DataFolder : IDisposable
         get => _cluster;
         set
         {
-            DurableFiles.Write(IdentityFile, new Identity(Member, value).Text);
+            DurableFiles.Write(IdentityFile, new Identity(Member, value, HasSmallLimits).Text);
             _cluster = value;
         }
     }
+
+    /// <summary>Whether the cluster keeps the default key and value limits of 334899b. Thread-safe.</summary>
+    internal bool HasSmallLimits => _hasSmallLimits;
 
     /// <summary>What was set aside at this start, and why; null if nothing was.</summary>
     public string? Notice { get; private set; }
@@ -237,6 +241,13 @@ public sealed class DataFolder : IDisposable
         }
     }
 
+    /// <summary>Records on disk that this new directory joins a cluster with the small limits.</summary>
+    internal void KeepSmallLimits()
+    {
+        DurableFiles.Write(IdentityFile, new Identity(Member, _cluster, HasSmallLimits: true).Text);
+        _hasSmallLimits = true;
+    }
+
     /// <summary>Lets go of the folder. The journal must not be in use.</summary>
     public void Dispose()
     {
@@ -302,7 +313,7 @@ public sealed class DataFolder : IDisposable
             throw new NodeFailedException(
                 $"The data directory {Path} belongs to node {identity.Member.Node}, not to {_node}. Each node needs "
                 + "its own data directory.");
-        (Member, _cluster) = (identity.Member, identity.Cluster);
+        (Member, _cluster, _hasSmallLimits) = identity;
     }
 
     /// <summary>R11: it is damage, for which the folder may go aside, only where the journal says that the folder is
@@ -354,6 +365,8 @@ public sealed class DataFolder : IDisposable
         File.Delete(UsedFile);
         JournalFile.Create(Journal);
         JournalCount.Create(CountFile, PersistenceId);
+        // A directory without a view learns from its peers whether the cluster has the small limits.
+        _hasSmallLimits = false;
         DurableFiles.Write(IdentityFile, new Identity(Member, _cluster).Text);
     }
 
@@ -364,7 +377,7 @@ public sealed class DataFolder : IDisposable
             DurableFiles.Move(IdentityFile, DamagedIdentityFile);
         // It may be what somebody has deleted.
         if (File.Exists(IdentityFile)) DurableFiles.Move(IdentityFile, RetiringFile);
-        else DurableFiles.Write(RetiringFile, new Identity(Member, _cluster).Text);
+        else DurableFiles.Write(RetiringFile, new Identity(Member, _cluster, HasSmallLimits).Text);
     }
 
     private void FinishRetirement()

@@ -5,33 +5,37 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>Whose a data folder is: the content of its identity file.</summary>
 /// <param name="Member">The replica.</param>
 /// <param name="Cluster">R12: the store that it belongs to, from its first view on; empty before.</param>
-internal sealed record Identity(MemberId Member, Guid Cluster)
+/// <param name="HasSmallLimits">Whether the cluster keeps the default key and value limits of 334899b.</param>
+internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimits = false)
 {
-    /// <summary>The version of everything in the folder. A later one is refused, never guessed at; version 1 has no
-    /// store's id, and is taken over.</summary>
-    private const string Format = Heading + "2";
+    // The version of everything in the directory. A later one is refused. Version 1 has no cluster id, and versions 1
+    // and 2 stand for the small limits.
+    private const string Format = Heading + "3";
+    private const string SmallLimitsFormat = Heading + "2";
     private const string OldFormat = Heading + "1";
     private const string Heading = "recoverkv-data ";
     private const string NoCluster = "none";
 
-    public string Text => $"{Format}\nnode {Member.Node}\nincarnation {Member.Incarnation:D}\n"
+    public string Text => $"{(HasSmallLimits ? SmallLimitsFormat : Format)}\n"
+        + $"node {Member.Node}\nincarnation {Member.Incarnation:D}\n"
         + $"cluster {(Cluster == Guid.Empty ? NoCluster : Cluster.ToString("D"))}\n";
 
     /// <summary>Null if the text is no identity of a version that is known.</summary>
     public static Identity? Parse(string text) => text.Split('\n') switch
     {
-        [OldFormat, var node, var incarnation, ""] => Of(node, incarnation, $"cluster {NoCluster}"),
-        [Format, var node, var incarnation, var cluster, ""] => Of(node, incarnation, cluster),
+        [OldFormat, var node, var incarnation, ""] => Of(node, incarnation, $"cluster {NoCluster}", true),
+        [SmallLimitsFormat, var node, var incarnation, var cluster, ""] => Of(node, incarnation, cluster, true),
+        [Format, var node, var incarnation, var cluster, ""] => Of(node, incarnation, cluster, false),
         _ => null,
     };
 
     /// <summary>Whether the text begins as an identity of a later version would.</summary>
     public static bool IsNewer(string text) =>
-        text.Split('\n')[0] is not (Format or OldFormat) and var first
+        text.Split('\n')[0] is not (Format or SmallLimitsFormat or OldFormat) and var first
         && first.StartsWith(Heading, StringComparison.Ordinal)
         && first[Heading.Length..] is [>= '1' and <= '9', ..] version && version.All(char.IsAsciiDigit);
 
-    private static Identity? Of(string second, string third, string fourth)
+    private static Identity? Of(string second, string third, string fourth, bool hasSmallLimits)
     {
         if (second.Split(' ') is not ["node", { Length: > 0 } node]) return null;
         if (third.Split(' ') is not ["incarnation", var own] || !Guid.TryParseExact(own, "D", out var incarnation))
@@ -39,7 +43,7 @@ internal sealed record Identity(MemberId Member, Guid Cluster)
         if (fourth.Split(' ') is not ["cluster", var name]) return null;
         var cluster = Guid.Empty;
         return name == NoCluster || Guid.TryParseExact(name, "D", out cluster)
-            ? new Identity(new MemberId(new NodeId(node), incarnation), cluster)
+            ? new Identity(new MemberId(new NodeId(node), incarnation), cluster, hasSmallLimits)
             : null;
     }
 }

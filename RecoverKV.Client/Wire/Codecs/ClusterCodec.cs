@@ -31,7 +31,7 @@ internal static class ClusterCodec
         long id = 0, epoch = 0;
         string? sequencer = null;
         var nodes = new List<NodeAddress>();
-        int maxKeyBytes = 0, maxValueBytes = 0, maxWriteBytes = 0, frameBytes = 0;
+        int maxKeyBytes = 0, maxValueBytes = 0, maxWriteBytes = 0, frameBytes = 0, commonVersion = 0;
         var cluster = Guid.Empty;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
@@ -47,12 +47,16 @@ internal static class ClusterCodec
                 case 7: cluster = reader.Id(); break;
                 case 8: maxWriteBytes = reader.Int32(); break;
                 case 9: frameBytes = reader.Int32(); break;
+                case 10: commonVersion = reader.Int32(); break;
                 default: reader.Skip(); break;
             }
         }
 
         return new ClusterView(
-            id, epoch, sequencer, nodes, maxKeyBytes, maxValueBytes, cluster, maxWriteBytes, frameBytes);
+            id, epoch, sequencer, nodes, maxKeyBytes, maxValueBytes, cluster, maxWriteBytes, frameBytes)
+        {
+            CommonVersion = commonVersion,
+        };
     }
 
     internal static WireWriter Encode(NodeStatus status)
@@ -134,6 +138,7 @@ internal static class ClusterCodec
         writer.Id(7, view.Cluster);
         writer.Int(8, view.MaxWriteBytes);
         writer.Int(9, view.FrameBytes);
+        writer.Int(10, view.CommonVersion);
     }
 
     private static NodeAddress DecodeAddress(ReadOnlyMemory<byte> encoded)

@@ -13,6 +13,7 @@ internal static class CommandCodec
 
     internal static OperationKind KindOf(Command command) => command switch
     {
+        Transaction { IsUnbounded: true } => OperationKind.UnboundedTransaction,
         Transaction => OperationKind.Transaction,
         GrantLease => OperationKind.GrantLease,
         RevokeLease => OperationKind.RevokeLease,
@@ -68,6 +69,8 @@ internal static class CommandCodec
         switch (kind)
         {
             case OperationKind.Transaction: return ReadTransaction(encoded, Depth, ref elements);
+            case OperationKind.UnboundedTransaction:
+                return ReadTransaction(encoded, Depth, ref elements) with { IsUnbounded = true };
             case OperationKind.EndLeases: return ReadEndLeases(encoded, ref elements);
             case OperationKind.AdvanceLeaseClock: return ReadAdvanceLeaseClock(encoded, ref elements);
         }

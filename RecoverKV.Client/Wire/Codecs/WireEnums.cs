@@ -5,7 +5,7 @@ internal static class WireEnums
 {
     /// <summary>The value of an enum field. Values that this version does not know are refused.</summary>
     internal static OperationKind OperationKind(ref this WireReader reader) =>
-        (OperationKind)Within(reader.Int(), (int)Contracts.OperationKind.AdvanceLeaseClock);
+        (OperationKind)Within(reader.Int(), (int)Contracts.OperationKind.UnboundedTransaction);
 
     internal static WriteStatus WriteStatus(ref this WireReader reader) =>
         (WriteStatus)Within(reader.Int(), (int)Contracts.WriteStatus.KeyUnknown);

@@ -35,7 +35,12 @@ public sealed record NodeAddress(string Node, string Host, int Port, bool InSync
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterView(
     long Id, long Epoch, string? Sequencer, IReadOnlyList<NodeAddress> Nodes, int MaxKeyBytes, int MaxValueBytes,
-    Guid Cluster = default, int MaxWriteBytes = 0, int FrameBytes = 0) : IClientMessage;
+    Guid Cluster = default, int MaxWriteBytes = 0, int FrameBytes = 0) : IClientMessage
+{
+    /// <summary>The peer protocol version that all nodes are known to support; 0 if the sender does not know. Only a
+    /// node that has been the sequencer does.</summary>
+    internal int CommonVersion { get; init; }
+}
 
 /// <summary>Asks a node for its <see cref="NodeStatus"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

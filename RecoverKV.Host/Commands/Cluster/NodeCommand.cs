@@ -41,11 +41,12 @@ internal static class NodeCommand
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
         GcTuner.Start();
+        var own = new OwnNode(settings);
         // It outlives the node's last moments, in which its calls go to other nodes.
-        await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(settings) : null;
+        await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(own) : null;
         await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, settings) : null;
-        await using var etcd = settings.Etcd.Enabled ? await ServeEtcdAsync(terminal, settings) : null;
-        while (await RunOnceAsync(settings, etcd, interrupt.Token) == NodeExit.Restart)
+        await using var etcd = settings.Etcd.Enabled ? await ServeEtcdAsync(terminal, own) : null;
+        while (await RunOnceAsync(own, interrupt.Token) == NodeExit.Restart)
             StderrLogger.Lines.Add("restarting the node");
         return ExitCode.Done;
     }
@@ -66,26 +67,25 @@ internal static class NodeCommand
         }
     }
 
-    private static async Task<EtcdEndpoint?> ServeEtcdAsync(Terminal terminal, NodeSettings settings)
+    private static async Task<IAsyncDisposable?> ServeEtcdAsync(Terminal terminal, OwnNode own)
     {
         try
         {
-            return await EtcdEndpoint.StartAsync(settings, StderrLogger.Lines.Add);
+            return await EtcdEndpoint.StartAsync(own, StderrLogger.Lines.Add);
         }
-        catch (CommandFailedException e) when (settings.Etcd.IsOptional)
+        catch (CommandFailedException e) when (own.Settings.Etcd.IsOptional)
         {
             terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without etcd's API: {e.Message}");
             return null;
         }
     }
 
-    private static async Task<NodeExit> RunOnceAsync(
-        NodeSettings settings, EtcdEndpoint? etcd, CancellationToken interrupt)
+    private static async Task<NodeExit> RunOnceAsync(OwnNode own, CancellationToken interrupt)
     {
         RecoverKvNode started;
         try
         {
-            started = await RecoverKvNode.StartAsync(settings, StderrLogger.Lines.Add, interrupt);
+            started = await RecoverKvNode.StartAsync(own.Settings, StderrLogger.Lines.Add, interrupt);
         }
         catch (OperationCanceledException) when (interrupt.IsCancellationRequested)
         {
@@ -93,7 +93,7 @@ internal static class NodeCommand
         }
 
         await using var node = started;
-        etcd?.Attach(node);
+        own.Attach(node);
         var interrupted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = interrupt.Register(() => interrupted.TrySetResult());
         if (await Task.WhenAny(node.Completion, interrupted.Task) == interrupted.Task)

@@ -6,7 +6,7 @@ namespace RecoverKV.Host.Etcd;
 /// by its revision and the end of its range. Thread-safe.</summary>
 internal sealed class CountCache
 {
-    private const int MaxLists = 1024;
+    private const int MaxLists = 1024, MaxRangeBytes = 16 * 1024;
 
     // A shorter rest is counted as quickly as the keys between two pages.
     private const long MinCount = 1024;
@@ -32,7 +32,7 @@ internal sealed class CountCache
     /// <summary>Remembers the number of keys in a range.</summary>
     public void Remember(KeyRange range, long revision, long count)
     {
-        if (count < MinCount) return;
+        if (count < MinCount || range.Bytes > MaxRangeBytes) return;
         range = range.Detach();
         lock (_gate)
         {

@@ -1,4 +1,6 @@
 using Grpc.Core;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
@@ -6,11 +8,11 @@ namespace RecoverKV.Host.Etcd;
 /// <summary>etcd's KV service. Thread-safe.</summary>
 internal sealed class KvService(Backend backend, RangeReader reader)
 {
-    private readonly RequestTranslator _requests = new(backend.Limits);
+    private RequestTranslator Requests => new(backend.Limits);
 
     public async Task<Api.RangeResponse> RangeAsync(Api.RangeRequest request, CancellationToken cancellation)
     {
-        var query = _requests.Query(request);
+        var query = Requests.Query(request);
         var consistency = request.Serializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         if (query.Revision == 0)
         {
@@ -27,20 +29,29 @@ internal sealed class KvService(Backend backend, RangeReader reader)
 
     public async Task<Api.PutResponse> PutAsync(Api.PutRequest request, CancellationToken cancellation)
     {
-        var (header, outcome) = await WriteAsync(new Transaction([], [_requests.Put(request)], []), cancellation);
+        var put = Requests.Put(request);
+        if (put is { Lease: 0, ReturnPrevious: false, KeepValue: false, KeepLease: false })
+        {
+            // A plain write costs every replica less than a transaction.
+            var result = await backend.CallAsync(
+                client => client.PutAsync(put.Key, put.Value, returnPrevious: false, cancellation), cancellation);
+            return new Api.PutResponse { Header = backend.Header(result.Revision) };
+        }
+
+        var (header, outcome) = await WriteAsync(new Transaction([], [put], []), cancellation);
         return Responses.Put(header, outcome.Outcomes[0]);
     }
 
     public async Task<Api.DeleteRangeResponse> DeleteAsync(
         Api.DeleteRangeRequest request, CancellationToken cancellation)
     {
-        var (header, outcome) = await WriteAsync(new Transaction([], [_requests.Delete(request)], []), cancellation);
+        var (header, outcome) = await WriteAsync(new Transaction([], [Requests.Delete(request)], []), cancellation);
         return Responses.Delete(header, outcome.Outcomes[0]);
     }
 
     public async Task<Api.TxnResponse> TxnAsync(Api.TxnRequest request, CancellationToken cancellation)
     {
-        var transaction = _requests.Transaction(request);
+        var transaction = Requests.Transaction(request);
         if (!TransactionReplay.IsReadOnly(transaction))
         {
             if (request.CalculateSize() > backend.Limits.Request) throw EtcdErrors.TooLarge;
@@ -55,7 +66,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         return await OnCurrentAsync(async () =>
         {
             var revision = await backend.RevisionAsync(consistency, cancellation);
-            var outcome = await new TransactionReplay(reader, revision, cancellation).RunAsync(transaction);
+            var outcome = await ReplayAsync(transaction, revision, cancellation);
             return Responses.Txn(backend.Header(revision), transaction, outcome);
         });
     }
@@ -84,18 +95,47 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         }
     }
 
+    // A native transaction differs from etcd's only in how it fails. One that fails changes nothing, so it can then be
+    // repeated by etcd's rules. Those need a command that older nodes do not know.
+    private static async Task<WriteResult> ExecuteAsync(
+        RecoverKvClient client, Transaction transaction, CancellationToken cancellation)
+    {
+        try
+        {
+            return await client.ExecuteAsync(transaction, cancellation);
+        }
+        catch (RecoverKvException e) when (e is InvalidRequestException
+            || (e is KeyUnknownException or LeaseUnknownException && ReadsRevision(transaction)))
+        {
+            if (!await client.AllNodesSupportAsync(Header.UnboundedVersion, cancellation)) throw;
+            return await client.ExecuteAsync(transaction with { IsUnbounded = true }, cancellation);
+        }
+    }
+
+    // Only such a read can fail ahead of a put.
+    private static bool ReadsRevision(Transaction transaction) => transaction.Then.Concat(transaction.Else).Any(
+        operation => operation is TransactionOperation.Read { Query.Revision: > 0 }
+            || (operation is TransactionOperation.Nested nested && ReadsRevision(nested.Transaction)));
+
+    private async Task<TransactionOutcome> ReplayAsync(
+        Transaction transaction, long revision, CancellationToken cancellation)
+    {
+        using var results = new ResultSize(backend.Budget);
+        return await new TransactionReplay(reader, revision, results, cancellation).RunAsync(transaction);
+    }
+
     private async Task<(Api.ResponseHeader Header, TransactionOutcome Outcome)> WriteAsync(
         Transaction transaction, CancellationToken cancellation)
     {
-        var result = await backend.WriteAsync(transaction, cancellation);
+        var result = await backend.CallAsync(client => ExecuteAsync(client, transaction, cancellation), cancellation);
         var outcome = result.Transaction ?? throw EtcdErrors.TimedOut;
         if (TransactionReplay.IsComplete(transaction, outcome)) return (backend.Header(result.Revision), outcome);
         try
         {
             // The linearizable read waits until this node has applied the write.
             await backend.RevisionAsync(ReadConsistency.Linearizable, cancellation);
-            var replay = new TransactionReplay(reader, result.Revision - (outcome.Changed ? 1 : 0), cancellation);
-            return (backend.Header(result.Revision), await replay.RunAsync(transaction));
+            var before = result.Revision - (outcome.Changed ? 1 : 0);
+            return (backend.Header(result.Revision), await ReplayAsync(transaction, before, cancellation));
         }
         catch (RpcException e)
         {

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -9,11 +8,7 @@ namespace RecoverKV.Host.Etcd;
 /// requests in between. Thread-safe.</summary>
 internal sealed class RangeReader(Backend backend)
 {
-    /// <summary>The most bytes of keys and values that one range may return, or sort.</summary>
-    public const long MaxBytes = 1024 * 1024 * 1024;
-
     private const int PageItems = 4096;
-    private const int BytesPerItem = 64;
 
     private readonly CountCache _counts = new();
 
@@ -50,7 +45,8 @@ internal sealed class RangeReader(Backend backend)
         var wanted = isByKey && query.Limit is > 0 and < long.MaxValue ? query.Limit + 1 : long.MaxValue;
         var request = Request(query, consistency) with { Reverse = isByKey && query.Descending };
         var items = new List<KeyValue>();
-        long bytes = 0, revision;
+        using var size = new ResultSize(backend.Budget);
+        long revision;
         do
         {
             var page = await backend.ScanAsync(
@@ -58,11 +54,9 @@ internal sealed class RangeReader(Backend backend)
             foreach (var item in page.Items)
             {
                 items.Add(ItemOf(item));
-                bytes += BytesPerItem + item.Key.Length + item.Version.Value.Length;
+                size.Add(items[^1]);
             }
 
-            if (bytes > MaxBytes)
-                throw EtcdErrors.Other(StatusCode.ResourceExhausted, "the range exceeds 1 GiB; read it with a limit");
             (revision, request) = (page.Revision, Next(request, page));
         }
         while (!request.Cursor.IsEmpty && items.Count < wanted);

@@ -11,8 +11,10 @@ namespace RecoverKV.Host.Etcd;
 /// </summary>
 /// <param name="reader">Reads this node's history.</param>
 /// <param name="revision">The revision just before the transaction. This node must have it.</param>
+/// <param name="results">Counts the keys in the outcome.</param>
 /// <param name="cancellation">Ends the reads.</param>
-internal sealed class TransactionReplay(RangeReader reader, long revision, CancellationToken cancellation)
+internal sealed class TransactionReplay(
+    RangeReader reader, long revision, ResultSize results, CancellationToken cancellation)
 {
     // The transaction's own writes so far, which its later reads see.
     private readonly Dictionary<Key, KeyValue> _puts = [];
@@ -43,6 +45,7 @@ internal sealed class TransactionReplay(RangeReader reader, long revision, Cance
                 TransactionOperation.Delete delete => await DeleteAsync(delete),
                 _ => new([], Transaction: await RunAsync(((TransactionOperation.Nested)operation).Transaction)),
             });
+            foreach (var item in outcomes[^1].Items) results.Add(item);
         }
 
         return new TransactionOutcome(holds, outcomes);

@@ -1,112 +1,58 @@
-using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 
 namespace RecoverKV.Host.Etcd;
 
 /// <summary>A method of etcd's API. One implementation serves both gRPC and the JSON gateway.</summary>
-/// <param name="paths">Its paths in the JSON gateway, after <c>/v3/</c>.</param>
-internal abstract class EtcdMethod(string[] paths)
+/// <param name="Name">Its gRPC service and method.</param>
+/// <param name="Paths">Its paths in the JSON gateway, after <c>/v3/</c>.</param>
+/// <param name="Serve">Reads the requests of a call and writes its responses.</param>
+internal sealed record EtcdMethod(string Name, string[] Paths, Func<EtcdCall, Task> Serve)
 {
-    /// <summary>Its paths in the JSON gateway, after <c>/v3/</c>.</summary>
-    public string[] Paths { get; } = paths;
-
-    /// <summary>Registers it with gRPC.</summary>
-    public abstract void Bind(ServiceMethodProviderContext<EtcdMethods> grpc, Admission admission);
-
-    /// <summary>Serves a call of the JSON gateway.</summary>
-    public abstract Task ServeAsync(JsonCall call, Admission admission);
-}
-
-/// <summary>A method with its message types.</summary>
-internal sealed class EtcdMethod<TRequest, TResponse> : EtcdMethod
-    where TRequest : class, IMessage<TRequest>, new()
-    where TResponse : class, IMessage<TResponse>, new()
-{
-    private static readonly MessageParser<TRequest> Parser = new(() => new TRequest());
-
-    private readonly Method<TRequest, TResponse> _method;
-    private readonly Func<TRequest, CancellationToken, Task<TResponse>>? _unary;
-    private readonly Func<IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task>? _stream;
-
     /// <summary>A method with one request and one response.</summary>
-    public EtcdMethod(string name, string[] paths, Func<TRequest, CancellationToken, Task<TResponse>> serve)
-        : base(paths) => (_method, _unary) = (Describe(MethodType.Unary, name), serve);
+    public static EtcdMethod Unary<TRequest, TResponse>(
+        string name, string[] paths, Admission admission, Func<TRequest, CancellationToken, Task<TResponse>> serve)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : IMessage => new(name, paths, async call =>
+        {
+            await admission.CheckAsync(call.Http);
+            var aborted = call.Http.RequestAborted;
+            var request = await call.ReadAsync<TRequest>(aborted) ?? call.Missing<TRequest>();
+            await call.RespondAsync(await serve(request, aborted));
+        });
 
     /// <summary>A method with a stream of responses.</summary>
-    public EtcdMethod(
-        string name, string[] paths,
+    public static EtcdMethod Stream<TRequest, TResponse>(
+        string name, string[] paths, Admission admission,
         Func<IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
-        : base(paths) => (_method, _stream) = (Describe(MethodType.DuplexStreaming, name), serve);
-
-    /// <inheritdoc/>
-    public override void Bind(ServiceMethodProviderContext<EtcdMethods> grpc, Admission admission)
-    {
-        if (_unary is { } unary)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : IMessage => new(name, paths, call => admission.RunStreamAsync(call.Http, async end =>
         {
-            grpc.AddUnaryMethod(_method, [], async (_, request, call) =>
-            {
-                await admission.CheckAsync(call.GetHttpContext());
-                return await unary(request, call.CancellationToken);
-            });
-            return;
-        }
+            await call.BeginStreamAsync();
+            await serve(call.ReadAllAsync<TRequest>(end), response => call.SendAsync(response), end);
+        }));
 
-        grpc.AddDuplexStreamingMethod(_method, [], (_, requests, responses, call) => admission.RunStreamAsync(
-            call.GetHttpContext(),
-            async cancellation =>
-            {
-                // Some clients wait for the headers before they send a request.
-                await call.WriteResponseHeadersAsync([]);
-                await _stream!(ReadAsync(requests, cancellation), responses.WriteAsync, cancellation);
-            }));
-    }
-
-    /// <inheritdoc/>
-    public override async Task ServeAsync(JsonCall call, Admission admission)
+    /// <summary>Serves a call to its end, and disposes it.</summary>
+    public async Task RunAsync(EtcdCall call, CallBudget budget)
     {
-        if (_unary is null)
-        {
-            await admission.RunStreamAsync(
-                call.Http,
-                cancellation =>
-                    _stream!(call.ReadAllAsync<TRequest>(cancellation), call.WriteResultAsync, cancellation));
-            return;
-        }
-
-        var request = await call.ReadOneAsync<TRequest>();
-        await admission.CheckAsync(call.Http);
-        await call.WriteAsync(await _unary(request, call.Http.RequestAborted));
-    }
-
-    private static async IAsyncEnumerable<TRequest> ReadAsync(
-        IAsyncStreamReader<TRequest> requests, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        while (await requests.MoveNext(cancellation)) yield return requests.Current;
-    }
-
-    private static Method<TRequest, TResponse> Describe(MethodType type, string name) => new(
-        type, name.Split('/')[0], name.Split('/')[1],
-        Marshallers.Create<TRequest>((_, _) => throw new NotSupportedException(), Parse),
-        Marshallers.Create<TResponse>(Serialize, _ => throw new NotSupportedException()));
-
-    private static TRequest Parse(DeserializationContext context)
-    {
+        using var disposed = call;
+        // The call counts until its response has been sent, which may be after this method has returned.
+        call.Http.Response.OnCompleted(EndCall, budget);
         try
         {
-            return Parser.ParseFrom(context.PayloadAsReadOnlySequence());
+            if (!budget.BeginCall()) throw EtcdErrors.TooManyRequests;
+            await Serve(call);
+            await call.EndAsync(Status.DefaultSuccess);
         }
-        catch (InvalidProtocolBufferException e)
+        catch (RpcException e)
         {
-            throw EtcdErrors.Other(StatusCode.Internal, $"the request is malformed: {e.Message}");
+            await call.EndAsync(e.Status);
         }
     }
 
-    private static void Serialize(TResponse message, SerializationContext context)
+    private static Task EndCall(object budget)
     {
-        context.SetPayloadLength(message.CalculateSize());
-        message.WriteTo(context.GetBufferWriter());
-        context.Complete();
+        ((CallBudget)budget).EndCall();
+        return Task.CompletedTask;
     }
 }

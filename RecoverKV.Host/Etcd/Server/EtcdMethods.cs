@@ -1,10 +1,9 @@
 using Google.Protobuf;
-using Grpc.AspNetCore.Server.Model;
 
 namespace RecoverKV.Host.Etcd;
 
 /// <summary>The table of etcd's methods that a node serves. All others answer UNIMPLEMENTED.</summary>
-internal sealed class EtcdMethods : IServiceMethodProvider<EtcdMethods>
+internal sealed class EtcdMethods
 {
     private const string Core = "etcdserverpb";
 
@@ -39,12 +38,6 @@ internal sealed class EtcdMethods : IServiceMethodProvider<EtcdMethods>
     /// <summary>All methods.</summary>
     public IReadOnlyList<EtcdMethod> All => _all;
 
-    /// <inheritdoc/>
-    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<EtcdMethods> context)
-    {
-        foreach (var method in _all) method.Bind(context, _admission);
-    }
-
     private void AddLeases(LeaseService leases)
     {
         const string service = $"{Core}.Lease";
@@ -68,6 +61,8 @@ internal sealed class EtcdMethods : IServiceMethodProvider<EtcdMethods>
         Add<Api.AlarmRequest, Api.AlarmResponse>($"{service}/Alarm", ["maintenance/alarm"], cluster.AlarmAsync);
         Add<Api.DefragmentRequest, Api.DefragmentResponse>(
             $"{service}/Defragment", ["maintenance/defragment"], cluster.DefragmentAsync);
+        Add<Api.MoveLeaderRequest, Api.MoveLeaderResponse>(
+            $"{service}/MoveLeader", ["maintenance/transfer-leadership"], cluster.MoveLeaderAsync);
         Add<Api.HashRequest, Api.HashResponse>($"{service}/Hash", ["maintenance/hash"], cluster.HashAsync);
         Add<Api.HashKVRequest, Api.HashKVResponse>($"{service}/HashKV", ["maintenance/hashkv"], cluster.HashKvAsync);
         Add<Api.AuthenticateRequest, Api.AuthenticateResponse>(
@@ -99,12 +94,12 @@ internal sealed class EtcdMethods : IServiceMethodProvider<EtcdMethods>
         string name, string[] paths, Func<TRequest, CancellationToken, Task<TResponse>> serve)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        _all.Add(new EtcdMethod<TRequest, TResponse>(name, paths, serve));
+        _all.Add(EtcdMethod.Unary(name, paths, _admission, serve));
 
     private void AddStream<TRequest, TResponse>(
         string name, string[] paths,
         Func<IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        _all.Add(new EtcdMethod<TRequest, TResponse>(name, paths, serve));
+        _all.Add(EtcdMethod.Stream(name, paths, _admission, serve));
 }

@@ -9,9 +9,11 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Host.Etcd;
 
 /// <summary>What etcd's port serves beside gRPC: the JSON gateway, the version and the health checks.</summary>
-internal sealed class HttpRoutes(Backend backend, ClusterService cluster, Admission admission, int maxJsonBytes)
-    : IHealthCheck
+internal sealed class HttpRoutes(Backend backend, ClusterService cluster, int maxJsonBytes) : IHealthCheck
 {
+    private static readonly EtcdMethod FromWebPage = new(
+        "", [], _ => throw EtcdErrors.Other(StatusCode.PermissionDenied, "requests from web pages are not allowed"));
+
     /// <summary>Adds the routes.</summary>
     public void Map(IEndpointRouteBuilder routes, EtcdMethods methods)
     {
@@ -24,7 +26,7 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, Admiss
             }
         }
 
-        routes.MapGet("/version", http => Call(http).WriteAsync(new JsonObject
+        routes.MapGet("/version", http => JsonCall.WriteAsync(http, new JsonObject
         {
             ["etcdserver"] = backend.Settings.Etcd.Version.ToString(),
             ["etcdcluster"] = cluster.ClusterVersion,
@@ -42,23 +44,10 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, Admiss
             ? HealthCheckResult.Unhealthy(failure)
             : HealthCheckResult.Healthy();
 
-    private JsonCall Call(HttpContext http) => new(http, maxJsonBytes);
-
-    private async Task ServeAsync(HttpContext http, EtcdMethod method)
-    {
-        var call = Call(http);
-        try
-        {
-            // Browsers add this header. Without the check, any web page could write to a node on its visitor's machine.
-            if (http.Request.Headers.Origin.Count > 0)
-                throw EtcdErrors.Other(StatusCode.PermissionDenied, "requests from web pages are not allowed");
-            await method.ServeAsync(call, admission);
-        }
-        catch (RpcException e)
-        {
-            await call.FailAsync(e.Status);
-        }
-    }
+    private Task ServeAsync(HttpContext http, EtcdMethod method) =>
+        // Browsers add this header. Without the check, any web page could write to a node on its visitor's machine.
+        (http.Request.Headers.Origin.Count > 0 ? FromWebPage : method)
+        .RunAsync(new JsonCall(http, backend.Budget, maxJsonBytes), backend.Budget);
 
     private async Task HealthAsync(HttpContext http)
     {
@@ -67,7 +56,7 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, Admiss
             isLocal ? ReadConsistency.Stale : ReadConsistency.Linearizable, http.RequestAborted);
         http.Response.StatusCode = failure is null ? 200 : 503;
         var health = new JsonObject { ["health"] = failure is null ? "true" : "false", ["reason"] = failure ?? "" };
-        await Call(http).WriteAsync(health.ToJsonString());
+        await JsonCall.WriteAsync(http, health.ToJsonString());
     }
 
     private async Task ProbeAsync(HttpContext http, ReadConsistency consistency)

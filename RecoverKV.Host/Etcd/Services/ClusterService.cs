@@ -8,9 +8,11 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
 
-/// <summary>The read-only parts of etcd's Cluster, Maintenance and Auth services. Thread-safe.</summary>
+/// <summary>etcd's Cluster, Maintenance and Auth services. Thread-safe.</summary>
 internal sealed class ClusterService(Backend backend, RangeReader reader)
 {
+    private static readonly TimeSpan MoveTimeout = TimeSpan.FromSeconds(7);
+
     private readonly EtcdSettings _etcd = backend.Settings.Etcd;
 
     /// <summary>
@@ -66,6 +68,27 @@ internal sealed class ClusterService(Backend backend, RangeReader reader)
     public async Task<Api.DefragmentResponse> DefragmentAsync(
         Api.DefragmentRequest _, CancellationToken cancellation) =>
         new() { Header = await HeaderAsync(cancellation) };
+
+    /// <summary>Hands over to another node, and returns once this node follows it.</summary>
+    public async Task<Api.MoveLeaderResponse> MoveLeaderAsync(
+        Api.MoveLeaderRequest request, CancellationToken cancellation)
+    {
+        var status = await backend.StatusAsync(cancellation);
+        if (!status.IsSequencer) throw EtcdErrors.NotLeader;
+        var target = backend.Settings.Members.Select(member => member.Node.Name)
+            .FirstOrDefault(name => Backend.MemberId(name) == request.TargetID) ?? throw EtcdErrors.BadTransferee;
+        var end = Environment.TickCount64 + (long)MoveTimeout.TotalMilliseconds;
+        while (status.Sequencer != target || status.Mode != NodeMode.Alive)
+        {
+            // The target cannot take over while it is down or catching up.
+            if (Environment.TickCount64 > end) throw EtcdErrors.TimedOut;
+            backend.MoveSequencer(target);
+            await Task.Delay(5 * Backend.RetryPause, cancellation);
+            status = await backend.StatusAsync(cancellation);
+        }
+
+        return new Api.MoveLeaderResponse { Header = backend.Header(status.Revision) };
+    }
 
     public async Task<Api.HashResponse> HashAsync(Api.HashRequest _, CancellationToken cancellation)
     {

@@ -17,8 +17,17 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
     /// <summary>Its id in the stream.</summary>
     public long Id { get; } = id;
 
-    /// <summary>What the client asked for.</summary>
-    public Api.WatchCreateRequest Request { get; } = request;
+    /// <summary>What the client asked for, without the keys, which may be far longer than any stored key.</summary>
+    public Api.WatchCreateRequest Request { get; } = new()
+    {
+        PrevKv = request.PrevKv,
+        Fragment = request.Fragment,
+        ProgressNotify = request.ProgressNotify,
+        Filters = { request.Filters.Where(Enum.IsDefined).Distinct() },
+    };
+
+    /// <summary>Its keys.</summary>
+    public KeyRange Range { get; } = range;
 
     /// <summary>The id of its latest native watch.</summary>
     public long NativeId { get; private set; }
@@ -38,7 +47,7 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
         _partial.Clear();
         (NativeId, IsRunning) = (nativeId, false);
         return new WatchRequest(
-            nativeId, range, Complete + 1, Request.PrevKv, _withoutPuts && !Request.PrevKv,
+            nativeId, Range, Complete + 1, Request.PrevKv, _withoutPuts && !Request.PrevKv,
             Request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Nodelete));
     }
 

@@ -18,9 +18,10 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     private const long MaxQueuedBytes = 1024 * 1024;
     private const int FragmentBytes = 2 * 1024 * 1024;
     private const int MaxWatches = 48 * 1024;
+    private const int BytesPerWatch = 512;
     private const long NotifyMilliseconds = 5000;
 
-    private readonly RequestTranslator _requests = new(backend.Limits);
+    private readonly Reservation _memory = backend.Budget.ForRequest();
     private readonly Channel<object> _inbox = Channel.CreateUnbounded<object>(new() { SingleReader = true });
     private readonly SemaphoreSlim _requestHandled = new(0);
     private readonly Dictionary<long, EtcdWatch> _watches = [];
@@ -29,6 +30,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     private RecoverKvNode? _node;
     private LocalConnection? _connection;
     private long _queuedBytes;
+    private long _watchBytes;
     private long _nextId;
     private long _lastNativeId;
     private long _revision;
@@ -71,7 +73,11 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _requestHandled.Dispose();
+    public void Dispose()
+    {
+        _requestHandled.Dispose();
+        _memory.Dispose();
+    }
 
     // With this code and any text but "no leader", etcd's Go client resumes its watches at another endpoint.
     private static RpcException Elsewhere() =>
@@ -141,7 +147,8 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     private async Task CreateAsync(Api.WatchCreateRequest request, CancellationToken cancellation)
     {
         // The empty key stands for the smallest one.
-        var range = _requests.Range(request.Key.IsEmpty ? Responses.Bytes(new byte[1]) : request.Key, request.RangeEnd);
+        var key = request.Key.IsEmpty ? Responses.Bytes(new byte[1]) : request.Key;
+        var range = new RequestTranslator(backend.Limits).Range(key, request.RangeEnd);
         try
         {
             _revision = Math.Max(_revision, await backend.RevisionAsync(ReadConsistency.Linearizable, cancellation));
@@ -156,6 +163,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
             : request.WatchId != 0 && _watches.ContainsKey(request.WatchId)
                 ? "mvcc: duplicate watch ID provided on the WatchStream"
             : _watches.Count >= MaxWatches ? $"a stream must not have more than {MaxWatches} watches"
+            : !_memory.TryGrowTo(_watchBytes + BytesPerWatch + range.Bytes) ? EtcdErrors.TooManyRequests.Status.Detail
             : null;
         if (refusal is not null)
         {
@@ -173,6 +181,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         var watch = new EtcdWatch(
             id, request, range, request.StartRevision > 0 ? request.StartRevision : _revision + 1);
         _watches.Add(id, watch);
+        _watchBytes += BytesPerWatch + range.Bytes;
         Start(watch);
         await SendAsync(new() { WatchId = id, Created = true });
     }
@@ -187,6 +196,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     private Task CancelAsync(EtcdWatch watch, long compactRevision)
     {
         _watches.Remove(watch.Id);
+        _memory.ShrinkTo(_watchBytes -= BytesPerWatch + watch.Range.Bytes);
         _byNativeId.Remove(watch.NativeId);
         _interrupted.Remove(watch);
         _connection!.Send(new CancelWatch(watch.NativeId));

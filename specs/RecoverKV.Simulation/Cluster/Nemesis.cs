@@ -129,6 +129,10 @@ internal sealed class Nemesis
                 Count(kind, "sequencer", Leader()!.Id.Name, "crashes");
                 sequencer.Crash();
                 break;
+            case Faults.Handover when Leader() is { } from:
+                Count(kind, "move to", node.Id.Name);
+                from.Input(core => core.MoveSequencer(from.Clock, node.Id));
+                break;
             case Faults.MailboxStall when Leader()?.Sequencer is { } sequencer:
                 StallMailboxes(sequencer);
                 break;

@@ -58,7 +58,7 @@ internal static class Canonical
         var properties = value.GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Where(p => p.GetIndexParameters().Length == 0)
             .Where(p => p.Name is not (
-                "Encoded" or "Command" or "Descriptor" or "Parser" or "HasExpectedUid" or "HasTo"))
+                "Encoded" or "Command" or "Descriptor" or "Parser" or "HasExpectedUid" or "HasTo" or "CommonVersion"))
             // Of a key it is only another form of the value.
             .Where(p => value is not KeyValue || p.Name != "Text")
             .OrderBy(p => p.Name, StringComparer.Ordinal)
@@ -78,7 +78,8 @@ internal static class Canonical
 
     private static IMessage CommandIn(V1.WriteOperation operation) => operation.Kind switch
     {
-        V1.OperationKind.Transaction => V1.Transaction.Parser.ParseFrom(operation.Value),
+        V1.OperationKind.Transaction or V1.OperationKind.UnboundedTransaction =>
+            V1.Transaction.Parser.ParseFrom(operation.Value),
         V1.OperationKind.GrantLease => V1.GrantLease.Parser.ParseFrom(operation.Value),
         V1.OperationKind.RevokeLease => V1.RevokeLease.Parser.ParseFrom(operation.Value),
         V1.OperationKind.Compact => V1.Compact.Parser.ParseFrom(operation.Value),

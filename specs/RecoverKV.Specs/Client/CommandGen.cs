@@ -47,7 +47,7 @@ internal static class CommandGen
             .Select((r, t, c, n, v) => new Condition(r, t, c, n, v));
 
     internal static readonly Gen<Command> Any = Gen.OneOf(
-        Transaction(2).Select(t => (Command)t),
+        Gen.Select(Transaction(2), Gen.Bool).Select((t, u) => (Command)(t with { IsUnbounded = u })),
         Gen.Select(Number, Number).Select((l, t) => (Command)new GrantLease(l, t)),
         Gen.Select(Number, Number).Select((l, g) => (Command)new RevokeLease(l, g)),
         Number.Select(r => (Command)new Compact(r)),

@@ -71,7 +71,7 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
     [Fact]
     public async Task A_range_that_ends_before_it_starts_or_has_overlong_bounds_is_no_error()
     {
-        var longest = "long/" + new string('k', 1019);
+        var longest = "long/" + new string('k', 64 * 1024 - 5);
         await _etcd.PutAsync(longest);
         async Task<long> CountAsync(string from, string to) =>
             (await _etcd.RangeAsync(new() { Key = B(from), RangeEnd = B(to) })).Count;

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host;
 using RecoverKV.Host.Etcd;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Network;
@@ -16,6 +17,8 @@ internal sealed class EtcdNode : IAsyncDisposable
 
     public EtcdClient Client { get; }
 
+    public CallBudget Budget => _endpoint.Budget;
+
     /// <summary>Starts the node, with further settings below <c>recoverkv</c>, and waits until it is ready.
     /// <paramref name="early"/> runs when the port is open and the node has not started.</summary>
     public static async Task<EtcdNode> StartAsync(string settings = "", Func<EtcdClient, Task>? early = null)
@@ -31,9 +34,10 @@ internal sealed class EtcdNode : IAsyncDisposable
               {{settings}}
             }
             """));
-        node._endpoint = await EtcdEndpoint.StartAsync(loaded, _ => { });
+        var own = new OwnNode(loaded);
+        node._endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
         if (early is not null) await early(node.Client);
-        node._endpoint.Attach(await node._nodes.StartAsync(loaded));
+        own.Attach(await node._nodes.StartAsync(loaded));
         await node.Client.WaitUntilReadyAsync();
         return node;
     }

@@ -22,8 +22,7 @@ public sealed class KubernetesSpec
 
     private static async Task RunAsync(bool watchCache)
     {
-        await using var cluster = await EtcdCluster.StartAsync(
-            "--set", "recoverkv.limits.value=1536KiB", "--set", "recoverkv.history.keep-time=1h");
+        await using var cluster = await EtcdCluster.StartAsync("--set", "recoverkv.history.keep-time=unlimited");
         using var kube = new KubeApiServer(
             cluster, $"--watch-cache={watchCache}", "--event-ttl=3s", "--lease-reuse-duration-seconds=1",
             "--etcd-compaction-interval=15s");

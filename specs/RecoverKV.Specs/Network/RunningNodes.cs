@@ -3,6 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Host;
 using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Specs.Network;
@@ -17,9 +18,11 @@ internal sealed class RunningNodes : IAsyncDisposable
 
     public async Task<RecoverKvNode> StartAsync(NodeSettings settings, NameResolver? resolver = null)
     {
-        if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(settings));
+        var own = new OwnNode(settings);
+        if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(own));
         var node = await RecoverKvNode.StartAsync(settings, resolver ?? NameResolver.System, null, default);
         _running.Add(node);
+        own.Attach(node);
         return node;
     }
 

@@ -103,6 +103,30 @@ public sealed class UpkeepSpec
     }
 
     [Fact]
+    public void R13_without_a_time_limit_history_is_compacted_only_for_its_size()
+    {
+        var small = Sequencer(log: 100, options: o => o with { HistoryTime = TimeSpan.MaxValue });
+        var large = Sequencer(log: 100, options: o => o with { HistoryTime = TimeSpan.MaxValue, HistoryBytes = 2000 });
+        Assert.Empty(Proposed(small.Run(400_000, 100, 2, 3)));
+        Assert.IsType<Compact>(Assert.Single(Proposed(large.Run(120, 100, 2, 3))));
+    }
+
+    [Fact]
+    public void R13_an_unbounded_transaction_needs_members_that_know_it()
+    {
+        var kit = Sequencer(log: 9);
+        var command = new Transaction([], [], []) { IsUnbounded = true };
+        var request = WriteRequestCodec.Create(1, 10, 0, [], command: command);
+        kit.Run(120, 9, 2, 3);
+        kit.Receive(3, Ack(kit, 2, round: 2, contiguous: 9) with { Version = Header.CommandsVersion });
+        Assert.Equal(Header.CommandsVersion, kit.Core.CommonVersion);
+        Assert.Contains(
+            kit.Submit(Ann, request),
+            e => e is Effect.AnswerWrite { Answer: { Status: WriteStatus.Busy, Text: not null } });
+        Assert.Equal(Header.UnboundedVersion, new LogEntry(E(2), request).Version);
+    }
+
+    [Fact]
     public void R13_while_nobody_knows_who_is_in_the_next_view_no_command_waits_for_it()
     {
         var kit = Sequencer(log: 1);

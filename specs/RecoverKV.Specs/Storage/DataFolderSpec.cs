@@ -279,7 +279,7 @@ public sealed class DataFolderSpec : IDisposable
     public void An_identity_of_a_newer_build_is_no_damage()
     {
         MakeUsed();
-        SetIdentity("recoverkv-data 3\nwhatever it has\n");
+        SetIdentity("recoverkv-data 4\nwhatever it has\n");
         Untouched(Node, "identity was written by a newer version");
     }
 

@@ -1,0 +1,62 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Configuration;
+
+/// <summary>
+/// The largest key and value, which must be equal on all nodes. There are two sets of defaults: a new cluster accepts
+/// what etcd does, and one that 334899b or an earlier release created keeps that release's small limits, so that it can
+/// be upgraded node by node. The data directory records which set applies.
+/// </summary>
+/// <param name="Key">The largest key, in bytes.</param>
+/// <param name="Value">The largest value, in bytes.</param>
+internal sealed record SizeLimits(int Key, int Value)
+{
+    /// <summary>The defaults of a new cluster, as in reference.conf.</summary>
+    public static readonly SizeLimits Default = new(64 * 1024, 1536 * 1024);
+
+    private const string KeyPath = "limits.key", ValuePath = "limits.value";
+
+    // Bytes of a write of one operation besides its key and value.
+    private const int WriteOverhead = 128;
+
+    private static readonly SizeLimits SmallDefault = new(1024, 1024 * 1024);
+
+    /// <summary>The limits of a new cluster, and of one with the small defaults. A new cluster has those too if its own
+    /// defaults do not fit in the frame.</summary>
+    public static (SizeLimits New, SizeLimits Small) Read(SettingsReader read, int frameSize)
+    {
+        var key = read.IsSet(KeyPath) ? (int)read.Size(KeyPath, 1, Default.Key) : (int?)null;
+        var maxValue = MaxValue(frameSize, key ?? SmallDefault.Key);
+        if (maxValue < 1)
+            throw InvalidSettingsException.Expected(
+                SettingsReader.Full(KeyPath), SettingsReader.ShowSize(key ?? SmallDefault.Key),
+                "a size that leaves space for values within recoverkv.frame-size = "
+                + $"{SettingsReader.ShowSize(frameSize)}");
+        var value = read.IsSet(ValuePath) || maxValue < SmallDefault.Value
+            ? (int)read.Size(ValuePath, 1, maxValue)
+            : (int?)null;
+        var small = new SizeLimits(key ?? SmallDefault.Key, value ?? SmallDefault.Value);
+        var large = new SizeLimits(key ?? Default.Key, value ?? Default.Value);
+        return (large.Value <= MaxValue(frameSize, large.Key) ? large : small, small);
+    }
+
+    /// <summary>The options with these limits, and with the settings that all nodes must agree on (R12). The lease time
+    /// is not among them, because all members of a view use the view's.</summary>
+    public ProtocolOptions ApplyTo(ProtocolOptions options, IEnumerable<Member> members) => options with
+    {
+        MaxKeyBytes = Key,
+        MaxValueBytes = Value,
+        MaxRequestBytes = Math.Max(options.FrameSize / 2, Key + Value + WriteOverhead),
+        Agreed =
+        [
+            new Setting("recoverkv.members", $"[{string.Join(", ", members)}]"),
+            new Setting("recoverkv.frame-size", SettingsReader.ShowSize(options.FrameSize)),
+            new Setting(SettingsReader.Full(KeyPath), SettingsReader.ShowSize(Key)),
+            new Setting(SettingsReader.Full(ValuePath), SettingsReader.ShowSize(Value)),
+        ],
+    };
+
+    // A response holds a key, its value and the previous value.
+    private static int MaxValue(int frameSize, int key) => (frameSize - ClientLimits.FrameOverhead - key) / 2;
+}

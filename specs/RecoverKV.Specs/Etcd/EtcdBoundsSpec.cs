@@ -1,0 +1,173 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Sockets;
+using Google.Protobuf;
+using Grpc.Core;
+using RecoverKV.Host.Etcd.Api;
+using static RecoverKV.Specs.Etcd.EtcdClient;
+
+namespace RecoverKV.Specs.Etcd;
+
+/// <summary>The bounds of etcd's port, and clients that misbehave. After each spec the node must hold nothing for them,
+/// and must still serve.</summary>
+public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcdNode>, IAsyncLifetime
+{
+    private const string Put = "etcdserverpb.KV/Put", Range = "etcdserverpb.KV/Range";
+    private const string Watch = "etcdserverpb.Watch/Watch";
+
+    private readonly EtcdNode _node = shared.Node;
+    private readonly EtcdClient _etcd = shared.Node.Client;
+
+    public Task InitializeAsync()
+    {
+        _node.Budget.Timeout = TimeSpan.FromSeconds(30);
+        return Task.CompletedTask;
+    }
+
+    public async Task DisposeAsync()
+    {
+        await UntilAsync(() => _node.Budget is { Calls: 0, Requests.Taken: 0, Responses.Taken: 0 });
+        await _etcd.PutAsync("still-serving");
+    }
+
+    [Theory]
+    [InlineData("", StatusCode.Internal, "no request")]
+    [InlineData("0000", StatusCode.Internal, "cut off")]
+    [InlineData("00000000090a01", StatusCode.Internal, "cut off")]
+    [InlineData("00000000020a7f", StatusCode.Internal, "malformed")]
+    [InlineData("0100000000", StatusCode.Unimplemented, "compressed")]
+    [InlineData("00ffffffff", StatusCode.ResourceExhausted, "larger than max")]
+    public async Task A_malformed_message_is_refused_with_a_reason(string hex, StatusCode code, string reason)
+    {
+        using var response = await PostAsync(Put, new ByteArrayContent(Convert.FromHexString(hex)));
+        Assert.Equal($"{(int)code}", response.Headers.GetValues("grpc-status").Single());
+        Assert.Contains(reason, response.Headers.GetValues("grpc-message").Single());
+    }
+
+    [Fact]
+    public async Task Bytes_of_another_protocol_end_only_their_connection()
+    {
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(IPAddress.Loopback, _etcd.Http.BaseAddress!.Port);
+        var stream = socket.GetStream();
+        byte[] bytes = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Enumerable.Repeat((byte)0xff, 100)];
+        await stream.WriteAsync(bytes);
+        await stream.CopyToAsync(Stream.Null).WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
+    public async Task One_connection_carries_thousands_of_streams_and_cutting_it_frees_them()
+    {
+        using var client = new EtcdClient(_etcd.Http.BaseAddress!.Port);
+        await client.StatusAsync();
+        var streams = Enumerable.Range(0, 3000).Select(_ => client.Stream<WatchResponse>(Watch)).ToList();
+        var create = new WatchRequest { CreateRequest = new() { Key = B("w") } };
+        await Task.WhenAll(streams.Select(stream => stream.AskAsync(create)));
+        var revision = await client.PutAsync("w");
+
+        foreach (var stream in streams) Assert.Equal(revision, (await stream.NextAsync()).Events[0].Kv.ModRevision);
+        Assert.InRange(_node.Budget.Calls, 3000, 3001);
+    }
+
+    [Fact]
+    public async Task A_range_of_hundreds_of_megabytes_arrives_in_one_response()
+    {
+        await using var node = await EtcdNode.StartAsync();
+        var value = new string('x', 1_500_000);
+        for (var i = 0; i < 140; i++) await node.Client.PutAsync($"huge/{i}", value);
+
+        var range = await node.Client.RangeAsync(new() { Key = B("huge/"), RangeEnd = EndOf("huge/") });
+
+        Assert.Equal(210_000_000, range.Kvs.Sum(item => item.Value.Length));
+    }
+
+    [Fact]
+    public async Task A_client_that_does_not_read_a_large_response_is_cut_off()
+    {
+        var all = await FillAsync("unread/");
+        _node.Budget.Timeout = TimeSpan.FromSeconds(2);
+
+        using var response = await PostAsync(Range, new ByteArrayContent(Frame(all)));
+
+        Assert.InRange(_node.Budget.Responses.Taken, 20_000_000, 30_000_000);
+        await UntilAsync(() => _node.Budget.Responses.Taken == 0);
+        await Assert.ThrowsAsync<HttpRequestException>(response.Content.ReadAsByteArrayAsync);
+    }
+
+    [Fact]
+    public async Task A_large_request_that_stalls_is_cut_off_and_not_applied()
+    {
+        _node.Budget.Timeout = TimeSpan.FromSeconds(2);
+        var body = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        await body.Writer.WriteAsync(Frame(PutOp("stalled", new string('x', 1_000_000)).RequestPut).AsMemory(..^1));
+
+        var call = Record.ExceptionAsync(() => PostAsync(Put, new StreamContent(body.Reader.AsStream())));
+
+        Assert.NotNull(await call.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Empty((await _etcd.RangeAsync(new() { Key = B("stalled") })).Kvs);
+    }
+
+    [Fact]
+    public async Task Without_memory_large_calls_are_refused_and_small_ones_served()
+    {
+        var all = await FillAsync("tight/");
+        var (requests, responses) = (_node.Budget.Requests, _node.Budget.Responses);
+        await UntilAsync(() => requests.Taken + responses.Taken == 0);
+        Assert.True(requests.TryTake(requests.MaxBytes) && responses.TryTake(responses.MaxBytes));
+        var delete = new DeleteRangeRequest { Key = B("tight/0"), PrevKv = true };
+
+        var put = await Record.ExceptionAsync(() => _etcd.PutAsync("large", new string('x', 100_000)));
+        var range = await Record.ExceptionAsync(() => _etcd.RangeAsync(all));
+        var deleted = await Record.ExceptionAsync(
+            () => _etcd.CallAsync<DeleteRangeResponse>("etcdserverpb.KV/DeleteRange", delete));
+        all.CountOnly = true;
+        var left = await _etcd.RangeAsync(all);
+        requests.Return(requests.MaxBytes);
+        responses.Return(responses.MaxBytes);
+
+        Assert.Equal("etcdserver: too many requests", Assert.IsType<RpcException>(put).Status.Detail);
+        Assert.Equal("etcdserver: too many requests", Assert.IsType<RpcException>(range).Status.Detail);
+        Assert.StartsWith("the request was executed", Assert.IsType<RpcException>(deleted).Status.Detail);
+        Assert.Equal(15, left.Count);
+    }
+
+    [Fact]
+    public async Task A_watcher_that_never_reads_delays_no_write_and_holds_one_response()
+    {
+        using var watch = _etcd.Stream<WatchResponse>(Watch);
+        await watch.AskAsync(
+            new WatchRequest { CreateRequest = new() { Key = B("ignored/"), RangeEnd = EndOf("ignored/") } });
+
+        await FillAsync("ignored/");
+
+        Assert.InRange(_node.Budget.Responses.Taken, 0, 10_000_000);
+    }
+
+    private static byte[] Frame(IMessage message) =>
+        [0, .. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(message.CalculateSize())), .. message.ToByteArray()];
+
+    private static async Task UntilAsync(Func<bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        while (!condition()) await Task.Delay(20, timeout.Token);
+    }
+
+    // 24 MB, which is more than a client's flow control window.
+    private async Task<RangeRequest> FillAsync(string prefix)
+    {
+        for (var i = 0; i < 16; i++) await _etcd.PutAsync($"{prefix}{i}", new string('x', 1_500_000));
+        return new RangeRequest { Key = B(prefix), RangeEnd = EndOf(prefix) };
+    }
+
+    private async Task<HttpResponseMessage> PostAsync(string method, HttpContent content)
+    {
+        content.Headers.ContentType = new("application/grpc");
+        using var request = new HttpRequestMessage(HttpMethod.Post, method)
+        {
+            Content = content,
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        return await _etcd.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+    }
+}

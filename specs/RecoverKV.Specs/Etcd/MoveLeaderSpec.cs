@@ -1,0 +1,49 @@
+using Grpc.Core;
+using RecoverKV.Host.Etcd;
+using RecoverKV.Host.Etcd.Api;
+using static RecoverKV.Specs.Etcd.EtcdClient;
+
+namespace RecoverKV.Specs.Etcd;
+
+[Trait(Tier.Name, Tier.Slow)]
+public sealed class MoveLeaderSpec
+{
+    [LinuxFact]
+    public async Task The_sequencer_moves_to_the_named_node_and_no_call_fails()
+    {
+        await using var cluster = await EtcdCluster.StartAsync();
+        await cluster.WaitUntilReadyAsync();
+        var clients = cluster.Ports.Select(port => new EtcdClient(port)).ToArray();
+        Task MoveAsync(int at, string to) => clients[at].CallAsync<MoveLeaderResponse>(
+            "etcdserverpb.Maintenance/MoveLeader", new MoveLeaderRequest { TargetID = Backend.MemberId(to) });
+        async Task<string> ErrorAsync(int at, string to) =>
+            (await Assert.ThrowsAsync<RpcException>(() => MoveAsync(at, to))).Status.Detail;
+
+        using var stop = new CancellationTokenSource();
+        var writers = Task.WhenAll(clients.Select(async etcd =>
+        {
+            var puts = 0;
+            for (; !stop.IsCancellationRequested; puts++)
+            {
+                var revision = await etcd.PutAsync("k");
+                Assert.True((await etcd.RangeAsync(new() { Key = B("k") })).Kvs[0].ModRevision >= revision);
+            }
+
+            return puts;
+        }));
+        var sequencer = await cluster.SequencerAsync();
+        Assert.Equal("etcdserver: not leader", await ErrorAsync((sequencer + 1) % 3, "node1"));
+        Assert.Equal("etcdserver: bad leader transferee", await ErrorAsync(sequencer, "node9"));
+        foreach (var step in new[] { 1, 2, 0, 2, 2 })
+        {
+            var next = (sequencer + step) % 3;
+            await MoveAsync(sequencer, $"node{next + 1}");
+            Assert.Equal(Backend.MemberId($"node{next + 1}"), (await clients[next].StatusAsync()).Leader);
+            sequencer = next;
+        }
+
+        await stop.CancelAsync();
+        Assert.Equal((await writers).Sum(), (await clients[0].RangeAsync(new() { Key = B("k") })).Kvs[0].Version);
+        foreach (var client in clients) client.Dispose();
+    }
+}
