@@ -68,9 +68,16 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     }
 
     /// <summary>The status of this node a moment ago.</summary>
-    public async ValueTask<NodeStatus> RecentStatusAsync(CancellationToken cancellation) =>
-        _status is { } cached && Environment.TickCount64 < cached.Until ? cached.Status
-            : await StatusAsync(cancellation);
+    public ValueTask<NodeStatus> RecentStatusAsync(CancellationToken cancellation)
+    {
+        var now = Environment.TickCount64;
+        if (_status is not { } cached || now >= cached.Until + StatusMaxAgeMilliseconds)
+            return new(StatusAsync(cancellation));
+        if (now < cached.Until) return new(cached.Status);
+        // Under load one call refreshes it, and the others go on meanwhile.
+        _status = cached with { Until = now + StatusMaxAgeMilliseconds };
+        return new(StatusAsync(cancellation));
+    }
 
     /// <summary>
     /// The header of a response. It never fails or waits, because the response may be that of a write.

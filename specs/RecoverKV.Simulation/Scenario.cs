@@ -106,12 +106,12 @@ public sealed record Scenario
     {
         var kinds = Enum.GetValues<Faults>().Where(f => f is not (Faults.None or Faults.Handover)).ToList();
         var drawn = random.Sample(kinds, random.OneOf(1, 2, 3, 4, 6, kinds.Count)).Aggregate((a, b) => a | b);
+        if (seed % 16 == 14) return drawn | Faults.Handover;
         return new Prng(seed ^ 0x15C7).Below(16) switch
         {
             0 => Faults.SlowNode,
             1 => Faults.LostTail | Faults.CrashMany,
             2 => Faults.SequencerCrash | Faults.MailboxStall | Faults.PartialCut,
-            9 => drawn | Faults.Handover,
             12 or 13 => Faults.Crash | Faults.OneWayCut,
             _ => drawn,
         };

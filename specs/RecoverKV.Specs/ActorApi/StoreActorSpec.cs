@@ -137,7 +137,7 @@ public abstract class StoreActorSpec : ActorApiKit
         (StoreRequest Request, string Why)[] invalid =
         [
             (new Put("", "v"), "key is empty"),
-            (new Put("k", new byte[(1 << 20) + 1]), "at most 1048576"),
+            (new Put("k", new byte[1536 * 1024 + 1]), "at most 1572864"),
             (new Put("k", "v") { Number = 1 }, "no session"),
             (new Put("k", "v") { Session = session }, "start at 1"),
             (new Put("k", "v") { Session = default(WriteSession), Number = 1 }, "SessionOpened"),

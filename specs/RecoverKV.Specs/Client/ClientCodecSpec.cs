@@ -96,7 +96,7 @@ public sealed class ClientCodecSpec
     [Fact]
     public void Unknown_enum_values_and_bad_utf8_are_refused()
     {
-        var operation = new V1.WriteOperation { Kind = (V1.OperationKind)10 };
+        var operation = new V1.WriteOperation { Kind = (V1.OperationKind)99 };
         var badKind = new V1.WriteBatch { Requests = { new V1.WriteRequest { Operations = { operation } } } };
         var badText = new byte[] { 0x0a, 0x02, 0xc3, 0x28 };
 

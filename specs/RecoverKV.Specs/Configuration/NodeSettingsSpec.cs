@@ -26,7 +26,9 @@ public class NodeSettingsSpec
     {
         var self = new MemberId(new NodeId("b"), Guid.NewGuid());
 
-        var options = NodeSettings.Load(NodeSettings.Parse(Minimal)).ProtocolOptions(self.Incarnation, 7, 8);
+        // The agreed settings of an older cluster are part of the wire protocol.
+        var options = NodeSettings.Load(NodeSettings.Parse(Minimal)).WithLimits(areSmall: true)
+            .ProtocolOptions(self.Incarnation, 7, 8);
 
         Assert.Equal(["a", "b", "c"], options.Nodes.Select(n => n.Name));
         Assert.Equal(
@@ -48,6 +50,18 @@ public class NodeSettingsSpec
                 "recoverkv.limits.key = 1KiB", "recoverkv.limits.value = 1MiB",
             ],
             options.Agreed.Select(s => $"{s.Name} = {s.Value}"));
+    }
+
+    [Theory]
+    [InlineData("", 65536, 1536 * 1024)]
+    [InlineData("limits.key = 2KiB", 2048, 1536 * 1024)]
+    [InlineData("frame-size = 3MiB", 1024, 1024 * 1024)]
+    [InlineData("limits.value = 2030KiB", 1024, 2030 * 1024)]
+    public void A_new_cluster_has_the_large_limits_if_they_fit_in_a_frame(string line, int key, int value)
+    {
+        var config = NodeSettings.Parse($"recoverkv {{ {line} }}").WithFallback(NodeSettings.Parse(Minimal));
+        var options = Protocol(NodeSettings.Load(config));
+        Assert.Equal((key, value), (options.MaxKeyBytes, options.MaxValueBytes));
     }
 
     [Fact]
@@ -100,8 +114,8 @@ public class NodeSettingsSpec
         { "campaign-timeout", "1000ms", "1001ms", s => Protocol(s).CampaignTimeout },
         { "resend-interval", "200ms", "201ms", s => Protocol(s).ResendInterval },
         { "fetch-timeout", "1000ms", "1h", s => Protocol(s).FetchTimeout },
-        { "limits.key", "1KiB", "2000B", s => Protocol(s).MaxKeyBytes },
-        { "limits.value", "1MiB", "0.5MiB", s => Protocol(s).MaxValueBytes },
+        { "limits.key", "64KiB", "2000B", s => Protocol(s).MaxKeyBytes },
+        { "limits.value", "1536KiB", "0.5MiB", s => Protocol(s).MaxValueBytes },
         { "limits.transaction", "128", "1", s => Protocol(s).MaxTransactionOperations },
         { "history.keep-time", "5m", "8760h", s => Protocol(s).HistoryTime },
         { "history.keep-bytes", "64MiB", "0", s => Protocol(s).HistoryBytes },
@@ -234,7 +248,7 @@ public class NodeSettingsSpec
     [InlineData(
         "frame-size = 4194304", "recoverkv.frame-size: expected", "got \"4194304\"",
         "with a unit such as B, kB, KiB, MB or MiB")]
-    [InlineData("frame-size = 1MiB", "recoverkv.limits.value: expected a size from 1B to ", "got \"1MiB\"")]
+    [InlineData("frame-size = 1MiB", "recoverkv.limits.value: expected a size from 1B to ", "got \"1536KiB\"")]
     [InlineData("limits.value = 3MiB", "recoverkv.limits.value: expected a size from 1B to ", "got \"3MiB\"")]
     [InlineData("limits.value = 0B", "recoverkv.limits.value: expected", "got \"0B\"")]
     [InlineData("limits.key = 1MiB", "recoverkv.limits.key: expected a size from 1B to 64KiB", "got \"1MiB\"")]

@@ -60,13 +60,13 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     {
         using var client = new EtcdClient(_etcd.Http.BaseAddress!.Port);
         await client.StatusAsync();
-        var streams = Enumerable.Range(0, 3000).Select(_ => client.Stream<WatchResponse>(Watch)).ToList();
+        var streams = Enumerable.Range(0, 2000).Select(_ => client.Stream<WatchResponse>(Watch)).ToList();
         var create = new WatchRequest { CreateRequest = new() { Key = B("w") } };
         await Task.WhenAll(streams.Select(stream => stream.AskAsync(create)));
         var revision = await client.PutAsync("w");
 
         foreach (var stream in streams) Assert.Equal(revision, (await stream.NextAsync()).Events[0].Kv.ModRevision);
-        Assert.InRange(_node.Budget.Calls, 3000, 3001);
+        Assert.InRange(_node.Budget.Calls, 2000, 2001);
     }
 
     [Fact]

@@ -105,16 +105,6 @@ public sealed class EtcdWatchSpec(SharedEtcdNode shared) : IClassFixture<SharedE
     }
 
     [Fact]
-    public async Task One_connection_carries_thousands_of_streams()
-    {
-        var streams = Enumerable.Range(0, 2000).Select(_ => Watch()).ToList();
-        await Task.WhenAll(streams.Select(stream => stream.AskAsync(Create("many/"))));
-        await _etcd.PutAsync("many/k");
-        Assert.All(await Task.WhenAll(streams.Select(stream => stream.NextAsync())), got => Assert.Single(got.Events));
-        streams.ForEach(stream => stream.Dispose());
-    }
-
-    [Fact]
     public async Task Keep_alives_are_answered_in_order_and_with_zero_for_a_lease_that_is_gone()
     {
         long[] leases = [await _etcd.GrantAsync(60), 987_654_321, await _etcd.GrantAsync(30)];

@@ -80,6 +80,10 @@ public sealed class EtcdctlSpec
         ("etcdctl endpoint hashkv --cluster --rev 4", @"^\S+, (\d+)\n\S+, \1\n\S+, \1\n$"),
         ("etcdctl alarm list; etcdctl alarm disarm", "^$"),
         ("etcdctl defrag --cluster", "^(Finished defragmenting .*\n){3}$"),
+        ("""
+            to=$(etcdctl endpoint status | grep -m1 'B, false, ' | cut -d' ' -f2); to=${to%,}
+            etcdctl move-leader $to; etcdctl endpoint status | grep -c "$to, .*B, true, "
+            """, "^Leadership transferred from .*\n1\n$"),
     ];
 
     [ProgramFact("etcdctl", "apt-get install etcd-client")]
