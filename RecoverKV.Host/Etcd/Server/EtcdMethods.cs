@@ -30,8 +30,7 @@ internal sealed class EtcdMethods
         AddLeases(leases);
         AddCluster(cluster);
         AddStream<Api.SnapshotRequest, Api.SnapshotResponse>(
-            $"{Core}.Maintenance/Snapshot", ["maintenance/snapshot"],
-            new SnapshotService(backend, SnapshotService.SendTimeout).SnapshotAsync);
+            $"{Core}.Maintenance/Snapshot", ["maintenance/snapshot"], new SnapshotService(backend).SnapshotAsync);
         AddConcurrency(new ConcurrencyService(backend, reader, kv, leases));
     }
 

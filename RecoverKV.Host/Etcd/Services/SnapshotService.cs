@@ -13,13 +13,10 @@ namespace RecoverKV.Host.Etcd;
 /// is written to the data directory first, so that a slow client does not delay checkpoints. Thread-safe.
 /// </summary>
 /// <param name="backend">The cluster.</param>
-/// <param name="sendTimeout">For how long a client may read nothing. Other snapshots wait for it meanwhile.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
-internal sealed class SnapshotService(Backend backend, TimeSpan sendTimeout)
+internal sealed class SnapshotService(Backend backend)
 {
-    /// <summary>The send timeout of a node.</summary>
-    public static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(1);
-
+    // Not a small message, so a client that stops reading is cut off and the next snapshot gets its turn.
     private const int BlobBytes = 64 * 1024;
 
     private readonly string _path = Path.Combine(backend.Settings.Data, CheckpointFile.Name + CheckpointFile.Outgoing);
@@ -128,17 +125,7 @@ internal sealed class SnapshotService(Backend backend, TimeSpan sendTimeout)
             return SendBlobAsync(blob);
         }
 
-        async Task SendBlobAsync(ReadOnlyMemory<byte> blob)
-        {
-            try
-            {
-                await send(new() { Header = header, RemainingBytes = (ulong)remaining, Blob = Responses.Bytes(blob) })
-                    .WaitAsync(sendTimeout, cancellation);
-            }
-            catch (TimeoutException)
-            {
-                throw Failed(StatusCode.DeadlineExceeded, $"the client read nothing for {sendTimeout.TotalSeconds} s");
-            }
-        }
+        Task SendBlobAsync(ReadOnlyMemory<byte> blob) =>
+            send(new() { Header = header, RemainingBytes = (ulong)remaining, Blob = Responses.Bytes(blob) });
     }
 }

@@ -1,5 +1,5 @@
-using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host;
 using RecoverKV.Host.Etcd;
 using RecoverKV.Host.Etcd.Api;
 using RecoverKV.Specs.Network;
@@ -19,7 +19,7 @@ internal sealed class DirectoryNode : IAsyncDisposable
 
     public EtcdClient Client { get; }
 
-    public RecoverKvNode Node { get; private set; } = null!;
+    public CallBudget Budget => _endpoint.Budget;
 
     public string Url => $"http://127.0.0.1:{Settings.Etcd.Port}";
 
@@ -36,8 +36,9 @@ internal sealed class DirectoryNode : IAsyncDisposable
               {{settings}}
             }
             """)));
-        node._endpoint = await EtcdEndpoint.StartAsync(node.Settings, _ => { });
-        node._endpoint.Attach(node.Node = await node._nodes.StartAsync(node.Settings));
+        var own = new OwnNode(node.Settings);
+        node._endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
+        own.Attach(await node._nodes.StartAsync(node.Settings));
         await node.Client.WaitUntilReadyAsync();
         return node;
     }

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Grpc.Core;
-using RecoverKV.Host.Etcd;
 using RecoverKV.Host.Etcd.Api;
 using RecoverKV.Specs.Host;
 using static RecoverKV.Specs.Etcd.EtcdClient;
@@ -101,20 +100,14 @@ public sealed class SnapshotSpec : IDisposable
     [Fact]
     public async Task A_client_that_reads_nothing_loses_its_turn()
     {
-        await using var node = await StartAsync(megabytes: 0);
-        await using var backend = new Backend(node.Settings);
-        backend.Attach(node.Node);
-        var service = new SnapshotService(backend, TimeSpan.FromMilliseconds(50));
-        var requests = System.Threading.Channels.Channel.CreateUnbounded<SnapshotRequest>();
-        requests.Writer.Complete();
+        await using var node = await StartAsync(megabytes: 16);
+        node.Budget.Timeout = TimeSpan.FromSeconds(1);
+        using var other = new EtcdClient(node.Settings.Etcd.Port);
+        using var first = node.Client.Stream<SnapshotResponse>(Method);
+        await first.AskAsync(new SnapshotRequest());
+        using var second = other.Stream<SnapshotResponse>(Method);
 
-        for (var turn = 0; turn < 2; turn++)
-        {
-            var failure = await Assert.ThrowsAsync<RpcException>(() => service.SnapshotAsync(
-                requests.Reader.ReadAllAsync(), _ => new TaskCompletionSource().Task, default));
-            Assert.Equal(StatusCode.DeadlineExceeded, failure.StatusCode);
-            Assert.Empty(Temporary);
-        }
+        Assert.NotEmpty((await second.AskAsync(new SnapshotRequest())).Blob);
     }
 
     [Fact]
