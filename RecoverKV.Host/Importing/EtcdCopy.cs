@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
@@ -51,6 +52,10 @@ internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions
         if (ReservedKeys.Holds(new Client.Key(item.Key.Memory)))
             throw new ImportException(
                 $"the key {Excerpt.Of(item.Key.Span)} has a prefix that RecoverKV reserves; rename or delete it");
+        if (item.Key.Length > SizeLimits.Default.Key)
+            throw new ImportException(
+                $"the key {Excerpt.Of(item.Key.Span)} has {item.Key.Length} bytes, and no setting allows more than "
+                + $"{SizeLimits.Default.Key}; rename or delete it");
         if (item.Key.Length > options.MaxKeyBytes) throw TooLarge(item, "key", item.Key.Length, options.MaxKeyBytes);
         if (item.Value.Length > options.MaxValueBytes)
             throw TooLarge(item, "value", item.Value.Length, options.MaxValueBytes);

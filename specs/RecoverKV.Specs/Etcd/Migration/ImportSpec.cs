@@ -37,7 +37,8 @@ public sealed class ImportSpec : IDisposable
         foreach (var keys in Enumerable.Range(0, 3000).Chunk(100))
             await etcd.Client.TxnAsync(keys.Select(i => PutOp($"k/{i}", $"{i}")));
         await etcd.Client.PutAsync("k/7", "second version");
-        await etcd.Client.PutAsync("large", new string('v', 1_000_000));
+        await etcd.Client.PutAsync("large", new string('v', 1536 * 1024 - 100));
+        await etcd.Client.PutAsync(new string('l', 64 * 1024));
         await PutAsync(etcd, new() { Key = ByteString.CopyFrom(0) });
         await PutAsync(etcd, new() { Key = ByteString.CopyFrom(255, 255), Value = B("\0"), Lease = lease });
         await etcd.Client.TxnAsync(new RequestOp { RequestDeleteRange = new() { Key = B("k/8") } });
@@ -51,7 +52,7 @@ public sealed class ImportSpec : IDisposable
         var json = JsonElement.Parse(run.Output);
         Assert.Equal(revision + 1, json.GetProperty("revision").GetInt64());
         Assert.Equal(
-            $$"""{"endpoint":"{{etcd.Url}}","keys":3002,"leases":2,"revision":{{revision}},"changed":false}""",
+            $$"""{"endpoint":"{{etcd.Url}}","keys":3003,"leases":2,"revision":{{revision}},"changed":false}""",
             json.GetProperty("source").GetRawText());
         Assert.Equal(["a"], Directory.GetFileSystemEntries(Target).Select(Path.GetFileName));
 
@@ -65,7 +66,7 @@ public sealed class ImportSpec : IDisposable
         Assert.Equal(revision + 2, await node.Client.PutAsync("k/7"));
         Assert.Equal(3, Assert.Single((await watch.NextAsync()).Events).Kv.Version);
         await RevokeAsync(node.Client, lease);
-        Assert.Equal(3001, (await DirectoryNode.AllAsync(node.Client)).Count);
+        Assert.Equal(3002, (await DirectoryNode.AllAsync(node.Client)).Count);
     }
 
     [ProgramFact("etcd", SourceEtcd.Remedy)]
@@ -99,7 +100,7 @@ public sealed class ImportSpec : IDisposable
     }
 
     [ProgramFact("etcd", SourceEtcd.Remedy)]
-    public async Task A_compaction_a_wrong_copy_or_a_reserved_key_fails_and_leaves_nothing()
+    public async Task A_compaction_a_wrong_copy_or_an_impossible_key_fails_and_leaves_nothing()
     {
         using var etcd = await SourceEtcd.StartAsync();
         await etcd.Client.PutAsync("k");
@@ -117,6 +118,8 @@ public sealed class ImportSpec : IDisposable
         await AssertFailsAsync(3, "verification .* etcd does not have the key \"z\"", etcd.Url);
 
         _meanwhile = null;
+        await etcd.Client.PutAsync(new string('l', 64 * 1024 + 1));
+        await AssertFailsAsync(3, "has 65537 bytes, and no setting allows more than 65536", etcd.Url);
         await etcd.Client.PutAsync("\0grpc-\u001b[2J");
         await AssertFailsAsync(3, @"the key ""\\u0000grpc-\\u001b\[2J"" has a prefix that .* reserves", etcd.Url);
 
