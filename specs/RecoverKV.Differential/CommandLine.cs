@@ -118,7 +118,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         await using var etcd = new EtcdStore(await EtcdProcess.StartAsync(), grpc);
         await using IStore ours =
             atPort ? new EtcdStore(await NodeProcess.StartAsync(), grpc) : new StateStore(seed, tally);
-        var run = new DifferentialRun(etcd, ours, seed, tally, atPort);
+        var run = new DifferentialRun(atPort ? new ErrorsInOrder(etcd) : etcd, ours, seed, tally, atPort);
         return await run.RunAsync(requests, cancellation) is { } difference
             ? $"{difference}\nagain: {Report.Command(target)} --seed {seed} --operations {run.Asked}"
             : null;
