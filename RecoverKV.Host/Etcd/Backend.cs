@@ -62,9 +62,7 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     {
         // The port opens before the node has started.
         await own.Started.WaitAsync(ReadTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var status = await _gateway.StatusAsync() ?? throw EtcdErrors.NoLeader;
-        if (status.Epoch > 0) _status = new CachedStatus(status, Environment.TickCount64 + StatusMaxAgeMilliseconds);
-        return status;
+        return await LearnClusterAsync() ?? throw EtcdErrors.NoLeader;
     }
 
     /// <summary>The status of this node a moment ago.</summary>
@@ -109,7 +107,9 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
             var page = await _gateway.ScanAsync(request);
             switch (page?.Status)
             {
-                case ReadStatus.Done: return page;
+                case ReadStatus.Done:
+                    if (_status is null) await LearnClusterAsync();
+                    return page;
                 case ReadStatus.Compacted: throw EtcdErrors.Compacted;
                 case ReadStatus.RevisionUnknown: throw EtcdErrors.Future;
                 case ReadStatus.Invalid:
@@ -132,7 +132,9 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     {
         try
         {
-            return await call(await _clients.GetAsync(cancellation));
+            var result = await call(await _clients.GetAsync(cancellation));
+            if (_status is null) await LearnClusterAsync();
+            return result;
         }
         catch (RecoverKvException e)
         {
@@ -152,6 +154,15 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     {
         _gateway.Dispose();
         return _clients.DisposeAsync();
+    }
+
+    // Headers take the cluster id from the status. A call that began before the node had a view must ask again.
+    private async Task<NodeStatus?> LearnClusterAsync()
+    {
+        var status = await _gateway.StatusAsync();
+        if (status is { Epoch: > 0 })
+            _status = new CachedStatus(status, Environment.TickCount64 + StatusMaxAgeMilliseconds);
+        return status;
     }
 
     private static RequestLimits LimitsOf(NodeSettings settings) =>

@@ -14,14 +14,15 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
     [Fact]
     public async Task A_write_that_arrives_while_the_node_starts_waits_for_it()
     {
-        Task<long> put = null!;
+        Task<TxnResponse> put = null!;
         await using var node = await EtcdNode.StartAsync(early: async etcd =>
         {
-            put = etcd.PutAsync("early");
+            put = etcd.TxnAsync(PutOp("early", "v"));
             await Task.WhenAny(put, Task.Delay(TimeSpan.FromSeconds(1)));
         });
 
-        Assert.Equal(await put, (await node.Client.RangeAsync(new() { Key = B("early") })).Kvs[0].ModRevision);
+        var (header, read) = ((await put).Header, await node.Client.RangeAsync(new() { Key = B("early") }));
+        Assert.Equal((read.Kvs[0].ModRevision, read.Header.ClusterId), (header.Revision, header.ClusterId));
     }
 
     [Fact]
