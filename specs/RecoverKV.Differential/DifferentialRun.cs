@@ -73,7 +73,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
             throw new DifferenceException($"{Words.Of(request)}\n  etcd:      {Words.Of(expected)}\n  RecoverKV: {e}");
         }
 
-        if (!KnownDifferences.IsOtherOfTwoMistakes(request, expected, answer))
+        if (atPort || !KnownDifferences.IsOtherOfTwoMistakes(request, expected, answer))
         {
             Expect(Words.Of(request), Words.Of(expected), Words.Of(answer));
             if (atPort) Expect(Words.Of(request), KnownDifferences.WithNewStatus(expected.Wire!), answer.Wire);

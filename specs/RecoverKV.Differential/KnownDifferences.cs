@@ -29,7 +29,7 @@ internal static class KnownDifferences
     private static readonly Key Behind = new byte[] { 0xFF, 0xFF, 0xFF };
 
     /// <summary>A put that keeps the value of no key, for a lease that is not there: etcd names the lease, or the key
-    /// if the put is within a transaction. To RecoverKV a put alone is a transaction of one.</summary>
+    /// if the put is within a transaction. The state machine treats a put alone as a transaction.</summary>
     public static bool IsOtherOfTwoMistakes(Request request, Answer etcd, Answer other) =>
         request is Request.Operate { Operation: TransactionOperation.Put { KeepValue: true, Lease: not 0 } }
         && etcd.Refusal == Refusal.LeaseUnknown && other.Refusal == Refusal.KeyUnknown;

@@ -38,8 +38,17 @@ internal sealed class KvService(Backend backend, RangeReader reader)
             return new Api.PutResponse { Header = backend.Header(result.Revision) };
         }
 
-        var (header, outcome) = await WriteAsync(new Transaction([], [put], []), cancellation);
-        return Responses.Put(header, outcome.Outcomes[0]);
+        try
+        {
+            var (header, outcome) = await WriteAsync(new Transaction([], [put], []), cancellation);
+            return Responses.Put(header, outcome.Outcomes[0]);
+        }
+        catch (RpcException e) when (put.Lease != 0 && e.Status.Detail == EtcdErrors.KeyNotFound.Status.Detail)
+        {
+            // Outside a transaction, etcd checks the lease before the key.
+            var lease = await backend.CallAsync(client => client.GetLeaseAsync(put.Lease, cancellation), cancellation);
+            throw lease is null ? EtcdErrors.LeaseNotFound : EtcdErrors.KeyNotFound;
+        }
     }
 
     public async Task<Api.DeleteRangeResponse> DeleteAsync(

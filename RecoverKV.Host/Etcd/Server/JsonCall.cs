@@ -73,7 +73,7 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
             var isComplete = reader.Read() && reader.TrySkip();
             if ((isComplete ? reader.BytesConsumed : buffer.Length) > maxBytes) throw EtcdErrors.TooLarge;
             if (!isComplete) return null;
-            var text = Encoding.UTF8.GetString(buffer.Slice(0, reader.BytesConsumed));
+            var text = WithLongIntegersQuoted(buffer.Slice(0, reader.BytesConsumed));
             buffer = buffer.Slice(reader.BytesConsumed);
             return Parser.Parse<T>(text);
         }
@@ -81,6 +81,25 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
         {
             throw EtcdErrors.Other(StatusCode.InvalidArgument, $"the request is malformed: {e.Message}");
         }
+    }
+
+    // Protobuf's parser reads an unquoted number as a double, which would round a lease id.
+    private static string WithLongIntegersQuoted(ReadOnlySequence<byte> json)
+    {
+        const int exactDigits = 15;
+        var text = new StringBuilder();
+        var reader = new Utf8JsonReader(json);
+        long copied = 0;
+        while (reader.Read())
+        {
+            var (start, length) = (reader.TokenStartIndex, reader.BytesConsumed - reader.TokenStartIndex);
+            if (reader.TokenType != JsonTokenType.Number || length <= exactDigits) continue;
+            text.Append(Encoding.UTF8.GetString(json.Slice(copied, start - copied)))
+                .Append('"').Append(Encoding.UTF8.GetString(json.Slice(start, length))).Append('"');
+            copied = reader.BytesConsumed;
+        }
+
+        return text.Append(Encoding.UTF8.GetString(json.Slice(copied))).ToString();
     }
 
     private Task WriteAsync(IMessage response, Func<IMessage, string> format)

@@ -102,6 +102,14 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
         Assert.Equal(StatusCode.Unimplemented, unknown.StatusCode);
     }
 
+    [Fact]
+    public async Task The_json_gateway_keeps_all_digits_of_an_unquoted_number()
+    {
+        using var grant = new StringContent("""{"ID": 7587869123456789013, "TTL": 60}""");
+        using var response = await _etcd.Http.PostAsync("/v3/lease/grant", grant);
+        Assert.Contains("\"7587869123456789013\"", await response.Content.ReadAsStringAsync());
+    }
+
     [Theory]
     [InlineData("{\"key\":", null, HttpStatusCode.BadRequest)]
     [InlineData("[1]", null, HttpStatusCode.BadRequest)]
