@@ -26,6 +26,8 @@ type rate struct {
 	serverCPU, clientCPU float64
 }
 
+const jitWarmup = 15 * time.Second
+
 var apiLoads = map[string]apiLoad{
 	"shared":   putsAndGets("256 callers on 8 connections", 256, 8),
 	"separate": putsAndGets("256 callers, a connection each", 256, 256),
@@ -91,10 +93,15 @@ func printRows(ours, theirs []figures) {
 	}
 }
 
-// timed runs callers in a closed loop: first to warm up, then for as long again to measure.
+// timed runs callers in a closed loop: first to warm up, then to measure. RecoverKV warms up for longer, until the JIT
+// has optimized its code.
 func timed(c *cluster, callers int, duration time.Duration, call func(ctx context.Context, caller int) error) (
 	result rate, err error) {
-	for pass := 0; pass < 2 && err == nil; pass++ {
+	warmup := 2 * time.Second
+	if c.program != "" {
+		warmup = jitWarmup
+	}
+	for _, duration := range []time.Duration{warmup, duration} {
 		var calls int64
 		server, client, start := c.cpuTime(), ownCPUTime(), time.Now()
 		_, err = measure("", callers, callers, func(ctx context.Context, caller int) error {
@@ -106,6 +113,9 @@ func timed(c *cluster, callers int, duration time.Duration, call func(ctx contex
 			}
 			return nil
 		})
+		if err != nil {
+			break
+		}
 		n := math.Max(1, float64(calls))
 		result = rate{n / time.Since(start).Seconds(),
 			float64((c.cpuTime() - server).Microseconds()) / n, float64((ownCPUTime() - client).Microseconds()) / n}

@@ -95,7 +95,7 @@ func pagedLists(c *cluster, duration time.Duration) (figures, error) {
 			for put(ctx, clients[1], rand.Intn(keys)) == nil {
 			}
 		}(keys)
-		listed, err := list(c, clients[0], keys, 6*duration)
+		listed, err := list(c, clients[0], keys, 4*duration)
 		cancel()
 		if err != nil {
 			return nil, err

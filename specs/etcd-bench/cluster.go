@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
+	"go.etcd.io/etcd/pkg/logutil"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 )
@@ -52,7 +53,11 @@ func startCluster(port int, program string, flags []string) (*cluster, error) {
 func connect(url string) (*clientv3.Client, error) {
 	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1, MaxDelay: 20 * time.Millisecond}
 	option := grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: time.Second})
-	return clientv3.New(clientv3.Config{Endpoints: []string{url}, DialOptions: []grpc.DialOption{option}})
+	// The client would log each retry while the nodes start.
+	quiet := logutil.DefaultZapLoggerConfig
+	quiet.OutputPaths = nil
+	return clientv3.New(
+		clientv3.Config{Endpoints: []string{url}, DialOptions: []grpc.DialOption{option}, LogConfig: &quiet})
 }
 
 func (c *cluster) clientURL(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", c.port+i) }

@@ -40,7 +40,7 @@ func main() {
 	program := flag.String("recoverkv", "", "the program to compare with etcd through etcd's API")
 	loads := flag.String("loads", "shared,separate,single,update,list", "with -recoverkv: the loads")
 	runs := flag.Int("runs", 3, "with -recoverkv: runs of each store")
-	duration := flag.Duration("duration", 8*time.Second, "with -recoverkv: time of a warm-up, and of a measurement")
+	duration := flag.Duration("duration", 5*time.Second, "with -recoverkv: time of a measurement")
 	flag.Parse()
 
 	var err error
