@@ -164,13 +164,15 @@ internal sealed class Campaign(
             if (newest.IsInSync(member) && promise.Contiguous < committed) _lostData.Add(member);
     }
 
-    // A wanted member's promise may arrive a little later than those of the majority.
+    // A wanted member's promise may arrive a little later than those of the majority. After a handover, the promise
+    // of each in-sync member saves waiting out its read lease (R8).
     private bool ExpectsMorePromises(View newest)
     {
         var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
         var wait = Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
-        return context.Now - _startedAt < wait
-            && !(Purpose.Wanted ?? _options.Nodes.Where(node => node != newest.Sequencer)).All(HasPromised);
+        var expected = Purpose.Handover > Epoch.Zero ? newest.InSync
+            : Purpose.Wanted ?? _options.Nodes.Where(node => node != newest.Sequencer);
+        return context.Now - _startedAt < wait && !expected.All(HasPromised);
     }
 
     // R11: a wanted node's new incarnation takes the place of its old one.

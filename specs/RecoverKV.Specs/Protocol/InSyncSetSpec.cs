@@ -283,6 +283,17 @@ public sealed class InSyncSetSpec
     }
 
     [Fact]
+    public void R8_after_a_handover_the_candidate_waits_for_the_promise_of_the_old_sequencer()
+    {
+        var kit = Alive(2, log: 3, committed: 3);
+        kit.Receive(1, new Handover(E(1)));
+        kit.Succeed(2, [Three, Member(1)], [Three], View1(), contiguous: 3);
+        kit.Submit(Ann, R(4));
+        kit.DiskCatchesUp();
+        Assert.Contains(kit.Receive(3, Appended(2, 4)), e => e is Effect.AnswerWrite);
+    }
+
+    [Fact]
     public void R8_after_a_handover_nothing_commits_while_a_member_that_did_not_promise_may_hold_a_lease()
     {
         var kit = Alive(2, log: 3, committed: 3);
