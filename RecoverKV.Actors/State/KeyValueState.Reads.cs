@@ -83,7 +83,7 @@ public sealed partial class KeyValueState
         var items = new List<ScanItem>();
         var (bytes, looked, count) = (0L, 0, 0L);
         ReadOnlyMemory<byte> last = default;
-        foreach (var (key, found) in _keys.Within(rest, request.Reverse, point))
+        foreach (var (key, found) in Within(rest, request.Reverse, point))
         {
             if (looked++ == MaxKeysLookedAt) return Page(ScanCursor.Behind(new Key(last)));
             last = key;
@@ -105,6 +105,11 @@ public sealed partial class KeyValueState
             request.Id, ReadStatus.Done, items, next, Uid: Applied.Value, Revision: revision,
             Count: query is { CountOnly: true } ? count : 0);
     }
+
+    // The hash table finds one key several times faster than the order of keys does.
+    private IEnumerable<(ReadOnlyMemory<byte> Key, KeyRecord? Record)> Within(
+        KeyRange range, bool reverse, long point) =>
+        range.Single is { } key ? [(key.Bytes, _keys.Find(key, point))] : _keys.Within(range, reverse, point);
 
     private static ScanItem Item(in KeyRecord record, ReadOnlyMemory<byte> value)
     {

@@ -90,6 +90,8 @@ func pagedLists(c *cluster, duration time.Duration) (figures, error) {
 			return nil, err
 		}
 		stored = keys
+		// Both stores write a snapshot after the fill.
+		time.Sleep(duration)
 		ctx, cancel := context.WithCancel(context.Background())
 		go func(keys int) {
 			for put(ctx, clients[1], rand.Intn(keys)) == nil {
