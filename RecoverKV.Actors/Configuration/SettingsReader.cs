@@ -47,6 +47,9 @@ internal sealed class SettingsReader
     /// <summary>The warnings about the settings that have been read.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
+    /// <summary>Notes a problem that does not prevent the start.</summary>
+    public void Warn(string path, string warning) => _warnings.Add($"{Full(path)}: {warning}");
+
     /// <summary>Whether the user has set it.</summary>
     public bool IsSet(string path) => _given.HasPath(Full(path));
 
@@ -70,7 +73,7 @@ internal sealed class SettingsReader
     public string FullPath(string path)
     {
         var (file, warning) = HomePath.Expand(Text(path));
-        if (warning is not null) _warnings.Add($"{Full(path)}: {warning}");
+        if (warning is not null) Warn(path, warning);
         return file.Length == 0 ? file : Path.GetFullPath(file);
     }
 

@@ -38,7 +38,11 @@ internal sealed record SizeLimits(int Key, int Value)
             : (int?)null;
         var small = new SizeLimits(key ?? SmallDefault.Key, value ?? SmallDefault.Value);
         var large = new SizeLimits(key ?? Default.Key, value ?? Default.Value);
-        return (large.Value <= MaxValue(frameSize, large.Key) ? large : small, small);
+        if (large.Value <= MaxValue(frameSize, large.Key)) return (large, small);
+        // Raising the value limit must not lower the key limit unnoticed.
+        if (value > Default.Value)
+            read.Warn(ValuePath, "with this value, keys are limited to 1KiB; set limits.key, or raise frame-size");
+        return (small, small);
     }
 
     /// <summary>The options with these limits, and with the settings that all nodes must agree on (R12). The lease time

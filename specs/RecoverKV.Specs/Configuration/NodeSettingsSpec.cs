@@ -62,6 +62,7 @@ public class NodeSettingsSpec
         var config = NodeSettings.Parse($"recoverkv {{ {line} }}").WithFallback(NodeSettings.Parse(Minimal));
         var options = Protocol(NodeSettings.Load(config));
         Assert.Equal((key, value), (options.MaxKeyBytes, options.MaxValueBytes));
+        Assert.Equal(value > 1536 * 1024, NodeSettings.Load(config).Warnings.Any(w => w.Contains("keys are limited")));
     }
 
     [Fact]
