@@ -51,6 +51,9 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     /// <summary>The limits of requests.</summary>
     public RequestLimits Limits => Node is { HasSmallLimits: true } ? _smallLimits : _limits;
 
+    /// <summary>Whether the cluster has the large default limits, with which no node of 334899b is a member.</summary>
+    public bool IsNewCluster => Limits != _smallLimits;
+
     /// <summary>The current run of the node; null before the first.</summary>
     public RecoverKvNode? Node => own.Current;
 

@@ -21,7 +21,7 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     // A smaller last revision is kept, so that an idle cluster normally stays at its revision.
     private const long LargeRevisionBytes = 4 * 1024 * 1024;
 
-    // Time for watchers to receive a large revision.
+    // Time for watchers to receive a large revision, and for etcd's API to read the values that it replaced.
     private static readonly TimeSpan LargeRevisionGrace = TimeSpan.FromSeconds(10);
 
     // A proposal can be lost with a view.
@@ -31,12 +31,20 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     private (TimeSpan RetryAt, long Revision) _proposed;
     private (long Revision, TimeSpan Since) _largeRevision;
 
+    // The state at the last tick without a paused request, and the revision before the latest jump in size.
+    private (long Revision, long Bytes) _previous;
+    private (long Revision, long MaxBytes, TimeSpan Until) _beforeJump;
+
     /// <summary>Whether the state comes from a version without key history, and the log has yet to say where that
     /// begins.</summary>
     public bool LacksPast => state.LacksPast;
 
     /// <summary>This node begins to lead, and does not know how old the revisions are.</summary>
-    public void Begin() => _marks.Clear();
+    public void Begin()
+    {
+        _marks.Clear();
+        _previous = (state.Revision, state.History.KeptBytes);
+    }
 
     /// <summary>Frees some memory of compacted history, on any replica. Changes nothing that can be read.</summary>
     public void Sweep() => state.Sweep();
@@ -81,6 +89,21 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
         return true;
     }
 
+    // One deletion can exceed the size limit by itself. The revision before it then stays readable for a moment, unless
+    // later writes fill the limit once more.
+    private long SparedRevision(TimeSpan now)
+    {
+        var bytes = state.History.KeptBytes;
+        if (!state.IsPaused)
+        {
+            if (now >= _beforeJump.Until && bytes - _previous.Bytes >= Math.Max(LargeRevisionBytes, maxBytes / 4))
+                _beforeJump = (_previous.Revision, bytes + maxBytes, now + LargeRevisionGrace);
+            _previous = (state.Revision, bytes);
+        }
+
+        return now < _beforeJump.Until && bytes <= _beforeJump.MaxBytes ? _beforeJump.Revision : long.MaxValue;
+    }
+
     private long FirstRevisionToKeep(TimeSpan now, bool isDiskFull)
     {
         var first = state.Compacted;
@@ -91,10 +114,10 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
             _marks.Dequeue();
         }
 
-        var history = state.History;
+        var (history, spared) = (state.History, SparedRevision(now));
         if (isDiskFull) first = state.Revision;
         else if (history.KeptBytes > maxBytes)
-            first = Math.Max(first, history.RevisionWithin(maxBytes / 100 * CutToPercent));
+            first = Math.Max(first, Math.Min(history.RevisionWithin(maxBytes / 100 * CutToPercent), spared));
         return history.KeptBytes == 0 ? state.Compacted : Math.Min(first, state.Revision);
     }
 }

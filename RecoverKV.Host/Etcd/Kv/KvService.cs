@@ -106,7 +106,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
 
     // A native transaction differs from etcd's only in how it fails. One that fails changes nothing, so it can then be
     // repeated by etcd's rules. Those need a command that older nodes do not know.
-    private static async Task<WriteResult> ExecuteAsync(
+    private async Task<WriteResult> ExecuteAsync(
         RecoverKvClient client, Transaction transaction, CancellationToken cancellation)
     {
         try
@@ -116,7 +116,8 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         catch (RecoverKvException e) when (e is InvalidRequestException
             || (e is KeyUnknownException or LeaseUnknownException && ReadsRevision(transaction)))
         {
-            if (!await client.AllNodesSupportAsync(Header.UnboundedVersion, cancellation)) throw;
+            if (!backend.IsNewCluster && !await client.AllNodesSupportAsync(Header.UnboundedVersion, cancellation))
+                throw;
             return await client.ExecuteAsync(transaction with { IsUnbounded = true }, cancellation);
         }
     }

@@ -26,7 +26,7 @@ internal sealed class EtcdMethods
             await session.RunAsync(requests, end);
         });
 
-        var leases = new LeaseService(backend);
+        var leases = new LeaseService(backend, reader);
         AddLeases(leases);
         AddCluster(cluster);
         AddStream<Api.SnapshotRequest, Api.SnapshotResponse>(

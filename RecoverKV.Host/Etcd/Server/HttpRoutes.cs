@@ -14,6 +14,9 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, int ma
     private static readonly EtcdMethod FromWebPage = new(
         "", [], _ => throw EtcdErrors.Other(StatusCode.PermissionDenied, "requests from web pages are not allowed"));
 
+    private static readonly EtcdMethod Unknown = new(
+        "", [], _ => throw EtcdErrors.Other(StatusCode.Unimplemented, "this method is not implemented"));
+
     /// <summary>Adds the routes.</summary>
     public void Map(IEndpointRouteBuilder routes, EtcdMethods methods)
     {
@@ -26,6 +29,8 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, int ma
             }
         }
 
+        routes.MapPost("/v3/{**path}", http => ServeAsync(http, Unknown));
+        routes.MapPost("/v3beta/{**path}", http => ServeAsync(http, Unknown));
         routes.MapGet("/version", http => JsonCall.WriteAsync(http, new JsonObject
         {
             ["etcdserver"] = backend.Settings.Etcd.Version.ToString(),

@@ -1,11 +1,12 @@
 using System.Threading.Channels;
 using Grpc.Core;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
 
 /// <summary>etcd's Lease service, whose times are in whole seconds. Thread-safe.</summary>
-internal sealed class LeaseService(Backend backend)
+internal sealed class LeaseService(Backend backend, RangeReader reader)
 {
     // As in etcd with its default election timeout, a shorter lease could expire during a fail-over.
     private const long MinSeconds = 2;
@@ -79,15 +80,16 @@ internal sealed class LeaseService(Backend backend)
         Api.LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
         var lease = await backend.CallAsync(client => client.GetLeaseAsync(request.ID, cancellation), cancellation);
-        if (request.Keys && lease is { MoreKeys: true })
-            throw EtcdErrors.Other(StatusCode.ResourceExhausted, "the keys of this lease do not fit in one response");
+        var keys = !request.Keys || lease is null ? []
+            : lease.MoreKeys ? await ScanKeysAsync(request.ID, cancellation)
+            : lease.Keys;
         return new Api.LeaseTimeToLiveResponse
         {
             Header = await HeaderAsync(cancellation),
             ID = request.ID,
             TTL = lease?.Left / 1000 ?? -1,
             GrantedTTL = Seconds(lease),
-            Keys = { (request.Keys ? lease?.Keys ?? [] : []).Select(key => Responses.Bytes(key.Bytes)) },
+            Keys = { keys.Select(key => Responses.Bytes(key.Bytes)) },
         };
     }
 
@@ -114,6 +116,22 @@ internal sealed class LeaseService(Backend backend)
             ID = id,
             TTL = Seconds(lease)
         };
+    }
+
+    // For a lease whose keys do not fit into one native message.
+    private async Task<IReadOnlyList<Key>> ScanKeysAsync(long lease, CancellationToken cancellation)
+    {
+        var revision = await backend.RevisionAsync(ReadConsistency.Linearizable, cancellation);
+        using var size = new ResultSize(backend.Budget);
+        var keys = new List<Key>();
+        await foreach (var item in reader.ScanAsync(KeyRange.All, revision, cancellation))
+        {
+            if (item.Lease != lease) continue;
+            size.Add(item with { Value = default });
+            keys.Add(item.Key);
+        }
+
+        return keys;
     }
 
     private async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>

@@ -193,7 +193,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         _connection!.Send(watch.Start(_lastNativeId));
     }
 
-    private Task CancelAsync(EtcdWatch watch, long compactRevision)
+    private Task CancelAsync(EtcdWatch watch, long compactRevision, string reason = "")
     {
         _watches.Remove(watch.Id);
         _memory.ShrinkTo(_watchBytes -= BytesPerWatch + watch.Range.Bytes);
@@ -202,7 +202,14 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         _connection!.Send(new CancelWatch(watch.NativeId));
         // As in etcd, a watch that has lost events to a compaction is not told a revision that it has not reached.
         var header = backend.Header(compactRevision > 0 ? 0 : _revision);
-        return send(new() { Header = header, WatchId = watch.Id, Canceled = true, CompactRevision = compactRevision });
+        return send(new()
+        {
+            Header = header,
+            WatchId = watch.Id,
+            Canceled = true,
+            CompactRevision = compactRevision,
+            CancelReason = reason,
+        });
     }
 
     private void RequestProgress()
@@ -224,6 +231,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         {
             if (answer.Status == WatchStatus.Done) await SendEventsAsync(watch, answer);
             else if (answer.Status == WatchStatus.Compacted) await CancelAsync(watch, answer.Revision);
+            else if (answer.Status == WatchStatus.Busy) await CancelAsync(watch, 0, "this node has too many watches");
             else Interrupt(watch);
         }
     }

@@ -143,6 +143,36 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
         Assert.InRange(_node.Budget.Responses.Taken, 0, 10_000_000);
     }
 
+    [Fact]
+    public async Task A_watch_beyond_the_limit_of_the_node_is_canceled_with_a_reason()
+    {
+        using var stream = _etcd.Stream<WatchResponse>(Watch);
+        var create = new WatchRequest { CreateRequest = new() { Key = B("range/a"), RangeEnd = B("range/x") } };
+        var sent = Task.Run(async () =>
+        {
+            for (var i = 0; i <= 4096; i++) await stream.RequestStream.WriteAsync(create);
+        });
+        for (var i = 0; i <= 4096; i++) Assert.True((await stream.NextAsync()).Created);
+        await sent;
+
+        var last = await stream.NextAsync();
+
+        Assert.Equal((4096, true, "this node has too many watches"), (last.WatchId, last.Canceled, last.CancelReason));
+    }
+
+    [Fact]
+    public async Task A_lease_lists_more_keys_than_fit_into_a_native_message()
+    {
+        var (lease, padding) = (await _etcd.GrantAsync(600), new string('k', 60_000));
+        for (var i = 0; i < 50; i++)
+            await _etcd.CallAsync<PutResponse>(Put, new PutRequest { Key = B($"{i}{padding}"), Lease = lease });
+
+        var found = await _etcd.CallAsync<LeaseTimeToLiveResponse>(
+            "etcdserverpb.Lease/LeaseTimeToLive", new LeaseTimeToLiveRequest { ID = lease, Keys = true });
+
+        Assert.Equal(50, found.Keys.Count);
+    }
+
     private static byte[] Frame(IMessage message) =>
         [0, .. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(message.CalculateSize())), .. message.ToByteArray()];
 

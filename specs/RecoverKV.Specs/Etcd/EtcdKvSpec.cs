@@ -100,6 +100,8 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
         var unknown = await Assert.ThrowsAsync<RpcException>(
             () => _etcd.CallAsync<RangeResponse>("etcdserverpb.KV/RangeStream", new RangeRequest()));
         Assert.Equal(StatusCode.Unimplemented, unknown.StatusCode);
+        using var json = await _etcd.Http.PostAsync("/v3/auth/user/list", null);
+        Assert.Equal(HttpStatusCode.NotImplemented, json.StatusCode);
     }
 
     [Fact]

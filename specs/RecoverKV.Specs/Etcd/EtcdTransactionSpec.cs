@@ -59,6 +59,21 @@ public sealed class EtcdTransactionSpec(SharedEtcdNode shared) : IClassFixture<S
     }
 
     [Fact]
+    public async Task A_deletion_that_exceeds_the_key_history_returns_its_previous_values()
+    {
+        await using var node = await EtcdNode.StartAsync("history.keep-bytes = 4MiB");
+        var value = new string('x', 800);
+        await Task.WhenAll(Enumerable.Range(0, 40_000).Chunk(125).Select(
+            keys => node.Client.TxnAsync(keys.Select(i => PutOp($"gone/{i}", value)))));
+
+        var deleted = await node.Client.CallAsync<DeleteRangeResponse>(
+            "etcdserverpb.KV/DeleteRange",
+            new DeleteRangeRequest { Key = B("gone/"), RangeEnd = EndOf("gone/"), PrevKv = true });
+
+        Assert.Equal(40_000, deleted.PrevKvs.Count(item => item.Value.Length == value.Length));
+    }
+
+    [Fact]
     public async Task A_new_cluster_accepts_requests_of_one_and_a_half_mebibytes()
     {
         var (key, half) = (new string('k', 60_000), new string('x', 780_000));
