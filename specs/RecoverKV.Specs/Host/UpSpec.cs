@@ -93,7 +93,7 @@ public sealed class UpSpec : IDisposable
         Assert.Equal(0, (await up.RunAsync(["cas", "a key", "x", "--uid", uid])).Code);
         Assert.Equal((1, "", "recoverkv: absent: nothing\n"), await up.RunAsync(["get", "nothing"]));
         Assert.Equal((1, "", "recoverkv: absent: nothing\n"), await up.RunAsync(["delete", "nothing"]));
-        Assert.Equal(2, (await up.RunAsync(["put", new string('k', 1025), "v"])).Code);
+        Assert.Equal(2, (await up.RunAsync(["put", new string('k', 64 * 1024 + 1), "v"])).Code);
         Assert.Equal(0, (await up.RunAsync(["status", "node2"])).Code);
         Assert.Equal(2, (await up.RunAsync(["status", "node9"])).Code);
         var shell = await up.RunAsync(

@@ -91,7 +91,8 @@ public sealed class ShrinkPolicySpec : TestKit
         kit.Submit(Ann, Write(1, 100, [.. names.Select(k => new WriteOperation(OperationKind.Delete, k, default))]));
         Run(9000);
         var revision = keys + 2L;
-        Assert.Equal((revision, revision), (state.Revision, state.Compacted));
+        // The revision before a large deletion stays readable for ten seconds.
+        Assert.Equal((revision, isLarge ? revision - 1 : revision), (state.Revision, state.Compacted));
         Assert.InRange(state.History.KeptBytes, keys * 500_000, long.MaxValue);
 
         Run(25_000);
