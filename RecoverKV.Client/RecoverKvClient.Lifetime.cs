@@ -101,7 +101,7 @@ public sealed partial class RecoverKvClient
         _connections.Keep([.. Map.Table!.Nodes.Select(n => n.Where)]);
     }
 
-    /// <summary>Called with one message at a time.</summary>
+    /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>
     private void Received(IClientMessage message, ContactPoint from)
     {
         _core.Received(message, Map.Find(from));

@@ -9,7 +9,8 @@ namespace RecoverKV.Client.Connection;
 /// asked. Thread-safe.</summary>
 /// <param name="loop">Runs the connections and the three callbacks.</param>
 /// <param name="tls">How they are encrypted; null: not at all.</param>
-/// <param name="received">Called with each message and where it came from, one at a time.</param>
+/// <param name="received">Called with each message and where it came from, one at a time. Only a local node's
+/// replies to writes come on that node's thread, at any time.</param>
 /// <param name="lost">Called when a connection broke, or could not be made; one at a time with the others.</param>
 /// <param name="stillComing">Called now and then while a large message is on its way; likewise.</param>
 internal sealed class NodeConnections(
