@@ -87,7 +87,7 @@ internal sealed class CommandLimits
 
     private InvalidRequestException? Count(KeyRange range)
     {
-        _bytes += AroundElement + range.From.Length + (range.To?.Length ?? 0);
+        _bytes += AroundElement + range.Bytes;
         // Of a scan an empty begin is the first key; here one key is meant.
         return range.Single is { Length: 0 } key ? Limits.Broken(key, _view) : Limits.Broken(range, _view);
     }

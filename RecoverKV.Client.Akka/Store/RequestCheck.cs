@@ -34,7 +34,7 @@ internal static class RequestCheck
         _ => 0,
     };
 
-    private static long SizeOf(KeyRange range) => 128L + range.From.Length + (range.To?.Length ?? 0);
+    private static long SizeOf(KeyRange range) => 128 + range.Bytes;
 
     private static long SizeOf(Transaction transaction) =>
         transaction.Conditions.Sum(condition => SizeOf(condition.Range) + condition.Value.Length)

@@ -21,7 +21,7 @@ internal sealed class CallLimits(long bytes = CallLimits.DefaultBytes)
     internal const int MaxStreams = 100;
 
     /// <summary>How many bytes are small.</summary>
-    internal const int Small = 16 * 1024;
+    internal const int Small = Reservation.Small;
 
     private const long DefaultBytes = 64 * 1024 * 1024;
     private readonly ByteBudget _budget = new(bytes);
@@ -82,32 +82,33 @@ internal sealed class CallLimits(long bytes = CallLimits.DefaultBytes)
     /// <summary>What one call holds: the most that it had at once. Used by one thread at a time.</summary>
     private sealed class Holding(ByteBudget budget) : IDisposable
     {
-        private long _request;
-        private long _answer;
+        private readonly Reservation _request = new(budget);
+        private readonly Reservation _answer = new(budget);
 
         /// <summary>So many bytes of it are there; they stay with the call when they were read.</summary>
         /// <exception cref="RpcException">There is no room for them.</exception>
         internal void Requests(long length)
         {
-            if (!TryHold(ref _request, length))
+            if (!_request.TryGrowTo(length))
                 throw new RpcException(new Status(
                     StatusCode.ResourceExhausted,
                     "too many large requests and responses in flight; retry later"));
         }
 
         /// <summary>Whether there is an answer that is not small.</summary>
-        internal bool HasAnswer => _answer > 0;
+        internal bool HasAnswer { get; private set; }
 
-        internal bool TryAnswer(long length) => TryHold(ref _answer, length);
-
-        public void Dispose() => budget.Return(_request + _answer);
-
-        private bool TryHold(ref long held, long length)
+        internal bool TryAnswer(long length)
         {
-            var wanted = Math.Max(0, length - Small);
-            if (wanted > held && !budget.TryTake(wanted - held)) return false;
-            held = Math.Max(held, wanted);
+            if (!_answer.TryGrowTo(length)) return false;
+            HasAnswer |= length > Small;
             return true;
+        }
+
+        public void Dispose()
+        {
+            _request.Dispose();
+            _answer.Dispose();
         }
     }
 

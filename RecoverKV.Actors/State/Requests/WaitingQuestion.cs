@@ -18,12 +18,10 @@ internal static class WaitingQuestion
     }
 
     /// <summary>Roughly its bytes.</summary>
-    public static long Bytes(ScanRequest request) =>
-        Overhead + request.Cursor.Length + request.Range.From.Length + (request.Range.To?.Length ?? 0);
+    public static long Bytes(ScanRequest request) => Overhead + request.Cursor.Length + request.Range.Bytes;
 
     /// <summary>Roughly its bytes.</summary>
-    public static long Bytes(WatchRequest request) =>
-        Overhead + request.Range.From.Length + (request.Range.To?.Length ?? 0);
+    public static long Bytes(WatchRequest request) => Overhead + request.Range.Bytes;
 
     /// <summary>The same, apart from the message that it came with.</summary>
     public static Read Detach(Read read)

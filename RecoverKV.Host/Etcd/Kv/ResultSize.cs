@@ -1,5 +1,6 @@
 using Grpc.Core;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Etcd;
 

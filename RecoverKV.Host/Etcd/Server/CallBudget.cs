@@ -1,4 +1,5 @@
 using RecoverKV.Client.Network;
+using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Etcd;
 
@@ -11,7 +12,7 @@ internal sealed class CallBudget(long memoryQuota)
     public const int MaxCalls = 64 * 1024;
 
     /// <summary>The size up to which a message is small.</summary>
-    public const int Small = 16 * 1024;
+    public const int Small = Reservation.Small;
 
     private const long MiB = 1024 * 1024;
 
@@ -39,33 +40,4 @@ internal sealed class CallBudget(long memoryQuota)
     public Reservation ForRequest() => new(Requests);
 
     public Reservation ForResponse() => new(Responses);
-}
-
-/// <summary>One holder's share of a budget. Its first <see cref="CallBudget.Small"/> bytes are free. Not
-/// thread-safe.</summary>
-internal sealed class Reservation(ByteBudget budget) : IDisposable
-{
-    private long _taken;
-
-    /// <summary>Reserves at least this many bytes in total. Returns false if they are not available.</summary>
-    public bool TryGrowTo(long bytes)
-    {
-        var more = bytes - CallBudget.Small - _taken;
-        if (more <= 0) return true;
-        if (!budget.TryTake(more)) return false;
-        _taken += more;
-        return true;
-    }
-
-    /// <summary>Keeps at most this many bytes.</summary>
-    public void ShrinkTo(long bytes)
-    {
-        var less = _taken - Math.Max(0, bytes - CallBudget.Small);
-        if (less <= 0) return;
-        budget.Return(less);
-        _taken -= less;
-    }
-
-    /// <inheritdoc/>
-    public void Dispose() => ShrinkTo(0);
 }

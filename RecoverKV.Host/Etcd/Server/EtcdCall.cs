@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Etcd;
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Etcd;
 
