@@ -67,6 +67,9 @@ public sealed record NodeSettings
     /// <summary>The port for etcd's clients.</summary>
     internal EtcdSettings Etcd { get; private init; } = null!;
 
+    /// <summary>The port for probes, metrics and the console.</summary>
+    internal HttpSettings Http { get; private init; } = null!;
+
     /// <summary>The lowest level that is logged, as Akka calls it.</summary>
     public required string LogLevel { get; init; }
 
@@ -173,6 +176,7 @@ public sealed record NodeSettings
             Grpc = GrpcSettings.Read(read, members, tls.On),
             ActorApi = ActorApiSettings.Read(read, self, tls.On),
             Etcd = EtcdSettings.Read(read, members, tls.On),
+            Http = HttpSettings.Read(read, tls.On),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),
             FrameSize = frameSize,

@@ -50,6 +50,15 @@ public sealed record NodeStatus(
     long AppliedUid = 0, long Digest = 0, bool IsAlone = false, Guid Cluster = default, long Revision = 0)
     : IClientMessage
 {
+    private readonly Uncompared _figures;
+
+    /// <summary>The node's measurements; null from a replica that is out of service, and from older releases.</summary>
+    internal NodeFigures? Figures
+    {
+        get => _figures.Value;
+        init => _figures = new Uncompared(value);
+    }
+
     /// <summary>Creates a status without a cluster id and a revision.</summary>
     public NodeStatus(
         long Id, string Node, string Host, int Port, int ProcessId, NodeMode Mode, long Epoch, bool IsSequencer,
@@ -69,4 +78,12 @@ public sealed record NodeStatus(
         out long Keys, out string? Reason, out long AppliedUid, out long Digest, out bool IsAlone) =>
         (Id, Node, Host, Port, ProcessId, Mode, Epoch, IsSequencer, Sequencer, Uid, CommittedUid, Gap, Keys, Reason,
             AppliedUid, Digest, IsAlone, _, _) = this;
+
+    // Two statuses are equal if their public members are.
+    private readonly record struct Uncompared(NodeFigures? Value)
+    {
+        public bool Equals(Uncompared other) => true;
+
+        public override int GetHashCode() => 0;
+    }
 }

@@ -20,7 +20,7 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
 {
     /// <summary>For how long a read waits for this node's read lease, which covers an election. After that the client
     /// is better served by another node.</summary>
-    public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan ReadTimeout = GatewayLink.Timeout;
 
     /// <summary>The pause before a request that this node has refused is sent again.</summary>
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);

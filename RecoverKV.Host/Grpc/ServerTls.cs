@@ -12,7 +12,14 @@ internal static class ServerTls
 
     /// <summary>The options. A client that is rejected only sees a failed handshake, so the reason is logged.</summary>
     public static TlsHandshakeCallbackOptions Of(
-        NodeCredentials credentials, RateLimitedLog warnings, params SslApplicationProtocol[] protocols) => new()
+        NodeCredentials credentials, RateLimitedLog warnings, params SslApplicationProtocol[] protocols) =>
+        Of(credentials, warnings, credentials.ClientsNeedCertificates, protocols);
+
+    /// <summary>The options for a port that decides by itself whether a client needs a certificate. One that is
+    /// presented must be valid in any case.</summary>
+    public static TlsHandshakeCallbackOptions Of(
+        NodeCredentials credentials, RateLimitedLog warnings, bool needsCertificate,
+        params SslApplicationProtocol[] protocols) => new()
         {
             HandshakeTimeout = HandshakeTimeout,
             OnConnection = connection =>
@@ -21,11 +28,11 @@ internal static class ServerTls
                 var options = current.ServerOptions((_, certificate, chain, _) =>
                 {
                     var objection = certificate is X509Certificate2 shown ? current.WhyNotClient(shown, chain)
-                        : credentials.ClientsNeedCertificates
+                        : needsCertificate
                             ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
                         : null;
                     var from = connection.Connection.RemoteEndPoint;
-                    if (objection is not null) warnings.Add($"rejected a gRPC client at {from}: {objection}");
+                    if (objection is not null) warnings.Add($"rejected a client at {from}: {objection}");
                     return objection is null;
                 });
                 options.ApplicationProtocols = [.. protocols];

@@ -69,8 +69,8 @@ internal static class HelpTopics
             """
             Starts one process per node on this machine, shows their state, and restarts any node that exits. The
             cluster runs until you press Ctrl-C, and its data is kept for the next run. With the default ports, the
-            other commands find it without options, and the nodes serve etcd's API (docs/etcd.md) and the remote
-            actor API for Akka.NET programs (docs/actors.md) at the addresses that are printed.
+            other commands find it without options, and the nodes serve a web console, metrics, etcd's API
+            (docs/etcd.md) and the remote actor API (docs/actors.md) at the addresses that are printed.
 
             Each node logs to node.log in its data directory. To deploy on several machines, use `node`.
             """,

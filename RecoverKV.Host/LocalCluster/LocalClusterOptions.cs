@@ -52,6 +52,12 @@ internal sealed record LocalClusterOptions
     /// <summary>Whether the user chose <see cref="EtcdPort"/>, so that a port in use is an error.</summary>
     public bool IsEtcdPortRequired { get; init; }
 
+    /// <summary>The HTTP port of node1, which the other nodes' ports follow, or 0 for none.</summary>
+    public int HttpPort { get; init; }
+
+    /// <summary>Whether the user chose <see cref="HttpPort"/>, so that a port in use is an error.</summary>
+    public bool IsHttpPortRequired { get; init; }
+
     /// <summary>Orders that carry it may stop and cut nodes without <see cref="Chaos"/>; empty: none.</summary>
     public string ChaosSecret { get; init; } = "";
 
@@ -95,6 +101,15 @@ internal sealed record LocalClusterOptions
     public int EtcdPortOf(LocalNode node) => EtcdPort == 0 ? 0
         : IsEtcdPortRequired ? EtcdPort + node.Port - Port
         : new[] { EtcdPort, 22379, 32379 }.ElementAtOrDefault(node.Port - Port);
+
+    /// <summary>The HTTP port of a node, or 0 if there is none. A default port yields to the ports that the user
+    /// chose for other APIs, which the node might otherwise take first.</summary>
+    public int HttpPortOf(LocalNode node)
+    {
+        var port = HttpPort == 0 ? 0 : HttpPort + node.Port - Port;
+        var isTaken = port == GrpcPort || Plan().Any(n => port == ActorPortOf(n) || port == EtcdPortOf(n));
+        return isTaken && !IsHttpPortRequired ? 0 : port;
+    }
 
     /// <summary>The nodes.</summary>
     public IReadOnlyList<LocalNode> Plan() =>

@@ -53,6 +53,10 @@ internal sealed class LocalNodes
     public Task<List<int>> CheckEtcdPortsAsync(Action<string> warn) =>
         CheckApiPortsAsync("etcd API", "--etcd-port", _options.EtcdPortOf, _options.IsEtcdPortRequired, warn);
 
+    /// <summary>Returns the HTTP ports that nodes will serve.</summary>
+    public Task<List<int>> CheckHttpPortsAsync(Action<string> warn) =>
+        CheckApiPortsAsync("HTTP port", "--http-port", _options.HttpPortOf, _options.IsHttpPortRequired, warn);
+
     /// <summary>Returns the ports on which nodes will serve an API, and warns of those that are in use.</summary>
     /// <param name="api">The name of the API.</param>
     /// <param name="option">The option that chooses its ports.</param>

@@ -40,6 +40,7 @@ internal static class NodeConfigFile
         AppendTls(text, node, options.Certificates);
         AppendActorApi(text, options.ActorPortOf(node));
         AppendEtcdApi(text, node, all, options);
+        AppendHttp(text, options.HttpPortOf(node));
         text.Append("  bind {\n");
         text.Append("    host = ").Append(Quote(LocalClusterOptions.Host)).Append('\n');
         text.Append(CultureInfo.InvariantCulture, $"    port = {node.Port}\n");
@@ -69,6 +70,17 @@ internal static class NodeConfigFile
         text.Append("    enabled = on\n");
         text.Append(CultureInfo.InvariantCulture, $"    port = {options.EtcdPortOf(node)}\n");
         text.Append("    advertise = [").AppendJoin(", ", advertised).Append("]\n");
+        text.Append("    port-in-use = warn\n");
+        text.Append("  }\n");
+    }
+
+    private static void AppendHttp(StringBuilder text, int port)
+    {
+        if (port == 0) return;
+        text.Append("  http {\n");
+        text.Append("    enabled = on\n");
+        text.Append(CultureInfo.InvariantCulture, $"    port = {port}\n");
+        text.Append("    console = read-only\n");
         text.Append("    port-in-use = warn\n");
         text.Append("  }\n");
     }

@@ -58,7 +58,7 @@ internal sealed class Runner
     private async Task<List<string>> CheckApisAsync(NodeSettings settings, Action<string> warn)
     {
         List<string> lines = [];
-        var (actors, etcd) = (settings.ActorApi, settings.Etcd);
+        var (actors, etcd, http) = (settings.ActorApi, settings.Etcd, settings.Http);
         if (etcd.Enabled)
         {
             var ports = await _cluster.CheckEtcdPortsAsync(warn);
@@ -71,6 +71,14 @@ internal sealed class Runner
             var ports = await _cluster.CheckActorPortsAsync(warn);
             var paths = ports.Select(port => ActorEndpoint.StorePathOf(actors.Tls, actors.PublicHost, port));
             if (ports.Count > 0) lines.Add($"actor API at {string.Join(", ", paths)}");
+        }
+
+        if (http.Enabled)
+        {
+            var ports = await _cluster.CheckHttpPortsAsync(warn);
+            var urls = ports.Select(port => $"{(http.Tls ? "https" : "http")}://{LocalClusterOptions.Host}:{port}");
+            if (ports.Count > 0 && http.Console != ConsoleAccess.Off) lines.Add($"console at {urls.First()}/");
+            if (ports.Count > 0) lines.Add($"metrics at {string.Join(", ", urls.Select(url => $"{url}/metrics"))}");
         }
 
         return lines;

@@ -81,6 +81,7 @@ internal static class ClusterCodec
         writer.Bool(17, status.IsAlone);
         writer.Id(18, status.Cluster);
         writer.Int(19, status.Revision);
+        if (status.Figures is { } figures) FiguresCodec.Write(writer, 20, figures);
         return writer;
     }
 
@@ -111,6 +112,7 @@ internal static class ClusterCodec
                 case 17: status = status with { IsAlone = reader.Bool() }; break;
                 case 18: status = status with { Cluster = reader.Id() }; break;
                 case 19: status = status with { Revision = reader.Int() }; break;
+                case 20: status = status with { Figures = FiguresCodec.Decode(reader.Bytes()) }; break;
                 default: reader.Skip(); break;
             }
         }

@@ -4,6 +4,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.ActorApi;
 using RecoverKV.Host.Etcd;
 using RecoverKV.Host.Grpc;
+using RecoverKV.Host.Http;
 
 namespace RecoverKV.Host.Commands;
 
@@ -46,6 +47,7 @@ internal static class NodeCommand
         await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(own) : null;
         await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, settings) : null;
         await using var etcd = settings.Etcd.Enabled ? await ServeEtcdAsync(terminal, own) : null;
+        await using var http = settings.Http.Enabled ? await ServeHttpAsync(terminal, own) : null;
         while (await RunOnceAsync(own, interrupt.Token) == NodeExit.Restart)
             StderrLogger.Lines.Add("restarting the node");
         return ExitCode.Done;
@@ -76,6 +78,19 @@ internal static class NodeCommand
         catch (CommandFailedException e) when (own.Settings.Etcd.IsOptional)
         {
             terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without etcd's API: {e.Message}");
+            return null;
+        }
+    }
+
+    private static async Task<IAsyncDisposable?> ServeHttpAsync(Terminal terminal, OwnNode own)
+    {
+        try
+        {
+            return await HttpEndpoint.StartAsync(own, StderrLogger.Lines.Add);
+        }
+        catch (CommandFailedException e) when (own.Settings.Http.IsOptional)
+        {
+            terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without the HTTP port: {e.Message}");
             return null;
         }
     }

@@ -50,31 +50,38 @@ internal static class StatusText
 
     /// <summary>An object whose <c>nodes</c> has one object per node.</summary>
     public static string Json(IReadOnlyList<NodeStatus> nodes) =>
-        JsonSerializer.Serialize(
-            new
-            {
-                Nodes = nodes.Select(n => new
-                {
-                    Id = n.Node,
-                    Address = $"{n.Host}:{n.Port}",
-                    Pid = n.ProcessId,
-                    Mode = Name(n.Mode),
-                    n.Epoch,
-                    n.Uid,
-                    n.CommittedUid,
-                    n.AppliedUid,
-                    n.Gap,
-                    n.Keys,
-                    n.Revision,
-                    Digest = n.Digest.ToString("x16", CultureInfo.InvariantCulture),
-                    n.IsSequencer,
-                    n.Sequencer,
-                    n.IsAlone,
-                    Store = n.Cluster == Guid.Empty ? null : n.Cluster.ToString(),
-                    n.Reason,
-                }),
-            },
-            Indented) + "\n";
+        JsonSerializer.Serialize(new { Nodes = nodes.Select(Fields) }, Indented) + "\n";
+
+    /// <summary>The object of one node.</summary>
+    public static string Json(NodeStatus node) => JsonSerializer.Serialize(Fields(node), Indented) + "\n";
+
+    private static object Fields(NodeStatus n) => new
+    {
+        Id = n.Node,
+        Address = $"{n.Host}:{n.Port}",
+        Pid = n.ProcessId,
+        Mode = Name(n.Mode),
+        n.Epoch,
+        n.Uid,
+        n.CommittedUid,
+        n.AppliedUid,
+        n.Gap,
+        n.Keys,
+        n.Revision,
+        Digest = n.Digest.ToString("x16", CultureInfo.InvariantCulture),
+        n.IsSequencer,
+        n.Sequencer,
+        n.IsAlone,
+        Store = n.Cluster == Guid.Empty ? null : n.Cluster.ToString(),
+        n.Reason,
+        n.Figures?.MemoryBytes,
+        n.Figures?.MemoryQuota,
+        n.Figures?.DiskBytes,
+        n.Figures?.DiskQuota,
+        n.Figures?.Watches,
+        n.Figures?.Leases,
+        n.Figures?.Connections,
+    };
 
     /// <summary>R12: the store that most of the nodes belong to; none if there is no such store.</summary>
     private static Guid MajorityCluster(IReadOnlyList<NodeStatus> nodes)

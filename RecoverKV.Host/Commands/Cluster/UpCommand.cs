@@ -8,7 +8,7 @@ namespace RecoverKV.Host.Commands;
 
 /// <summary>
 /// <c>up [--nodes N] [--data DIR] [--fresh] [--tls] [--grpc-port N] [--no-grpc] [--actor-port N] [--no-actors]
-/// [--etcd-port N] [--no-etcd]</c>
+/// [--etcd-port N] [--no-etcd] [--http-port N] [--no-http]</c>
 /// </summary>
 internal static class UpCommand
 {
@@ -53,10 +53,16 @@ internal static class UpCommand
             + "default, the first three nodes use 2379, 22379 and 32379. With a non-default --port, the API is "
             + "disabled unless you set this option.");
         var noEtcd = new Option<bool>("--no-etcd") { Description = "Disable the etcd API." };
+        var httpPort = Arguments.Number(
+            "--http-port", HttpSettings.DefaultPort, 0, 65_000,
+            "The loopback port of node1's console, metrics and probes; 0 disables it. The other nodes use the "
+            + "following ports. With a non-default --port, it is disabled unless you set this option.");
+        var noHttp = new Option<bool>("--no-http") { Description = "Disable the console, metrics and probes." };
         var settings = SettingsOption.Create();
         var command = new Command("up", "Run a local cluster (the default command)")
         {
-            nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort, noEtcd, settings,
+            nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort, noEtcd, httpPort,
+            noHttp, settings,
         };
         command.SetAction((parsed, _) =>
         {
@@ -73,6 +79,8 @@ internal static class UpCommand
                 IsActorPortRequired = parsed.GetResult(actorPort) is { Implicit: false },
                 EtcdPort = EndpointPort(parsed, port, etcdPort, noEtcd),
                 IsEtcdPortRequired = parsed.GetResult(etcdPort) is { Implicit: false },
+                HttpPort = EndpointPort(parsed, port, httpPort, noHttp),
+                IsHttpPortRequired = parsed.GetResult(httpPort) is { Implicit: false },
                 // For the endpoint's orders.
                 ChaosSecret = endpoint > 0 ? RandomNumberGenerator.GetHexString(32) : "",
                 Settings = parsed.GetValue(settings) ?? [],

@@ -102,6 +102,11 @@ public class NodeSettingsSpec
         { "etcd.port", "2379", "22379", s => s.Etcd.Port },
         { "etcd.port-in-use", "fail", "warn", s => s.Etcd.IsOptional },
         { "etcd.version", "3.6.0", "3.5.13", s => s.Etcd.Version },
+        { "http.enabled", "off", "on", s => s.Http.Enabled },
+        { "http.host", "127.0.0.1", "0.0.0.0", s => s.Http.Host },
+        { "http.port", "14061", "24061", s => s.Http.Port },
+        { "http.port-in-use", "fail", "warn", s => s.Http.IsOptional },
+        { "http.console", "off", "read-only", s => s.Http.Console },
         { "tls.client-certificates", "required", "optional", s => s.Tls.ClientsNeedCertificates },
         { "log-level", "WARNING", "DEBUG", s => s.LogLevel },
         { "frame-size", "4MiB", "8 MiB", s => s.FrameSize },
@@ -153,7 +158,7 @@ public class NodeSettingsSpec
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
-            "tls.key", "tls.authority"]).Order());
+            "tls.key", "tls.authority", "http.tls", "http.allowed-hosts"]).Order());
 
     [Fact]
     public void History_takes_a_quarter_of_the_quota_at_most() => Assert.Equal(
@@ -283,6 +288,9 @@ public class NodeSettingsSpec
     [InlineData("etcd.version = 3.6", "recoverkv.etcd.version: expected three numbers", "got \"3.6\"")]
     [InlineData("etcd.advertise = [\"d@h:1\"]", "recoverkv.etcd.advertise: expected an id from", "got d")]
     [InlineData("etcd { enabled = on, host = \"0.0.0.0\" }", "recoverkv.etcd.tls")]
+    [InlineData("http { enabled = on, host = \"0.0.0.0\" }", "recoverkv.http.tls")]
+    [InlineData("http.console = on", "recoverkv.http.console")]
+    [InlineData("http.allowed-hosts = [\"https://kv.example\"]", "recoverkv.http.allowed-hosts")]
     [InlineData("grpc.host = \"a b\"", "recoverkv.grpc.host: expected", "got \"a b\"")]
     [InlineData("grpc.port = 0", "recoverkv.grpc.port: expected an integer from 1 to 65535", "got \"0\"")]
     [InlineData("grpc.servers = a", "recoverkv.grpc.servers", "a list of \"id@host:port\"")]

@@ -106,7 +106,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         // No call reaches the service. With TLS 1.3 a client has ended its part before its certificate is refused;
         // .NET's gives the same closed connection two names, by whether it had begun to read.
         else Assert.True(answer.Status is StatusCode.Unavailable or StatusCode.Internal, answer.ToString());
-        Assert.Equal(!gets, _notices.Any(n => n.Contains("a gRPC client at", StringComparison.Ordinal)));
+        Assert.Equal(!gets, _notices.Any(n => n.Contains("a client at", StringComparison.Ordinal)));
     }
 
     private async Task StartAsync(NodeCredentials? credentials = null)

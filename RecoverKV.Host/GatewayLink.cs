@@ -3,13 +3,16 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Client.Contracts;
 
-namespace RecoverKV.Host.Etcd;
+namespace RecoverKV.Host;
 
 /// <summary>Requests to the gateway of this process's node, without a socket or any encoding. A request returns null if
-/// the node is not running, or does not reply within <see cref="Backend.ReadTimeout"/>, which happens when its replica
+/// the node is not running, or does not reply within <see cref="Timeout"/>, which happens when its replica
 /// restarts. Thread-safe.</summary>
 internal sealed class GatewayLink : IDisposable
 {
+    /// <summary>For how long a request waits for its reply.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<long, Pending> _pending = new();
@@ -28,7 +31,7 @@ internal sealed class GatewayLink : IDisposable
     private sealed class Pending() : TaskCompletionSource<IClientMessage?>(
         TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public long Deadline { get; } = Environment.TickCount64 + (long)Backend.ReadTimeout.TotalMilliseconds;
+        public long Deadline { get; } = Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
     }
 
     private LocalConnection? Connection => _own.Current is not { } node ? null

@@ -1,0 +1,69 @@
+namespace RecoverKV.Client.Contracts;
+
+/// <summary>The measurements in a node's status. Metrics, <c>/status</c> and the console all show these.</summary>
+internal sealed record NodeFigures
+{
+    /// <summary>What the keys and values take in memory, as the quota counts it.</summary>
+    public long MemoryBytes { get; init; }
+
+    /// <summary>The most that they may take.</summary>
+    public long MemoryQuota { get; init; }
+
+    /// <summary>The size of the data directory.</summary>
+    public long DiskBytes { get; init; }
+
+    /// <summary>The size at which the node rejects writes that add data: its quota or what the volume has left,
+    /// without the space for the next checkpoint. 0 until the disk has been measured.</summary>
+    public long DiskQuota { get; init; }
+
+    /// <summary>Whether the node has no space for more data, in memory or on disk.</summary>
+    public bool IsFull { get; init; }
+
+    /// <summary>The watches that the node serves.</summary>
+    public long Watches { get; init; }
+
+    /// <summary>The client leases in the node's state.</summary>
+    public long Leases { get; init; }
+
+    /// <summary>The open connections of clients, over all fronts.</summary>
+    public long Connections { get; init; }
+
+    /// <summary>The members of the node's view.</summary>
+    public IReadOnlyList<MemberFigures> Members { get; init; } = [];
+
+    /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
+    public TimeSpan? CheckpointAge { get; init; }
+
+    /// <summary>The uid of that checkpoint.</summary>
+    public long CheckpointUid { get; init; }
+
+    /// <summary>How much of a peer's state the node has copied, from 0 to 1; null if it copies none.</summary>
+    public double? TransferProgress { get; init; }
+
+    /// <summary>The reads and scans that the node's process has served.</summary>
+    public RequestTotals Reads { get; init; } = RequestTotals.None;
+
+    /// <summary>The writes that the node's process has served. Each counts on the node that its client called.</summary>
+    public RequestTotals Writes { get; init; } = RequestTotals.None;
+}
+
+/// <summary>A member of a view.</summary>
+/// <param name="Node">Its id.</param>
+/// <param name="IsInSync">Whether writes wait for it.</param>
+/// <param name="Lag">How many committed writes it has not acknowledged. Only the sequencer knows this.</param>
+internal readonly record struct MemberFigures(string Node, bool IsInSync, long? Lag);
+
+/// <summary>Counts since the start of a node's process.</summary>
+/// <param name="Count">The requests that were answered, without redirects.</param>
+/// <param name="Failed">Those of them that were rejected or failed.</param>
+/// <param name="Latencies">How many timed requests fell into each bucket of <see cref="Bounds"/>, and last how many
+/// took longer. The buckets are not cumulative. Not every request is timed.</param>
+internal sealed record RequestTotals(long Count, long Failed, IReadOnlyList<long> Latencies)
+{
+    /// <summary>The upper bounds of the latency buckets, in seconds. They are part of the wire format.</summary>
+    public static IReadOnlyList<double> Bounds { get; } =
+        [0.00005, 0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+    /// <summary>No requests.</summary>
+    public static RequestTotals None { get; } = new(0, 0, new long[Bounds.Count + 1]);
+}

@@ -1,0 +1,113 @@
+namespace RecoverKV.Client.Contracts;
+
+/// <summary>The wire format of <see cref="NodeFigures"/>.</summary>
+internal static class FiguresCodec
+{
+    private const double Million = 1_000_000;
+
+    internal static void Write(WireWriter writer, int field, NodeFigures figures)
+    {
+        var mark = writer.Begin(field);
+        writer.Int(1, figures.MemoryBytes);
+        writer.Int(2, figures.MemoryQuota);
+        writer.Int(3, figures.DiskBytes);
+        writer.Int(4, figures.DiskQuota);
+        writer.Bool(5, figures.IsFull);
+        writer.Int(6, figures.Watches);
+        writer.Int(7, figures.Leases);
+        writer.Int(8, figures.Connections);
+        foreach (var member in figures.Members) Write(writer, 9, member);
+        if (figures.CheckpointAge is { } age) writer.AlwaysInt(10, (int)Math.Min(age.TotalSeconds, int.MaxValue));
+        writer.Int(11, figures.CheckpointUid);
+        if (figures.TransferProgress is { } progress) writer.AlwaysInt(12, (long)(progress * Million));
+        Write(writer, 13, figures.Reads);
+        Write(writer, 14, figures.Writes);
+        writer.End(mark);
+    }
+
+    internal static NodeFigures Decode(ReadOnlyMemory<byte> encoded)
+    {
+        List<MemberFigures> members = [];
+        var figures = new NodeFigures { Members = members };
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: figures = figures with { MemoryBytes = reader.Int() }; break;
+                case 2: figures = figures with { MemoryQuota = reader.Int() }; break;
+                case 3: figures = figures with { DiskBytes = reader.Int() }; break;
+                case 4: figures = figures with { DiskQuota = reader.Int() }; break;
+                case 5: figures = figures with { IsFull = reader.Bool() }; break;
+                case 6: figures = figures with { Watches = reader.Int() }; break;
+                case 7: figures = figures with { Leases = reader.Int() }; break;
+                case 8: figures = figures with { Connections = reader.Int() }; break;
+                case 9: ClientLimits.Add(members, DecodeMember(reader.Bytes()), ClientLimits.Nodes); break;
+                case 10: figures = figures with { CheckpointAge = TimeSpan.FromSeconds(reader.Int32()) }; break;
+                case 11: figures = figures with { CheckpointUid = reader.Int() }; break;
+                case 12: figures = figures with { TransferProgress = reader.Int32() / Million }; break;
+                case 13: figures = figures with { Reads = DecodeTotals(reader.Bytes()) }; break;
+                case 14: figures = figures with { Writes = DecodeTotals(reader.Bytes()) }; break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return figures;
+    }
+
+    private static void Write(WireWriter writer, int field, MemberFigures member)
+    {
+        var mark = writer.Begin(field);
+        writer.String(1, member.Node);
+        writer.Bool(2, member.IsInSync);
+        if (member.Lag is { } lag) writer.AlwaysInt(3, lag);
+        writer.End(mark);
+    }
+
+    private static MemberFigures DecodeMember(ReadOnlyMemory<byte> encoded)
+    {
+        var member = new MemberFigures("", false, null);
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: member = member with { Node = reader.String() }; break;
+                case 2: member = member with { IsInSync = reader.Bool() }; break;
+                case 3: member = member with { Lag = reader.Int() }; break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return member;
+    }
+
+    private static void Write(WireWriter writer, int field, RequestTotals totals)
+    {
+        var mark = writer.Begin(field);
+        writer.Int(1, totals.Count);
+        writer.Int(2, totals.Failed);
+        foreach (var count in totals.Latencies) writer.AlwaysInt(3, count);
+        writer.End(mark);
+    }
+
+    private static RequestTotals DecodeTotals(ReadOnlyMemory<byte> encoded)
+    {
+        long count = 0, failed = 0;
+        var latencies = new long[RequestTotals.Bounds.Count + 1];
+        var bucket = 0;
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: count = reader.Int(); break;
+                case 2: failed = reader.Int(); break;
+                case 3 when bucket < latencies.Length: latencies[bucket++] = reader.Int(); break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return new RequestTotals(count, failed, latencies);
+    }
+}
