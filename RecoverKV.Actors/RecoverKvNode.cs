@@ -6,7 +6,9 @@ using Akka.Event;
 using Akka.Remote;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Output;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
@@ -43,14 +45,15 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private readonly IActorRef _supervisor;
     private readonly IActorRef _gateway;
     private readonly Action<string>? _notice;
+    private readonly NodeLogger _log;
 
     private RecoverKvNode(
         NodeSettings settings, DataFolder folder, ActorSystem system, Owner owner, IActorRef supervisor,
-        IActorRef gateway, Action<string>? notice)
+        IActorRef gateway, Action<string>? notice, NodeLogger log, bool closesLog)
     {
-        (Settings, _folder, System, _owner, _supervisor, _gateway, _notice) =
-            (settings, folder, system, owner, supervisor, gateway, notice);
-        Completion = EndAsync();
+        (Settings, _folder, System, _owner, _supervisor, _gateway, _notice, _log) =
+            (settings, folder, system, owner, supervisor, gateway, notice, log);
+        Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
 
     /// <summary>What it was started with.</summary>
@@ -72,26 +75,31 @@ public sealed class RecoverKvNode : IAsyncDisposable
     public static Task<RecoverKvNode> StartAsync(Config config) => StartAsync(NodeSettings.Load(config));
 
     /// <summary>Starts a node; returns when it listens. Its replica replays its journal after that.</summary>
-    /// <param name="settings">What it is to be.</param>
-    /// <param name="notice">Told, in one line, why the start has to wait: the disk is full, or another program has
-    /// locked the journal; null to fail then. And that the data folder was damaged and is set aside.</param>
+    /// <param name="settings">The node's settings. <see cref="NodeSettings.LoggerFactory"/> redirects its log.</param>
+    /// <param name="notice">Receives a line when the start has to wait, because the disk is full or another program has
+    /// locked the journal, and when a damaged data directory is quarantined. If null, the start fails instead of
+    /// waiting.</param>
     /// <param name="cancellation">Ends that wait.</param>
     /// <exception cref="NodeFailedException">As above.</exception>
     public static Task<RecoverKvNode> StartAsync(
         NodeSettings settings, Action<string>? notice = null, CancellationToken cancellation = default) =>
         StartAsync(settings, NameResolver.System, notice, cancellation);
 
-    /// <summary>Starts a node that resolves host names with the given resolver.</summary>
+    /// <summary>Starts a node that resolves host names with the given resolver. A log that the caller passes outlives
+    /// the node, and the caller closes it.</summary>
     internal static async Task<RecoverKvNode> StartAsync(
-        NodeSettings settings, NameResolver resolver, Action<string>? notice, CancellationToken cancellation)
+        NodeSettings settings, NameResolver resolver, Action<string>? notice, CancellationToken cancellation,
+        NodeLogger? sharedLog = null)
     {
         // Beside the start: only who needs one of them before it is ready waits for that one.
         _ = Task.Run(ControlCodec.Prepare, CancellationToken.None);
-        var folder = await OpenAsync(settings, notice, cancellation).ConfigureAwait(false);
+        var log = sharedLog ?? settings.CreateLog(StandardStream.WriteLogLine);
+        DataFolder? folder = null;
         try
         {
+            folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             var context = new ListenerContext(settings) { Resolver = resolver };
-            var system = CreateSystem(settings, folder, context);
+            var system = CreateSystem(settings, folder, context, log);
             var owner = new Owner();
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),
@@ -106,33 +114,44 @@ public sealed class RecoverKvNode : IAsyncDisposable
                 _ => owner.Failed(new NodeFailedException(
                     $"{settings.Self.Node} has stopped: its actor system was terminated")),
                 TaskScheduler.Default);
-            return new RecoverKvNode(settings, folder, system, owner, supervisor, gateway, notice);
+            return new RecoverKvNode(
+                settings, folder, system, owner, supervisor, gateway, notice, log, closesLog: sharedLog is null);
         }
         catch
         {
-            folder.Dispose();
+            folder?.Dispose();
+            if (sharedLog is null) log.Close();
             throw;
         }
     }
 
     private static async Task<DataFolder> OpenAsync(
-        NodeSettings settings, Action<string>? notice, CancellationToken cancellation)
+        NodeSettings settings, Action<string>? notice, NodeLogger log, CancellationToken cancellation)
     {
         for (var told = false; ; told = true)
         {
             try
             {
                 var folder = DataFolder.Open(settings.Data, settings.Self.Node, setDamagedAside: true);
-                if (folder.Notice is { } aside) notice?.Invoke(aside);
+                if (folder.Notice is { } aside) Report(log, notice, LogEvents.DataDirectoryQuarantined, aside);
                 return folder;
             }
             catch (StorageUnavailableException e) when (notice is not null)
             {
-                if (!told) notice($"{e.Message} The node will keep retrying.");
+                if (!told)
+                    Report(
+                        log, notice, LogEvents.DataDirectoryUnavailable, $"{e.Message} The node will keep retrying.");
             }
 
             await Task.Delay(FolderRetry, cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Logs an event of the data directory while there is no actor system.</summary>
+    private static void Report(NodeLogger log, Action<string>? notice, LogEventType type, string message)
+    {
+        log.For(nameof(RecoverKvNode))(new LoggedEvent(type, message));
+        notice?.Invoke(message);
     }
 
     private static readonly TimeSpan FolderRetry = TimeSpan.FromMilliseconds(500);
@@ -169,11 +188,23 @@ public sealed class RecoverKvNode : IAsyncDisposable
 
     private TimeSpan LeaseTime => Settings.ProtocolOptions(Guid.Empty, 1, 0).Lease;
 
+    private async Task<NodeExit> EndAndCloseLogAsync()
+    {
+        try
+        {
+            return await EndAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _log.Close();
+        }
+    }
+
     private async Task<NodeExit> EndAsync()
     {
         var end = await _owner.End.ConfigureAwait(false);
         var log = Logging.GetLogger(System, nameof(RecoverKvNode));
-        if (end.Reason.Length > 0) log.Warning("{0}", end.Reason);
+        if (end.Reason.Length > 0) log.Write(LogEvents.RestartRequired, end.Reason);
         try
         {
             // The replica first: nothing may be journalled once the folder is let go of.
@@ -186,15 +217,16 @@ public sealed class RecoverKvNode : IAsyncDisposable
             // From here on the replica of another disk.
             if (end.Failure is DamagedFolderException damage && _folder.SetAside(damage) is { } told)
             {
-                // Its log has ended with its actor system.
-                _notice?.Invoke(told);
+                Report(_log, _notice, LogEvents.DataDirectoryQuarantined, told);
                 return NodeExit.Restart;
             }
         }
         catch (Exception e) when (DurableFiles.IsFull(e) || JournalFile.IsPassing(e))
         {
             // The next start goes on with that.
-            _notice?.Invoke($"Cannot modify the data directory {_folder.Path} at the moment: {e.OneLine()}");
+            Report(
+                _log, _notice, LogEvents.DataDirectoryUnavailable,
+                $"Cannot modify the data directory {_folder.Path} at the moment: {e.OneLine()}");
             await Task.Delay(DiskPause).ConfigureAwait(false);
             return NodeExit.Restart;
         }
@@ -206,7 +238,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
         return end.Failure is { } failure ? throw failure : end.Exit;
     }
 
-    private static ActorSystem CreateSystem(NodeSettings settings, DataFolder folder, ListenerContext context)
+    private static ActorSystem CreateSystem(
+        NodeSettings settings, DataFolder folder, ListenerContext context, NodeLogger log)
     {
         var storage = JournalFile.Setups(
             folder.Journal, settings.Durability,
@@ -215,7 +248,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
             logRoom: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var setup = ActorSystemSetup.Create(
-            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, .. storage]);
+            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, log, .. storage]);
+        NodeLogger.Starting = log;
         try
         {
             return ActorSystem.Create(NodeSettings.SystemName, setup);
@@ -229,6 +263,10 @@ public sealed class RecoverKvNode : IAsyncDisposable
                     ? $"{settings.Self.Node} cannot listen on {settings.BindHost}:{settings.BindPort}: {cause.Message}"
                     : $"{settings.Self.Node} cannot start with the given akka settings: {cause.Message}",
                 e);
+        }
+        finally
+        {
+            NodeLogger.Starting = null;
         }
     }
 

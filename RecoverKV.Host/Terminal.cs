@@ -21,6 +21,7 @@ internal sealed class Terminal
         if (outputIsTerminal) Out.NewLine = "\n";
         Screen = outputIsTerminal ? new StreamWriter(output, Utf8, leaveOpen: true) { AutoFlush = true } : Out;
         Error = error;
+        WriteLogLine = error.WriteLine;
     }
 
     /// <summary>Standard input.</summary>
@@ -37,6 +38,9 @@ internal sealed class Terminal
 
     /// <summary>Standard error. It is not escaped: pass foreign text through <see cref="Failures.OneLine"/>.</summary>
     public TextWriter Error { get; }
+
+    /// <summary>Writes a line of a node's log to standard error, and throws if that fails.</summary>
+    public Action<string> WriteLogLine { get; private init; }
 
     /// <summary>Whether a person types the input.</summary>
     public bool InputIsTerminal { get; private init; }
@@ -69,6 +73,7 @@ internal sealed class Terminal
             TextWriter.Synchronized(new StreamWriter(StandardStream.Error, Utf8, leaveOpen: true) { AutoFlush = true }),
             outputIsTerminal: !Console.IsOutputRedirected)
         {
+            WriteLogLine = StandardStream.WriteLogLine,
             InputIsTerminal = !Console.IsInputRedirected,
             ErrorIsTerminal = !Console.IsErrorRedirected,
         };

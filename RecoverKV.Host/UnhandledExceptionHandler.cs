@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
 
 namespace RecoverKV.Host;
@@ -9,11 +10,27 @@ namespace RecoverKV.Host;
 /// </summary>
 internal static class UnhandledExceptionHandler
 {
-    /// <summary>Says it; the exit code.</summary>
+    /// <summary>The log of the node that this process runs, if any.</summary>
+    public static NodeLogger? Log { get; set; }
+
+    /// <summary>Reports a failure as the last event of a node's log, and returns the exit code.</summary>
+    public static int End(Exception failure, NodeLogger log)
+    {
+        log.AddLast(new LoggedEvent(LogEvents.NodeFailed, Failures.Describe(failure))
+        {
+            Source = "NodeCommand",
+            Exception = failure,
+        });
+        log.Close();
+        return Failures.CodeOf(failure);
+    }
+
+    /// <summary>Reports a failure, and returns the exit code.</summary>
     public static int End(Exception failure)
     {
         try
         {
+            if (Log is { } log) return End(failure, log);
             StandardStream.WriteError(Failures.Prefix + Failures.Describe(failure));
             return Failures.CodeOf(failure);
         }

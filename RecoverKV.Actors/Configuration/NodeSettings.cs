@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
@@ -72,6 +73,13 @@ public sealed record NodeSettings
 
     /// <summary>The lowest level that is logged, as Akka calls it.</summary>
     public required string LogLevel { get; init; }
+
+    /// <summary>Receives the node's log, from <see cref="LogLevel"/> upwards, instead of standard error. The node calls
+    /// it from one background thread and never waits for it. The node does not dispose it.</summary>
+    public Microsoft.Extensions.Logging.ILoggerFactory? LoggerFactory { get; init; }
+
+    /// <summary>The format of the log on standard error.</summary>
+    internal LogFormat LogFormat { get; private init; }
 
     /// <summary>The largest message, in bytes.</summary>
     public required int FrameSize { get; init; }
@@ -179,6 +187,9 @@ public sealed record NodeSettings
             Http = HttpSettings.Read(read, tls.On),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),
+            LogFormat = read.Choice(
+                "log-format",
+                new Dictionary<string, LogFormat> { ["text"] = LogFormat.Text, ["json"] = LogFormat.Json }),
             FrameSize = frameSize,
             BindHost = bindHost,
             BindPort = bindPort > 0 ? bindPort : self.Port,
@@ -209,6 +220,12 @@ public sealed record NodeSettings
     /// limits</see>.</summary>
     internal NodeSettings WithLimits(bool areSmall) =>
         areSmall ? this with { Protocol = SmallLimits.ApplyTo(Protocol, Members) } : this;
+
+    /// <summary>Creates the log that these settings describe.</summary>
+    /// <param name="writeLine">Writes a line to standard error.</param>
+    internal NodeLogger CreateLog(Action<string> writeLine) => new(
+        Self.Node.Name, LogLevel,
+        category => LoggerFactory?.CreateLogger(category) ?? new LineLogger(LogFormat, writeLine));
 
     private static string ReadSecret(SettingsReader read, List<Member> members, bool tls)
     {

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -60,6 +61,7 @@ internal sealed class ConnectionAcceptor(
 
     /// <summary>Says that connections are closed as there are too many.</summary>
     internal void ComplainOfCrowd() => outsiderLog.Add(
+        LogEvents.TooManyConnections,
         $"Too many connections; closing new ones. This process is limited to {descriptors.Limit} open files "
         + $"(ulimit -n), some of which are reserved for peers and data files, and to {descriptors.Silent} pending "
         + "handshakes");
@@ -85,7 +87,7 @@ internal sealed class ConnectionAcceptor(
             why = e.Message;
         }
 
-        outsiderLog.Add($"Closed the connection from {socket.RemoteEndPoint}: {why}");
+        outsiderLog.Add(LogEvents.ConnectionRejected, $"Closed the connection from {socket.RemoteEndPoint}: {why}");
         return null;
     }
 
@@ -96,6 +98,7 @@ internal sealed class ConnectionAcceptor(
         var request = HandshakeRequest.Decode(frame);
         if (request is null)
             outsiderLog.Add(
+                LogEvents.ConnectionRejected,
                 $"Closed the connection from {socket.RemoteEndPoint}: it did not send a RecoverKV handshake");
         return request;
     }
@@ -137,7 +140,8 @@ internal sealed class ConnectionAcceptor(
         var who = isPeer ? $"'{request.From}'" : request.Role == Role.Client ? "a client" : "an unknown node";
         var line = $"Rejected {who} at {socket.RemoteEndPoint}: {why}";
         if (isPeer) context.Refused(line);
-        (isPeer ? peerLog : outsiderLog).Add(line);
+        if (isPeer) peerLog.Add(LogEvents.PeerRejected, line);
+        else outsiderLog.Add(LogEvents.ConnectionRejected, line);
         await Handshake.SendAsync(stream, new HandshakeResponse(0, why).Encode(), limit).ConfigureAwait(false);
     }
 }

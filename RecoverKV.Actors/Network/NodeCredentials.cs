@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -35,15 +36,14 @@ internal sealed class NodeCredentials
     /// <summary>Those of now.</summary>
     internal Credentials Current => _current;
 
-    /// <summary>Reads them again and again, once for each of these.</summary>
-    /// <param name="notice">Told, in one line each, that new files were taken, or cannot be and why; and that the
-    /// certificate ends soon.</param>
-    /// <param name="ends">Whether that is over.</param>
-    internal async Task WatchAsync(Action<string> notice, Func<bool> ends)
+    /// <summary>Reloads the files whenever they change. Call it once per instance.</summary>
+    /// <param name="log">Receives reloads, failed reloads, and warnings that the certificate expires soon.</param>
+    /// <param name="ends">Whether to stop watching.</param>
+    internal async Task WatchAsync(Action<LoggedEvent> log, Func<bool> ends)
     {
         while (!ends())
         {
-            Refresh(notice);
+            Refresh(log);
             await Task.Delay(Interval).ConfigureAwait(false);
         }
     }
@@ -60,7 +60,7 @@ internal sealed class NodeCredentials
             ? "this node requires a client certificate (recoverkv.tls.client-certificates); pass --cert and --key"
         : null;
 
-    private void Refresh(Action<string> notice)
+    private void Refresh(Action<LoggedEvent> log)
     {
         try
         {
@@ -69,9 +69,10 @@ internal sealed class NodeCredentials
             {
                 _current = _settings.Parse(_node, texts);
                 (_texts, _warnAt) = (texts, default);
-                notice(
+                log(new LoggedEvent(
+                    LogEvents.CertificatesReloaded,
                     "Reloaded the TLS certificates (recoverkv.tls); this node's certificate "
-                    + $"{Ends(_current.Certificate!)}");
+                    + $"{Ends(_current.Certificate!)}"));
             }
 
             _failure = null;
@@ -81,18 +82,23 @@ internal sealed class NodeCredentials
             // Files are exchanged one by one: what does not fit each other for a moment is not worth a line.
             if (e.Message != _failure) (_failure, _failures) = (e.Message, 0);
             if (++_failures == 2)
-                notice($"Cannot reload the TLS certificates; the previous ones remain in use: {e.Message}");
+                log(new LoggedEvent(
+                    LogEvents.CertificateReloadFailed,
+                    $"Cannot reload the TLS certificates; the previous ones remain in use: {e.Message}"));
         }
 
-        WarnOfEnd(notice);
+        WarnOfEnd(log);
     }
 
-    private void WarnOfEnd(Action<string> notice)
+    private void WarnOfEnd(Action<LoggedEvent> log)
     {
         var now = DateTime.UtcNow;
         if (_current.Certificate!.NotAfter.ToUniversalTime() - now > Soon || now < _warnAt) return;
         _warnAt = now + Again;
-        notice($"This node's certificate {Ends(_current.Certificate)}; rotate it soon (recoverkv.tls.certificate)");
+        log(new LoggedEvent(
+            LogEvents.CertificateExpiring,
+            $"This node's certificate {Ends(_current.Certificate)}; rotate it soon (recoverkv.tls.certificate)",
+            ("expires", $"{_current.Certificate.NotAfter.ToUniversalTime():s}Z")));
     }
 
     private static string Ends(X509Certificate2 certificate) => string.Create(

@@ -1,19 +1,20 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
 
 /// <summary>Logs events that outsiders can cause, at a rate that they cannot raise. Thread-safe.</summary>
-/// <param name="log">Receives at most one line in ten seconds.</param>
-internal sealed class RateLimitedLog(Action<string> log)
+/// <param name="log">Receives at most one entry in ten seconds.</param>
+internal sealed class RateLimitedLog(Action<LoggedEvent> log)
 {
     private const long Between = 10_000;
     private long _last = -Between;
 
-    internal void Add(string line)
+    internal void Add(LogEventType type, string message)
     {
         var now = Environment.TickCount64;
         var last = Interlocked.Read(ref _last);
         if (now - last >= Between && Interlocked.CompareExchange(ref _last, now, last) == last)
-            log(LogSanitizer.Clean(line, 500));
+            log(new LoggedEvent(type, LogSanitizer.Clean(message, 500)));
     }
 }

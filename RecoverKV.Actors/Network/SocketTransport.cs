@@ -7,6 +7,7 @@ using Akka.Event;
 using Akka.Remote.Transport;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -58,8 +59,8 @@ internal sealed class SocketTransport : Transport
         (System, Config) = (system, config);
         SchemeIdentifier = "tcp";
         _log = Logging.GetLogger(system, this);
-        _warnings = new RateLimitedLog(line => _log.Warning("{0}", line));
-        _ofPeers = new RateLimitedLog(line => _log.Warning("{0}", line));
+        _warnings = new RateLimitedLog(_log.Write);
+        _ofPeers = new RateLimitedLog(_log.Write);
         _strand = Strands.Of(system);
         _context = ListenerContext.Of(system)
             ?? throw new ConfigurationException(
@@ -67,7 +68,8 @@ internal sealed class SocketTransport : Transport
         _longest = (int)SizeOf("maximum-frame-size");
         MaximumPayloadBytes = _longest;
         _handshakes = new PendingHandshakes(_descriptors.Silent, Silence);
-        _clients = new ClientListener((ExtendedActorSystem)system, _context, _strand, _warnings.Add);
+        _clients = new ClientListener(
+            (ExtendedActorSystem)system, _context, _strand, line => _warnings.Add(LogEvents.ClientDisconnected, line));
         _reception = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
     }
 
@@ -87,7 +89,7 @@ internal sealed class SocketTransport : Transport
             Config.GetInt("public-port") is > 0 and var port ? port : bound);
         foreach (var server in servers) _ = AcceptAsync(server);
         if (_context.Tls is { } credentials)
-            _ = credentials.WatchAsync(notice => _log.Warning("{0}", notice), () => _ends);
+            _ = credentials.WatchAsync(_log.Write, () => _ends);
         return (_local, _listener);
     }
 
@@ -100,7 +102,7 @@ internal sealed class SocketTransport : Transport
         try
         {
             var (socket, stream, incoming) = await ConnectAsync(member).ConfigureAwait(false);
-            Log(_context.Unreachable.Reached(member));
+            Log(LogEvents.PeerReachable, member, _context.Unreachable.Reached(member));
             var main = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!);
             var lane = new PriorityConnection(
                 async () => (await ConnectAsync(member, main).ConfigureAwait(false)).Stream, _strand);
@@ -113,12 +115,12 @@ internal sealed class SocketTransport : Transport
             if (e is IOException { InnerException: null } and not TooFewDescriptorsException)
             {
                 _context.Refused(e.Message);
-                _ofPeers.Add(e.Message);
-                Log(_context.Unreachable.Reached(member));
+                _ofPeers.Add(LogEvents.PeerRejected, e.Message);
+                Log(LogEvents.PeerReachable, member, _context.Unreachable.Reached(member));
             }
             else
             {
-                Log(_context.Unreachable.Failed(member, e));
+                Log(LogEvents.PeerUnreachable, member, _context.Unreachable.Failed(member, e));
             }
 
             var why = e is OperationCanceledException ? "timed out" : e.Message;
@@ -137,9 +139,9 @@ internal sealed class SocketTransport : Transport
         return Task.FromResult(true);
     }
 
-    private void Log(string? line)
+    private void Log(LogEventType type, Member peer, string? line)
     {
-        if (line is not null && !_ends) _log.Warning("{0}", line);
+        if (line is not null && !_ends) _log.Write(type, line, ("peer", peer.Node.Name));
     }
 
     private async Task<IPAddress[]> AddressesAsync(string host)
@@ -243,7 +245,8 @@ internal sealed class SocketTransport : Transport
         PriorityConnection? lane = null, EndPoint? from = null)
     {
         incoming.Trust(_longest);
-        var filter = new PeerFilter(node, _context.Find(node), _ofPeers.Add);
+        var filter = new PeerFilter(
+            node, _context.Find(node), line => _ofPeers.Add(LogEvents.PeerMessageDropped, line));
         var link = new AkkaLink(
             new FrameLink(socket, stream, _strand, incoming, lane: lane), filter, _local!, remote, Forget);
         _links.TryAdd(link, from);
@@ -287,7 +290,7 @@ internal sealed class SocketTransport : Transport
             catch (SocketException e)
             {
                 // Such as no file descriptors left: those who wait are accepted later.
-                _warnings.Add($"Cannot accept connections: {e.Message}");
+                _warnings.Add(LogEvents.AcceptFailed, $"Cannot accept connections: {e.Message}");
                 await Task.Delay(AcceptAgain).ConfigureAwait(false);
             }
         }

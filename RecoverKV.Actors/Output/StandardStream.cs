@@ -16,6 +16,7 @@ internal sealed class StandardStream : WriteOnlyStream
     private readonly bool _mayFail;
     private readonly bool _wasOpen;
     private readonly Stream? _other;
+    private bool _endsMidLine;
 
     private StandardStream(int descriptor, string name, bool mayFail)
     {
@@ -31,12 +32,20 @@ internal sealed class StandardStream : WriteOnlyStream
     /// <summary>Standard error; a write that fails is passed over, for there is nowhere left to tell it.</summary>
     public static StandardStream Error { get; } = new(2, "standard error", mayFail: true);
 
+    private static StandardStream Log { get; } = new(2, "standard error", mayFail: false);
+
     /// <summary>Whether the program was started with this stream (0, 1 or 2) open. What a program inherits is never
     /// marked to be closed when it starts another one; what the runtime opens for itself always is.</summary>
     public static bool WasOpen(int descriptor) => !OperatingSystem.IsLinux() || Native.FileControl(descriptor, 1) == 0;
 
     /// <summary>Writes a line to standard error by the least code there is, for when little works any more.</summary>
     public static void WriteError(string line) => Error.Write(Encoding.UTF8.GetBytes(line + "\n"));
+
+    /// <summary>Writes a line of a log to standard error. If a full disk took only a part of the previous line, this
+    /// one still begins a new line.</summary>
+    /// <exception cref="IOException">The line was not written completely.</exception>
+    public static void WriteLogLine(string line) =>
+        Log.Write(Encoding.UTF8.GetBytes($"{(Log._endsMidLine ? "\n" : "")}{line}\n"));
 
     /// <inheritdoc/>
     public override void Write(ReadOnlySpan<byte> buffer)
@@ -56,6 +65,7 @@ internal sealed class StandardStream : WriteOnlyStream
         while (!buffer.IsEmpty)
         {
             var written = Native.Write(_descriptor, ref MemoryMarshal.GetReference(buffer), buffer.Length);
+            if (written > 0) _endsMidLine = buffer[(int)written - 1] != '\n';
             if (written >= 0) buffer = buffer[(int)written..];
             else if (!TryAgain(Marshal.GetLastPInvokeError())) return;
         }

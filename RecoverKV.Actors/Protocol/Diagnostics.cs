@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Logs;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>Keeps the explanations of why a replica is not in service, for the log and the status. Each one is valid
@@ -58,7 +60,7 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
         var members = campaign.LostData.OrderBy(member => member.Node.Name, StringComparer.Ordinal)
             .Select(member => $"{member.Node} has them only up to {campaign.Promises[member].Contiguous}");
         Note(
-            ref _lostWrites,
+            ref _lostWrites, LogEvents.CommittedWritesMissing,
             $"no sequencer can be elected: writes up to uid {campaign.Committed} were committed, but "
             + $"{string.Join(", ", members)}. Such a data directory is an older copy or has lost files. Restore the "
             + "missing files, or start the other nodes. Otherwise, `recoverkv dump --stale --node NODE` saves the data "
@@ -67,7 +69,7 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
 
     /// <summary>R11: a peer has a different view for the same epoch.</summary>
     public void NoteOtherHistory(MemberId peer, Epoch epoch) => Note(
-        ref _otherHistory,
+        ref _otherHistory, LogEvents.HistoriesDiffer,
         $"{peer.Node} and this node have different writes for epoch {epoch}: a majority of the data directories was "
         + $"replaced by older copies. This node has uids up to {log.Contiguous}. Save the data of both with `recoverkv "
         + "dump --stale --node NODE` before you make either one start over");
@@ -75,13 +77,13 @@ internal sealed class Diagnostics(ProtocolContext context, ReplicaLog log, Elect
     /// <summary>R11: the replicas' digests differ, and no majority agrees.</summary>
     public void NoteDigestsDiffer(string text)
     {
-        if (Current(_digestsDiffer) is null) context.Warn($"{context.Self}: {text}");
+        if (Current(_digestsDiffer) is null) context.Log(LogEvents.DigestsDiffer, $"{context.Self}: {text}");
         _digestsDiffer = (text, log.View.Epoch);
     }
 
-    private void Note(ref (string Text, Epoch View)? note, string text)
+    private void Note(ref (string Text, Epoch View)? note, LogEventType type, string text)
     {
-        if (Current(note) != text) context.Notice($"{context.Self}: {text}");
+        if (Current(note) != text) context.Log(type, $"{context.Self}: {text}");
         note = (text, log.View.Epoch);
     }
 

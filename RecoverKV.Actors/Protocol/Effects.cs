@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -109,9 +110,29 @@ public abstract record Effect
     /// <summary>R8: the replica has left in good order; its process may end.</summary>
     public sealed record Left : Effect;
 
-    /// <summary>Tell the operator: something is wrong that only an operator can mend. Rare.</summary>
-    public sealed record Warning(string Text) : Effect;
+    /// <summary>Log a problem that only an operator can solve. Warnings with the same text are equal.</summary>
+    public sealed record Warning(string Text) : Effect
+    {
+        /// <summary>The event in the catalogue. The core always sets it.</summary>
+        internal LogEventType Event { get; init; } = null!;
 
-    /// <summary>Tell the operator.</summary>
-    public sealed record Notice(string Text) : Effect;
+        /// <inheritdoc/>
+        public bool Equals(Warning? other) => Text == other?.Text;
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => Text.GetHashCode(StringComparison.Ordinal);
+    }
+
+    /// <summary>Log a normal event. Notices with the same text are equal.</summary>
+    public sealed record Notice(string Text) : Effect
+    {
+        /// <summary>The event in the catalogue. The core always sets it.</summary>
+        internal LogEventType Event { get; init; } = null!;
+
+        /// <inheritdoc/>
+        public bool Equals(Notice? other) => Text == other?.Text;
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => Text.GetHashCode(StringComparison.Ordinal);
+    }
 }

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
@@ -30,11 +31,9 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>Adds an effect.</summary>
     public void Emit(Effect effect) => Effects.Add(effect);
 
-    /// <summary>Logs a message for the operator.</summary>
-    public void Notice(string text) => Emit(new Effect.Notice(text));
-
-    /// <summary>Logs a problem that only an operator can solve.</summary>
-    public void Warn(string text) => Emit(new Effect.Warning(text));
+    /// <summary>Asks the host to log an event.</summary>
+    public void Log(LogEventType type, string text) =>
+        Emit(type.IsProblem ? new Effect.Warning(text) { Event = type } : new Effect.Notice(text) { Event = type });
 
     /// <summary>Sends a message to a node. A replica handles its messages to itself at the end of the input, like those
     /// of any other.</summary>

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -118,7 +119,8 @@ public sealed partial class ReplicaCore
         _parts.Identity.CheckOwnData();
         // The previous process may have ended between its last checkpoint and the truncation.
         if (_parts.Service.DataLoss is null) Checkpoints.TruncateJournal();
-        _context.Notice(
+        _context.Log(
+            LogEvents.ReplicaStarted,
             $"{_context.Self} started at uid {Contiguous}, committed uid {Committed}, promised epoch {PromisedEpoch}, "
             + $"{View}");
     }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
@@ -218,15 +219,16 @@ internal sealed class Checkpointer(
         if (_isDamaged || _isAnew) return;
         _isDamaged = true;
         Trouble = $"the checkpoint is damaged and is being rewritten: {cause.OneLine()}";
-        log.Warning("{0}", Trouble);
+        log.Write(LogEvents.CheckpointDamaged, Trouble);
     }
 
     /// <summary>The checkpoint is durable.</summary>
     public void Done(TimeSpan now, CheckpointWriter.Done done)
     {
-        log.Info(
-            "Checkpoint of {0} keys at uid {1}, {2} MiB", done.Head.Totals.Keys, done.Head.Base.Applied,
-            done.Bytes >> 20);
+        log.Write(
+            LogEvents.CheckpointWritten,
+            $"Checkpoint of {done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes >> 20} MiB",
+            ("keys", done.Head.Totals.Keys), ("uid", done.Head.Base.Applied.Value), ("bytes", done.Bytes));
         core.Checkpoints.Saved(_current!);
         _shrink.Done(done.Bytes);
         (_current, _isAnew) = (null, false);
@@ -254,7 +256,9 @@ internal sealed class Checkpointer(
         if (!wasFull)
         {
             if (!JournalFile.IsPassing(cause))
-                log.Warning("The incremental checkpoint failed; writing a full one: {0}", cause.OneLine());
+                log.Write(
+                    LogEvents.IncrementalCheckpointFailed,
+                    $"The incremental checkpoint failed; writing a full one: {cause.OneLine()}");
             if (core.IsPaused)
             {
                 // Tick begins it when the request that is being applied is complete.
@@ -270,7 +274,7 @@ internal sealed class Checkpointer(
         (_isDamaged, _isAnew) = (_isDamaged || _isAnew, false);
         var why = JournalFile.IsPassing(cause) ? JournalFile.InWords(cause, CheckpointFile.Name) : cause.OneLine();
         var trouble = $"cannot write a checkpoint (will retry): {why}";
-        if (Trouble is null) log.Warning("{0}", trouble);
+        if (Trouble is null) log.Write(LogEvents.CheckpointFailed, trouble);
         Trouble = trouble;
         _notBefore = now + RetryInterval;
         Answer(_waiting, false, $"the checkpoint was not written: {why}");

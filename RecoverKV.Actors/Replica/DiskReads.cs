@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
@@ -123,12 +124,14 @@ internal sealed class DiskReads(
                 tell(read.Effect.To, read.Page);
                 break;
             case Failed failed:
-                log.Warning(failed.Cause, "Cannot read the requested data from disk");
+                log.Write(LogEvents.DiskReadFailed, failed.Cause, "Cannot read the requested data from disk");
                 if (failed.IsOfCheckpoint) damage = failed.Cause;
                 break;
             case BackupRead read:
                 damage = read.Failure;
-                if (damage is not null) log.Warning("Cannot read the checkpoint for a backup: {0}", damage.OneLine());
+                if (damage is not null)
+                    log.Write(
+                        LogEvents.BackupReadFailed, $"Cannot read the checkpoint for a backup: {damage.OneLine()}");
                 if (read.IsLast) EndBackup(now, read.Client);
                 read.Client.Tell(read.Part, gateway);
                 break;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
 
@@ -60,14 +61,15 @@ internal sealed class DiskSpaceMonitor(
         }
 
         if (seen.Failure?.Message is var failure && failure != _failure && failure is not null)
-            log.Warning("Cannot determine the free disk space: {0}", failure.ReplaceLineEndings(" "));
+            log.Write(LogEvents.DiskSpaceUnknown, $"Cannot determine the free disk space: {failure}");
         _failure = failure;
         if (failure is not null) return;
         if (seen.LacksCheckpoint)
             checkpoints.IsDamaged(new FileNotFoundException($"{folder.Store} was deleted while the node was running"));
         if (seen.Full is { } full && _full is null)
-            log.Warning("The disk is full; writes that add data are rejected: {0}", full);
-        if (seen.Full is null && _full is not null) log.Warning("Disk space is available again");
+            log.Write(LogEvents.DiskFull, $"The disk is full; writes that add data are rejected: {full}");
+        if (seen.Full is null && _full is not null)
+            log.Write(LogEvents.DiskSpaceAvailable, "Disk space is available again");
         _full = seen.Full;
         core.DiskRoom(now, seen.Full, seen.MaxBytes);
     }

@@ -4,6 +4,7 @@ using Akka.Event;
 using Akka.Persistence;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
@@ -182,9 +183,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _core.Start(Now, LostTail(), _folder.SilentSince);
                 if (_folder.HealFrom is { } peers)
                 {
-                    _log.Warning(
-                        "An earlier partition command is still in effect: this node fills its gaps only from {0}",
-                        peers.Length == 0 ? "(no peers)" : string.Join(", ", peers));
+                    _log.Write(
+                        LogEvents.PartitionInEffect,
+                        "An earlier partition command is still in effect: this node fills its gaps only from "
+                        + (peers.Length == 0 ? "(no peers)" : string.Join(", ", peers)));
                     _core.HealFrom(Now, peers);
                 }
 
@@ -244,12 +246,18 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     /// <inheritdoc/>
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
-        _log.Error(cause, "Cannot write journal event {0}; this replica is temporarily out of service", sequenceNr);
+        _log.Write(
+            LogEvents.JournalWriteFailed, cause,
+            $"Cannot write journal event {sequenceNr}; this replica is temporarily out of service",
+            ("sequenceNumber", sequenceNr));
 
     /// <inheritdoc/>
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
-        _log.Error(cause, "The journal rejected event {0}; this replica is temporarily out of service", sequenceNr);
+        _log.Write(
+            LogEvents.JournalWriteRejected, cause,
+            $"The journal rejected event {sequenceNr}; this replica is temporarily out of service",
+            ("sequenceNumber", sequenceNr));
         throw new InvariantViolationException(
             $"journal event {sequenceNr} was rejected, so no later event may be written");
     }
@@ -260,7 +268,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         switch (message)
         {
             case PeerEnvelope envelope when _core.View.Epoch == Epoch.Zero && HasSmallLimits(envelope.Header):
-                _log.Info("Using the key and value limits of the existing cluster");
+                _log.Write(LogEvents.ClusterLimitsAdopted, "Using the key and value limits of the existing cluster");
                 _folder.KeepSmallLimits();
                 // Its supervisor starts it again with those limits.
                 Context.Stop(Self);
@@ -272,7 +280,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _core.Receive(Now, output);
                 break;
             case Terminated terminated when terminated.ActorRef.Equals(_sequencer.Current):
-                _log.Warning("The sequencer has failed; this node steps down, and an election follows");
+                _log.Write(
+                    LogEvents.SequencerFailed,
+                    "The sequencer has failed; this node steps down, and an election follows");
                 _core.SequencerFailed(Now);
                 break;
             case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest
@@ -334,12 +344,16 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case CheckpointWriter.Taken taken:
                 if (taken.Failure is { } lost)
-                    _log.Warning("The state transfer from a peer failed (will retry): {0}", lost.OneLine());
+                    _log.Write(
+                        LogEvents.StateTransferFailed,
+                        $"The state transfer from a peer failed (will retry): {lost.OneLine()}");
                 _core.StateTaken(Now, taken.Failure is null);
                 break;
             case CheckpointWriter.Installed installed:
                 if (installed.Failure is { } why)
-                    _log.Warning("Cannot install the state received from a peer (will retry): {0}", why.OneLine());
+                    _log.Write(
+                        LogEvents.StateInstallFailed,
+                        $"Cannot install the state received from a peer (will retry): {why.OneLine()}");
                 // Its supervisor starts it anew, from the checkpoint that there is now.
                 Context.Stop(Self);
                 return;
@@ -460,10 +474,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     else _checkpoints.BeginLast(_owner.Left);
                     break;
                 case Effect.Warning warning:
-                    _log.Warning(warning.Text);
+                    _log.Write(warning.Event, warning.Text);
                     break;
                 case Effect.Notice notice:
-                    _log.Info(notice.Text);
+                    _log.Write(notice.Event, notice.Text);
                     break;
             }
         }
@@ -489,7 +503,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("Cannot write the cluster id to the data directory (will retry): {0}", e.Message);
+            _log.Write(
+                LogEvents.ClusterIdWriteFailed,
+                $"Cannot write the cluster id to the data directory (will retry): {e.Message}");
             _storeRetryAt = now + StoreRetry;
         }
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
@@ -117,7 +118,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                     _replica.Tell(message, Self);
                     break;
                 case Effect.Notice notice:
-                    _log.Info(notice.Text);
+                    _log.Write(notice.Event, notice.Text);
                     break;
             }
         }

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
@@ -34,7 +35,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private volatile bool _isDisposed;
 
     private ActorEndpoint(
-        NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<string> log)
+        NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<LoggedEvent> log)
     {
         (_settings, _listeners, _credentials) = (settings, listeners, credentials);
         var api = settings.ActorApi;
@@ -43,13 +44,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
             api.Tls ? "ssl.tcp" : "tcp", EndpointSystem.Name, api.PublicHost,
             api.PublicPort > 0 ? api.PublicPort : Port);
         StorePath = StorePathOf(api.Tls, api.PublicHost, _address.Port!.Value);
-        _warnings = new RateLimitedLog(line =>
-        {
-            if (settings.LogLevel is not ("ERROR" or "OFF"))
-                log(string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{DateTime.UtcNow:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} WARNING actor API: {line}"));
-        });
+        _warnings = new RateLimitedLog(log);
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
         _partialFrames = new ByteBudget(Math.Max(32L * 1024 * 1024, 4L * settings.FrameSize));
         // The node itself reports what happens to the certificate files.
@@ -72,7 +67,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     /// <param name="settings">The settings of the node.</param>
     /// <param name="log">Receives warnings, at most one in ten seconds.</param>
     /// <exception cref="CommandFailedException">The endpoint cannot listen on its address.</exception>
-    public static async Task<ActorEndpoint> StartAsync(NodeSettings settings, Action<string> log)
+    public static async Task<ActorEndpoint> StartAsync(NodeSettings settings, Action<LoggedEvent> log)
     {
         var api = settings.ActorApi;
         var credentials = api.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
@@ -138,7 +133,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
                 if (_isDisposed) return;
-                _warnings.Add($"Cannot accept connections: {e.Message}");
+                _warnings.Add(LogEvents.AcceptFailed, $"Cannot accept connections: {e.Message}");
                 await Task.Delay(AcceptRetry);
             }
         }
@@ -163,13 +158,15 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         }
         catch (Exception e)
         {
-            if (!_isDisposed) _warnings.Add($"Cannot serve {client.From}: {Failures.Describe(e)}");
+            if (!_isDisposed)
+                _warnings.Add(LogEvents.EndpointError, $"Cannot serve {client.From}: {Failures.Describe(e)}");
         }
 
         await client.Stream.DisposeAsync();
     }
 
     private void WarnOfTooManyConnections() => _warnings.Add(
+        LogEvents.TooManyConnections,
         $"Too many connections; closing some. This process is limited to {_descriptors.Limit} open files (ulimit -n).");
 
     /// <summary>Returns the connection once it has proven to be an Akka.Remote client, or null to refuse it.</summary>
@@ -198,7 +195,9 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         catch (Exception e) when (e is InvalidDataException or FormatException or IOException { InnerException: null })
         {
             var expected = _credentials is null ? "Akka.Remote without TLS" : "Akka.Remote with mutual TLS";
-            _warnings.Add($"Rejected {from}: {e.Message.TrimEnd('.')}. This port expects {expected}.");
+            _warnings.Add(
+                LogEvents.ConnectionRejected,
+                $"Rejected {from}: {e.Message.TrimEnd('.')}. This port expects {expected}.");
             return null;
         }
         finally

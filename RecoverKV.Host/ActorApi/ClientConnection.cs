@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Akka.Serialization;
 using RecoverKV.Client.Network;
 
@@ -67,7 +68,8 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
     /// <summary>Closes the connection at once, with a warning if there is a reason.</summary>
     public void Close(string? reason = null)
     {
-        if (reason is not null) _all.Warnings.Add($"Closed the connection from {Client.From}: {reason}.");
+        if (reason is not null)
+            _all.Warnings.Add(LogEvents.ClientDisconnected, $"Closed the connection from {Client.From}: {reason}.");
         _link.Close();
     }
 
@@ -117,7 +119,9 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
         // Akka caches the paths that it parses, so long ones would hold memory.
         if (frame.EnvelopeLength > FrameSizes.Envelope)
         {
-            _all.Warnings.Add($"Dropped a message from {Client.From}: its paths or its manifest are too long.");
+            _all.Warnings.Add(
+                LogEvents.ClientMessageDropped,
+                $"Dropped a message from {Client.From}: its paths or its manifest are too long.");
             return false;
         }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote.Transport;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
@@ -68,8 +69,9 @@ internal sealed class ClientConnections(Address address, int frameSize, RateLimi
 
         if (_byOrigin.Count >= MaxConnections) return Refuse(client, $"{MaxConnections} clients are connected");
         client.Incoming.MaxLength = frameSize;
-        client.Incoming.Skipping = length =>
-            warnings.Add($"Dropped a message of {length} bytes from {client.From}; at most {frameSize} are allowed.");
+        client.Incoming.Skipping = length => warnings.Add(
+            LogEvents.ClientMessageDropped,
+            $"Dropped a message of {length} bytes from {client.From}; at most {frameSize} are allowed.");
         var link = new FrameLink(client.Socket, client.Stream, _strand!, client.Incoming, budget: _unsent);
         var connection = new ClientConnection(client, link, address, this);
         // Akka routes replies by this address, so two clients with the same one would get each other's.
@@ -97,7 +99,7 @@ internal sealed class ClientConnections(Address address, int frameSize, RateLimi
 
     private bool Refuse(AcceptedClient client, string reason)
     {
-        warnings.Add($"Rejected {client.From}: {reason}.");
+        warnings.Add(LogEvents.ConnectionRejected, $"Rejected {client.From}: {reason}.");
         return false;
     }
 

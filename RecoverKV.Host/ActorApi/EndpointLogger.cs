@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 
 namespace RecoverKV.Host.ActorApi;
 
@@ -20,8 +21,9 @@ internal sealed class EndpointLogger : ReceiveActor, IRequiresMessageQueue<ILogg
             // Both explain why a client gets no reply: it uses another address of this node, or another serializer.
             if (text.Contains("for non-local recipient", StringComparison.Ordinal)
                 || text.StartsWith("Deserialization failed", StringComparison.Ordinal))
-                warnings.Add(text);
-            else if (e is Error && !StderrLogger.IsAboutConnections(e)) warnings.Add($"{text} {e.Cause?.Message}");
+                warnings.Add(LogEvents.ClientMessageDropped, text);
+            else if (e is Error && !StderrLogger.IsAboutConnections(e))
+                warnings.Add(LogEvents.EndpointError, $"{text} {e.Cause?.Message}");
         });
     }
 }

@@ -5,6 +5,7 @@ using Akka.Dispatch.SysMsg;
 using Akka.Remote.Serialization;
 using Akka.Serialization;
 using Akka.Util;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;
 using DeathWatch = Akka.Dispatch.SysMsg.Watch;
@@ -129,7 +130,8 @@ internal sealed class InboundGuard : SerializerWithStringManifest
 
     private UnreadableRequest Refuse(string what)
     {
-        _connections.Warnings.Add($"Refused a message that is not part of the API ({what}).");
+        _connections.Warnings.Add(
+            LogEvents.ClientMessageDropped, $"Refused a message that is not part of the API ({what}).");
         return new UnreadableRequest(
             $"The message is not a request of the RecoverKV actor API (serializer {Identifier}). Check that the "
             + "sender's configuration includes RecoverKvStore.RemoteConfig or RecoverKvStore.SerializerConfig.");

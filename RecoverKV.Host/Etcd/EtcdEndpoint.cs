@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Grpc;
@@ -31,7 +32,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     private readonly Backend _backend;
     private readonly WebApplication _server;
 
-    private EtcdEndpoint(OwnNode node, IReadOnlyList<IPAddress> addresses, Action<string> log)
+    private EtcdEndpoint(OwnNode node, IReadOnlyList<IPAddress> addresses, Action<LoggedEvent> log)
     {
         var settings = node.Settings;
         var credentials = settings.Etcd.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
@@ -43,7 +44,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
 
     /// <summary>Starts to listen. Requests wait or fail until the node has started.</summary>
     /// <exception cref="CommandFailedException">It cannot listen on its address.</exception>
-    public static async Task<EtcdEndpoint> StartAsync(OwnNode node, Action<string> log)
+    public static async Task<EtcdEndpoint> StartAsync(OwnNode node, Action<LoggedEvent> log)
     {
         var settings = node.Settings;
         EtcdEndpoint? endpoint = null;

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -56,8 +57,8 @@ internal sealed record GrpcOptions
     /// <summary>Told of a node that is about to be stopped.</summary>
     public Action<string> Stopping { get; init; } = static _ => { };
 
-    /// <summary>Told of what should not happen.</summary>
-    public required Action<string> Notice { get; init; }
+    /// <summary>Receives warnings.</summary>
+    public required Action<LoggedEvent> Notice { get; init; }
 
     /// <summary>Creates the endpoint's client of the nodes. Its deadline leaves time for any fail-over.</summary>
     public ClientSource ConnectToNodes() => new(

@@ -1,5 +1,6 @@
 using System.Globalization;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Host.Grpc;
@@ -9,11 +10,11 @@ internal static class NodeEndpoint
 {
     /// <summary>Listens. In a place of its own: a node without it loads nothing of ASP.NET, and starts as fast as ever.
     /// </summary>
-    public static async Task<IAsyncDisposable> StartAsync(OwnNode node) =>
-        await GrpcEndpoint.StartAsync(OptionsOf(node.Settings) with { LocalNode = node });
+    public static async Task<IAsyncDisposable> StartAsync(OwnNode node, Action<LoggedEvent> log) =>
+        await GrpcEndpoint.StartAsync(OptionsOf(node.Settings, log) with { LocalNode = node });
 
     /// <summary>Derives the endpoint's options from the node's settings.</summary>
-    public static GrpcOptions OptionsOf(NodeSettings settings) => new()
+    public static GrpcOptions OptionsOf(NodeSettings settings, Action<LoggedEvent> log) => new()
     {
         Host = settings.Grpc.Host,
         Port = settings.Grpc.Port,
@@ -23,7 +24,7 @@ internal static class NodeEndpoint
         Tls = OwnNode.Tls(settings),
         Credentials = settings.Grpc.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null,
         LongestWrite = settings.LongestWrite,
-        Notice = StderrLogger.Lines.Add,
+        Notice = log,
     };
 
     private static string Name(Member member) =>

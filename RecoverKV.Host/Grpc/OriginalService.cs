@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Grpc.Wire;
@@ -100,7 +101,8 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
         {
             // Whatever happens is this call's failure alone, and its client must hear of it.
             context.Status = Refusal.StatusOf(failure, context);
-            if (context.Status.StatusCode == StatusCode.Internal) options.Notice($"gRPC: {context.Status.Detail}");
+            if (context.Status.StatusCode == StatusCode.Internal)
+                options.Notice(new LoggedEvent(LogEvents.EndpointError, $"gRPC: {context.Status.Detail}"));
             return Answer(failed);
         }
     }

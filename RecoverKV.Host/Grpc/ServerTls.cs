@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Host.Grpc;
@@ -32,7 +33,8 @@ internal static class ServerTls
                             ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
                         : null;
                     var from = connection.Connection.RemoteEndPoint;
-                    if (objection is not null) warnings.Add($"rejected a client at {from}: {objection}");
+                    if (objection is not null)
+                        warnings.Add(LogEvents.ConnectionRejected, $"rejected a client at {from}: {objection}");
                     return objection is null;
                 });
                 options.ApplicationProtocols = [.. protocols];

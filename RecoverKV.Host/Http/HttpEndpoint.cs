@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Grpc;
@@ -28,7 +29,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
     private readonly GatewayLink _gateway;
     private readonly WebApplication _server;
 
-    private HttpEndpoint(OwnNode node, IReadOnlyList<IPAddress> addresses, Action<string> log)
+    private HttpEndpoint(OwnNode node, IReadOnlyList<IPAddress> addresses, Action<LoggedEvent> log)
     {
         var settings = node.Settings;
         _node = node;
@@ -44,7 +45,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
 
     /// <summary>Starts to listen, which it does while the node itself is still starting.</summary>
     /// <exception cref="CommandFailedException">It cannot listen on its address.</exception>
-    public static async Task<HttpEndpoint> StartAsync(OwnNode node, Action<string> log)
+    public static async Task<HttpEndpoint> StartAsync(OwnNode node, Action<LoggedEvent> log)
     {
         var settings = node.Settings.Http;
         HttpEndpoint? endpoint = null;

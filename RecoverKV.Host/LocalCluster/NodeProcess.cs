@@ -149,7 +149,7 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
         process.OutputDataReceived += (_, line) => Log(line.Data);
         process.ErrorDataReceived += (_, line) =>
         {
-            if (IsError(line.Data)) _lastError = errorOfThisRun = WithoutPrefix(line.Data!.Trim());
+            if (NodeErrors.In(line.Data) is { } error) _lastError = errorOfThisRun = error;
             Log(line.Data);
         };
         process.BeginOutputReadLine();
@@ -225,15 +225,6 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
             _told = (exitCode, error);
         }
     }
-
-    /// <summary>The log of a node goes to its standard error too; what is said there is no reason to end.</summary>
-    private static bool IsError(string? line) =>
-        // A stack trace is indented, and its first line says more.
-        !string.IsNullOrWhiteSpace(line) && !char.IsWhiteSpace(line[0])
-        && line.Split(' ', 3) is not [_, "DEBUG" or "INFO" or "WARNING" or "ERROR", _];
-
-    private static string WithoutPrefix(string line) =>
-        line.StartsWith(Failures.Prefix, StringComparison.Ordinal) ? line[Failures.Prefix.Length..] : line;
 
     private static string Describe(int exitCode) => exitCode switch
     {

@@ -23,7 +23,7 @@ internal sealed class Runner
     private readonly ClusterWatch _watch;
     private readonly Lock _lock = new();
     private readonly Queue<string> _notices = [];
-    private readonly LineQueue _lines;
+    private readonly OutputQueue<string> _lines;
     private bool _muted;
 
     private Runner(Terminal terminal, LocalClusterOptions options)
@@ -32,7 +32,8 @@ internal sealed class Runner
         _options = options;
         _cluster = new LocalNodes(options, Notice);
         _watch = new ClusterWatch(_cluster.Nodes, options.ClientTls, Notice, TellProcesses);
-        _lines = new LineQueue(WriteLine);
+        _lines = new OutputQueue<string>(
+            WriteLine, static count => $"({count} lines were dropped because the output was not read fast enough)");
     }
 
     /// <summary>Runs a local cluster; returns the exit code.</summary>
@@ -97,7 +98,7 @@ internal sealed class Runner
         LongestWrite = longestWrite,
         // As the original did: meanwhile the others go on without it.
         Stopping = node => _cluster.ProcessOf(node).PauseOnce(RestartPause),
-        Notice = Notice,
+        Notice = entry => Notice(entry.Message),
     });
 
     private async Task RunAsync(GrpcEndpoint? grpc, List<string> apis, CancellationToken interrupt)

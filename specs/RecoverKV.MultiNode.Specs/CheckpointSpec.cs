@@ -169,7 +169,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
             await cluster.WaitUntilAsync("it is said", _ => MemoryLogger.Lines(node.Log).Any(l => l.Contains(whose)));
             Assert.EndsWith(
                 $"{store} cannot be used: it belongs to {whose}. Quarantining it as store.db.damaged and replaying "
-                + "the whole journal",
+                + "the whole journal [4205 CheckpointUnusable]",
                 Assert.Single(MemoryLogger.Lines(node.Log), l => l.Contains(whose)), StringComparison.Ordinal);
             await cluster.AssertAllEqualAsync();
             Assert.Equal(whose, CheckpointReader.Head(store + CheckpointSnapshotStore.Damaged)!.Replica);

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Logs;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R1, R2: the candidate's side of an election. It canvasses, runs a <see cref="Campaign"/> if a majority
@@ -188,7 +190,8 @@ internal sealed class Election(
 
     private void Abandon(Campaign campaign, string reason)
     {
-        context.Notice($"{context.Self} abandoned its campaign for epoch {campaign.Epoch}: {reason}");
+        context.Log(
+            LogEvents.CampaignAbandoned, $"{context.Self} abandoned its campaign for epoch {campaign.Epoch}: {reason}");
         diagnostics.NoteFailedCampaign(campaign);
         if (context.Now - leadership.LastView?.QuorumAt <= 2 * log.LeaseTime)
         {

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Logs;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R1, R2: a replica's side of an election. It promises an epoch, matches the donor's log and accepts the
@@ -131,7 +133,7 @@ internal sealed class Voter(
         log.ExpectDurable();
         timer.HeartbeatAcknowledged();
         timer.Reset();
-        context.Notice($"{context.Self} accepted {view}{(log.IsInSync ? "" : ", not in-sync")}");
+        context.Log(LogEvents.ViewAccepted, $"{context.Self} accepted {view}{(log.IsInSync ? "" : ", not in-sync")}");
         ConfirmView();
     }
 

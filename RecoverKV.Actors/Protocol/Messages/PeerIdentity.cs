@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
+using RecoverKV.Actors.Logs;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -71,7 +72,8 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
                 + $"that need {view.FrameSize} bytes; the frame size can be raised but not lowered";
         }
 
-        if (service.Mismatch is not null) context.Warn($"{_self} cannot join the cluster: {service.Mismatch}");
+        if (service.Mismatch is not null)
+            context.Log(LogEvents.ClusterMismatch, $"{_self} cannot join the cluster: {service.Mismatch}");
     }
 
     /// <summary>Whether a message is meant for this replica and is well formed.</summary>
@@ -101,7 +103,8 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         var highest = Uid.Max(Uid.Max(log.Entries.Held.Highest, log.Committed), log.View.FirstUid);
         if (new MessageValidator(log.Promised.Epoch, highest).Check(message)) return true;
         if (_sentMalformed.Add(from.Node))
-            context.Notice($"{_self} rejected a malformed {message.GetType().Name} from {from}");
+            context.Log(
+                LogEvents.MalformedPeerMessage, $"{_self} rejected a malformed {message.GetType().Name} from {from}");
         return false;
     }
 
@@ -180,7 +183,7 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         if (text is not null && text != service.Mismatch && now - peer.WarnedAt >= interval)
         {
             peer.WarnedAt = now;
-            context.Warn(text);
+            context.Log(LogEvents.PeerMismatch, text);
         }
 
         // Only configured nodes get a reply, at their configured addresses.

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Logs;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
@@ -33,8 +35,7 @@ internal sealed class DataLossRecovery(
         if (service.DataLoss is not null) return;
         service.DataLoss = $"{reason}; this node stays out of service until a majority confirms that it can continue "
             + "without this node's data";
-        if (isWarning) context.Warn($"{context.Self}: {service.DataLoss}");
-        else context.Notice($"{context.Self}: {service.DataLoss}");
+        context.Log(isWarning ? LogEvents.DataDamaged : LogEvents.DataMissing, $"{context.Self}: {service.DataLoss}");
         control.StepDown();
         reads.EndLease();
         watches.EndAll();
@@ -86,7 +87,7 @@ internal sealed class DataLossRecovery(
 
     private void StartOver(string reason)
     {
-        context.Notice($"{context.Self} is starting over from its peers: {reason}");
+        context.Log(LogEvents.StartingOver, $"{context.Self} is starting over from its peers: {reason}");
         control.Halt();
         context.Emit(new Effect.StartOver(reason));
     }

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
@@ -75,7 +76,9 @@ internal sealed class StateTransfer(
         (transfer.Id, transfer.SilentSince) = (0, context.Now);
         if (message.Chunk is not { } chunk)
         {
-            context.Notice($"{context.Self}: {from} no longer has the checkpoint at uid {transfer.At}");
+            context.Log(
+                LogEvents.StateTransferAbandoned,
+                $"{context.Self}: {from} no longer has the checkpoint at uid {transfer.At}");
             Abandon();
         }
         else if (transfer.Writing is null) Write(transfer, chunk);
@@ -167,7 +170,8 @@ internal sealed class StateTransfer(
             Bytes = resumed?.Bytes ?? 0,
             Before = resumed,
         };
-        context.Notice(
+        context.Log(
+            LogEvents.StateTransferStarted,
             $"{context.Self} needs uid {log.Entries.Held.Contiguous.Next}, which its peers have truncated from their "
             + $"journals, and copies the state at uid {at} from {sender} "
             + $"instead{(resumed is null ? "" : ", resuming an earlier transfer")}");

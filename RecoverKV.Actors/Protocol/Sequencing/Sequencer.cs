@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -125,7 +126,7 @@ internal sealed class Sequencer
         if (_active is not { } view) return;
         if (_policy.ReasonToResign(view, _replica) is { } reason)
         {
-            _context.Notice($"{_context.Self} is stepping down: {reason}");
+            _context.Log(LogEvents.SequencerSteppingDown, $"{_context.Self} is stepping down: {reason}");
             Resign();
             _context.TellReplica(new SequencerOutput.Resigned(view.Epoch));
             return;
@@ -150,7 +151,7 @@ internal sealed class Sequencer
         _policy.NoteJoins(lead.Wanted, lead.View);
         if (lead.SlowPredecessor is { } slow) _slow.NoteSlowPredecessor(slow);
         if (previous is not null) _slow.NoteDropped(previous, lead.View);
-        _context.Notice($"{_context.Self} is the sequencer of {lead.View}");
+        _context.Log(LogEvents.SequencerElected, $"{_context.Self} is the sequencer of {lead.View}");
         _queue.Requeue(lead.Inherited, lead.InheritedSpace);
         view.AdvanceCommitted();
         view.SendHeartbeats();

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Logs;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
@@ -75,7 +77,8 @@ internal sealed class SlowFollowerDetector(ProtocolContext context)
             var length = BeginProbation(node, follower.Run, IsSlow(follower));
             if (IsSlow(follower))
             {
-                context.Notice(
+                context.Log(
+                    LogEvents.SlowFollowerDropped,
                     $"{context.Self} is dropping {node} from the in-sync set because it delayed writes for most of the "
                     + $"last few seconds; it can rejoin after keeping up for {length.TotalSeconds:0.#} s");
             }
@@ -95,7 +98,9 @@ internal sealed class SlowFollowerDetector(ProtocolContext context)
     /// long.</summary>
     public void HandedOver()
     {
-        context.Notice($"{context.Self} is slow and is handing the sequencer role to another node");
+        context.Log(
+            LogEvents.SlowSequencerHandover,
+            $"{context.Self} is slow and is handing the sequencer role to another node");
         var isFirst = context.Now > _nextHandoverAt + MaxProbation;
         _handoverPause = isFirst ? FirstProbation : Times.Min(2 * _handoverPause, MaxProbation);
         _nextHandoverAt = context.Now + _handoverPause;

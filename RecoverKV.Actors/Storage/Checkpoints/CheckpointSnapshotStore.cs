@@ -6,6 +6,7 @@ using Akka.Persistence;
 using Akka.Persistence.Snapshot;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
@@ -117,9 +118,12 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
                 + $"event {before}. Restore this node's own checkpoint. {JournalFile.HowToStartOver(_setup.Store)}");
         if (head.Base.FirstFact < before || head.Base.Applied.Value < to)
             throw Lacking(before, $"it is an older copy, at uid {head.Base.Applied}", null);
-        _log.Info(
-            "Checkpoint of {0} keys at uid {1} read in {2} ms; replaying the journal from event {3}", head.Totals.Keys,
-            head.Base.Applied, (long)loaded.Took.TotalMilliseconds, head.Base.ReplayFrom);
+        var milliseconds = (long)loaded.Took.TotalMilliseconds;
+        _log.Write(
+            LogEvents.CheckpointLoaded,
+            $"Checkpoint of {head.Totals.Keys} keys at uid {head.Base.Applied} read in {milliseconds} ms; "
+            + $"replaying the journal from event {head.Base.ReplayFrom}",
+            ("keys", head.Totals.Keys), ("uid", head.Base.Applied.Value), ("milliseconds", milliseconds));
         return new SelectedSnapshot(
             new SnapshotMetadata(persistenceId, head.Base.ReplayFrom - 1, File.GetLastWriteTimeUtc(_setup.Store)),
             new RestoredReplica(head.Base, loaded.State, end, Incoming()));
@@ -142,7 +146,7 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
         }
         catch (Exception e) when (e is SqliteException or FormatException or InvalidCastException or IOException)
         {
-            _log.Warning("{0} cannot be used: {1}", path, e.OneLine());
+            _log.Write(LogEvents.CheckpointUnusable, $"{path} cannot be used: {e.OneLine()}", ("path", path));
             return null;
         }
     }
@@ -173,9 +177,10 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
             if (neededBefore > 0 || e is OtherFormException)
                 throw new NodeFailedException(
                     $"{_setup.Store} cannot be read: {JournalFile.Unread(_setup.Store, e)}", e);
-            _log.Warning(
-                "{0} cannot be used: {1}. Quarantining it as {2}{3} and replaying the whole journal", _setup.Store,
-                e.OneLine(), CheckpointFile.Name, Damaged);
+            _log.Write(
+                LogEvents.CheckpointUnusable,
+                $"{_setup.Store} cannot be used: {e.OneLine()}. Quarantining it as {CheckpointFile.Name}{Damaged} and "
+                + "replaying the whole journal", ("path", _setup.Store));
             SetAside();
             return null;
         }

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 
@@ -105,7 +106,9 @@ internal sealed class CheckpointWriter : ReceiveActor
                 && Attempt(() => (_file ??= CheckpointFile.Open(_path)).Sync(), Abandon) is { } failure)
             {
                 _isDamaged = NeedsNewFile(failure);
-                Context.GetLogger().Warning("Cannot copy the write-ahead log into {0}: {1}", _path, failure.OneLine());
+                Context.GetLogger().Write(
+                    LogEvents.WalCopyFailed, $"Cannot copy the write-ahead log into {_path}: {failure.OneLine()}",
+                    ("path", _path));
             }
 
             Lock();

@@ -7,6 +7,7 @@ using Akka.Persistence;
 using Akka.Persistence.Sql.Journal;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Network;
@@ -148,9 +149,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         {
             if (_held is null)
             {
-                _logger.Warning(
-                    "Cannot write to {0}: {1}. Pending writes will be retried", _setup.Path,
-                    JournalFile.InWords(failure));
+                _logger.Write(
+                    LogEvents.JournalWriteDelayed,
+                    $"Cannot write to {_setup.Path}: {JournalFile.InWords(failure)}. Pending writes will be retried",
+                    ("path", _setup.Path));
                 request.PersistentActor.Tell(new JournalTrouble(JournalFile.InWords(failure)), Self);
             }
 
@@ -161,7 +163,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
         if (_held is not null)
         {
-            if (failure is null) _logger.Warning("{0} is accepting writes again", _setup.Path);
+            if (failure is null)
+                _logger.Write(
+                    LogEvents.JournalWriteResumed, $"{_setup.Path} is accepting writes again", ("path", _setup.Path));
             request.PersistentActor.Tell(new JournalTrouble(null), Self);
             _held = null;
         }
@@ -183,8 +187,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         if (failure is not null && sent == 0 && IsRetried(failure))
         {
             if (!_replayHeld)
-                _logger.Warning(
-                    "Cannot read {0} (will retry): {1}", _setup.Path, JournalFile.InWords(failure));
+                _logger.Write(
+                    LogEvents.JournalReadDelayed,
+                    $"Cannot read {_setup.Path} (will retry): {JournalFile.InWords(failure)}", ("path", _setup.Path));
             _replayHeld = true;
             Later(request, Sender);
             return;
@@ -213,8 +218,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
         });
         if (failure is not null && !_forgetFailed)
-            _logger.Warning(
-                "Cannot truncate {0} at the moment: {1}", _setup.Path, JournalFile.InWords(failure));
+            _logger.Write(
+                LogEvents.JournalTruncationFailed,
+                $"Cannot truncate {_setup.Path} at the moment: {JournalFile.InWords(failure)}", ("path", _setup.Path));
         _forgetFailed = failure is not null;
         if (failure is not null && JournalFile.IsPassing(failure))
         {
@@ -275,8 +281,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private static bool IsRetried(Exception failure) =>
         failure is WalNotCopiedException || JournalFile.IsPassing(failure);
 
-    private void ReportFailedCopy(SqliteException failure) => _logger.Warning(
-        "Cannot copy the write-ahead log into {0} (will retry): {1}", _setup.Path, failure.OneLine());
+    private void ReportFailedCopy(SqliteException failure) => _logger.Write(
+        LogEvents.WalCopyFailed,
+        $"Cannot copy the write-ahead log into {_setup.Path} (will retry): {failure.OneLine()}", ("path", _setup.Path));
 
     private void Close()
     {

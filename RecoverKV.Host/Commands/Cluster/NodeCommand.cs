@@ -1,6 +1,8 @@
 using System.CommandLine;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Client.Network;
 using RecoverKV.Host.ActorApi;
 using RecoverKV.Host.Etcd;
 using RecoverKV.Host.Grpc;
@@ -37,70 +39,92 @@ internal static class NodeCommand
 
     private static async Task<int> RunAsync(Terminal terminal, NodeSettings settings, bool stopWithInput)
     {
-        foreach (var warning in settings.Warnings) terminal.Error.WriteLine($"{Failures.Prefix}warning: {warning}");
+        // From here on, everything on standard error goes through the log.
+        var log = UnhandledExceptionHandler.Log = settings.CreateLog(terminal.WriteLogLine);
+        try
+        {
+            await ServeAsync(terminal, new OwnNode(settings), log, stopWithInput);
+            log.Close();
+            return ExitCode.Done;
+        }
+        catch (Exception failure)
+        {
+            return UnhandledExceptionHandler.End(failure, log);
+        }
+    }
+
+    private static async Task ServeAsync(Terminal terminal, OwnNode own, NodeLogger log, bool stopWithInput)
+    {
+        var (settings, report) = (own.Settings, log.For(nameof(NodeCommand)));
+        foreach (var warning in settings.Warnings) report(new LoggedEvent(LogEvents.SettingWarning, warning));
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
         GcTuner.Start();
-        var own = new OwnNode(settings);
         // It outlives the node's last moments, in which its calls go to other nodes.
-        await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(own) : null;
-        await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, settings) : null;
-        await using var etcd = settings.Etcd.Enabled ? await ServeEtcdAsync(terminal, own) : null;
-        await using var http = settings.Http.Enabled ? await ServeHttpAsync(terminal, own) : null;
-        while (await RunOnceAsync(own, interrupt.Token) == NodeExit.Restart)
-            StderrLogger.Lines.Add("restarting the node");
-        return ExitCode.Done;
+        await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(own, log.For("gRPC")) : null;
+        await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, settings, log) : null;
+        await using var etcd = settings.Etcd.Enabled ? await ServeEtcdAsync(own, log) : null;
+        await using var http = settings.Http.Enabled ? await ServeHttpAsync(own, log) : null;
+        while (await RunOnceAsync(own, log, interrupt.Token) == NodeExit.Restart)
+            report(new LoggedEvent(LogEvents.NodeRestarting, "restarting the node"));
     }
 
-    private static async Task<IAsyncDisposable?> ServeActorsAsync(Terminal terminal, NodeSettings settings)
+    private static async Task<IAsyncDisposable?> ServeActorsAsync(
+        Terminal terminal, NodeSettings settings, NodeLogger log)
     {
         try
         {
-            var endpoint = await ActorEndpoint.StartAsync(settings, StderrLogger.Lines.Add);
+            var endpoint = await ActorEndpoint.StartAsync(settings, log.For("actor API"));
             // Nothing else tells which port was free.
             if (settings.ActorApi.Port == 0) terminal.Out.WriteLine($"actor API at {endpoint.StorePath}");
             return endpoint;
         }
         catch (CommandFailedException e) when (settings.ActorApi.IsOptional)
         {
-            terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without the actor API: {e.Message}");
-            return null;
+            return RunWithout("the actor API", e, log);
         }
     }
 
-    private static async Task<IAsyncDisposable?> ServeEtcdAsync(Terminal terminal, OwnNode own)
+    private static async Task<IAsyncDisposable?> ServeEtcdAsync(OwnNode own, NodeLogger log)
     {
         try
         {
-            return await EtcdEndpoint.StartAsync(own, StderrLogger.Lines.Add);
+            return await EtcdEndpoint.StartAsync(own, log.For("etcd API"));
         }
         catch (CommandFailedException e) when (own.Settings.Etcd.IsOptional)
         {
-            terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without etcd's API: {e.Message}");
-            return null;
+            return RunWithout("etcd's API", e, log);
         }
     }
 
-    private static async Task<IAsyncDisposable?> ServeHttpAsync(Terminal terminal, OwnNode own)
+    private static async Task<IAsyncDisposable?> ServeHttpAsync(OwnNode own, NodeLogger log)
     {
         try
         {
-            return await HttpEndpoint.StartAsync(own, StderrLogger.Lines.Add);
+            return await HttpEndpoint.StartAsync(own, log.For("HTTP"));
         }
         catch (CommandFailedException e) when (own.Settings.Http.IsOptional)
         {
-            terminal.Error.WriteLine($"{Failures.Prefix}warning: this node runs without the HTTP port: {e.Message}");
-            return null;
+            return RunWithout("the HTTP port", e, log);
         }
     }
 
-    private static async Task<NodeExit> RunOnceAsync(OwnNode own, CancellationToken interrupt)
+    private static IAsyncDisposable? RunWithout(string endpoint, Exception failure, NodeLogger log)
+    {
+        log.For(nameof(NodeCommand))(
+            new LoggedEvent(LogEvents.EndpointUnavailable, $"this node runs without {endpoint}: {failure.Message}"));
+        return null;
+    }
+
+    private static async Task<NodeExit> RunOnceAsync(OwnNode own, NodeLogger log, CancellationToken interrupt)
     {
         RecoverKvNode started;
         try
         {
-            started = await RecoverKvNode.StartAsync(own.Settings, StderrLogger.Lines.Add, interrupt);
+            // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
+            started = await RecoverKvNode.StartAsync(
+                own.Settings, NameResolver.System, notice: static _ => { }, interrupt, log);
         }
         catch (OperationCanceledException) when (interrupt.IsCancellationRequested)
         {

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
-using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
 
@@ -19,7 +19,7 @@ public sealed class MemoryLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMe
         Receive<InitializeLogger>(_ => Sender.Tell(new LoggerInitialized()));
         Receive<LogEvent>(e =>
         {
-            log.Enqueue(StderrLogger.Line(e));
+            log.Enqueue(LogLines.Text(AkkaLog.EntryOf(e)));
             while (log.Count > Kept) log.TryDequeue(out _);
         });
     }
@@ -32,7 +32,8 @@ public sealed class MemoryLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMe
         """;
 
     /// <summary>Adds lines that come from outside the node's actor system.</summary>
-    public static Action<string> Writer(string log) => Logs.GetOrAdd(log, _ => new()).Enqueue;
+    internal static Action<LoggedEvent> Writer(string log) =>
+        entry => Logs.GetOrAdd(log, _ => new()).Enqueue(LogLines.Text(entry));
 
     public static IEnumerable<string> Lines(string log) => Logs.TryGetValue(log, out var lines) ? lines : [];
 }

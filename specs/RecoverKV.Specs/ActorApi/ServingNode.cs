@@ -39,7 +39,7 @@ internal sealed class ServingNode : IAsyncDisposable
               {{settings}}
             }
             """));
-        node.Endpoint = await ActorEndpoint.StartAsync(loaded, node.Log.Enqueue);
+        node.Endpoint = await ActorEndpoint.StartAsync(loaded, entry => node.Log.Enqueue(entry.Message));
         node.Node = await node._nodes.StartAsync(loaded);
         return node;
     }

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
-using Akka.Event;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Storage;
@@ -94,16 +93,6 @@ public partial class AkkaConfigSpec
         Assert.All(local, s => Assert.Equal(local[0].Members, s.Members));
         Assert.Equal(3, local.Select(s => s.Self).Distinct().Count());
         Assert.Equal(4, all.Select(s => s.Data).Distinct().Count());
-    }
-
-    [Fact]
-    public void A_log_event_is_one_line()
-    {
-        var cause = new InvalidOperationException("outer\nline", new IOException("inner"));
-        var line = StderrLogger.Line(new Error(cause, "source", typeof(AkkaConfigSpec), "text\r\nmore"));
-        Assert.EndsWith(
-            "ERROR AkkaConfigSpec: text more <- InvalidOperationException: outer line <- IOException: inner", line,
-            StringComparison.Ordinal);
     }
 
     private static NodeSettings Load(string more) => NodeSettings.Load(NodeSettings.Parse($$"""

@@ -109,6 +109,7 @@ public class NodeSettingsSpec
         { "http.console", "off", "read-only", s => s.Http.Console },
         { "tls.client-certificates", "required", "optional", s => s.Tls.ClientsNeedCertificates },
         { "log-level", "WARNING", "DEBUG", s => s.LogLevel },
+        { "log-format", "text", "json", s => s.LogFormat },
         { "frame-size", "4MiB", "8 MiB", s => s.FrameSize },
         { "bind.host", "", "0.0.0.0", s => s.BindHost },
         { "bind.port", "0", "4000", s => s.BindPort },

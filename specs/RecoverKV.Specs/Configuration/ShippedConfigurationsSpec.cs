@@ -84,7 +84,8 @@ public sealed class ShippedConfigurationsSpec
         string[] changes =
             ["recoverkv.node=node1", $"recoverkv.secret={Neighbours.Secret}", "recoverkv.grpc.enabled=on"];
         var settings = NodeConfig.Load(InRepository(Docker), change is null ? changes : [.. changes, change]);
-        Assert.Equal([IPAddress.Parse(address)], await GrpcEndpoint.ResolveAsync(NodeEndpoint.OptionsOf(settings)));
+        var options = NodeEndpoint.OptionsOf(settings, _ => { });
+        Assert.Equal([IPAddress.Parse(address)], await GrpcEndpoint.ResolveAsync(options));
     }
 
     private static string InRepository(string path) => Path.Combine(Repository.Root, path);

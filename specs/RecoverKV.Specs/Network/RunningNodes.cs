@@ -19,7 +19,7 @@ internal sealed class RunningNodes : IAsyncDisposable
     public async Task<RecoverKvNode> StartAsync(NodeSettings settings, NameResolver? resolver = null)
     {
         var own = new OwnNode(settings);
-        if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(own));
+        if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(own, _ => { }));
         var node = await RecoverKvNode.StartAsync(settings, resolver ?? NameResolver.System, null, default);
         _running.Add(node);
         own.Attach(node);

@@ -122,7 +122,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
             Servers = new ServerNames([("s:1", "n1")]),
             Calls = _limits,
             Credentials = credentials,
-            Notice = _notices.Add,
+            Notice = entry => _notices.Add(entry.Message),
         });
     }
 

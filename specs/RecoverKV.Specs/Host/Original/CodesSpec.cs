@@ -241,7 +241,7 @@ public sealed class CodesSpec : IAsyncLifetime
             Servers = new ServerNames([("s:1", "n1"), ("s:2", "n2"), ("s:3", "n3")]),
             ChaosSecret = "the secret",
             Stopping = _stopping.Add,
-            Notice = static text => Assert.Fail(text),
+            Notice = static entry => Assert.Fail(entry.Message),
         }));
         return port;
     }

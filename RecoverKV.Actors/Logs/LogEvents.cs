@@ -1,0 +1,87 @@
+using static Microsoft.Extensions.Logging.LogLevel;
+
+namespace RecoverKV.Actors.Logs;
+
+/// <summary>
+/// The catalogue of the events that a node logs. docs/logs.md explains each one. Operators filter and alert on ids and
+/// names, so a released event keeps both, and the id of a removed event is not used again.
+/// </summary>
+internal static class LogEvents
+{
+    // Process
+    public static readonly LogEventType NodeFailed = new(1000, nameof(NodeFailed), Error);
+    public static readonly LogEventType SettingWarning = new(1001, nameof(SettingWarning), Warning);
+    public static readonly LogEventType EndpointUnavailable = new(1002, nameof(EndpointUnavailable), Warning);
+    public static readonly LogEventType RestartRequired = new(1003, nameof(RestartRequired), Warning);
+    public static readonly LogEventType NodeRestarting = new(1004, nameof(NodeRestarting), Warning);
+    public static readonly LogEventType EventsDropped = new(1005, nameof(EventsDropped), Warning);
+
+    // Replication
+    public static readonly LogEventType ReplicaStarted = new(2000, nameof(ReplicaStarted), Information);
+    public static readonly LogEventType ViewAccepted = new(2001, nameof(ViewAccepted), Information);
+    public static readonly LogEventType SequencerElected = new(2002, nameof(SequencerElected), Information);
+    public static readonly LogEventType SequencerSteppingDown = new(2003, nameof(SequencerSteppingDown), Information);
+    public static readonly LogEventType SequencerFailed = new(2004, nameof(SequencerFailed), Warning);
+    public static readonly LogEventType CampaignAbandoned = new(2005, nameof(CampaignAbandoned), Information);
+    public static readonly LogEventType SlowFollowerDropped = new(2006, nameof(SlowFollowerDropped), Information);
+    public static readonly LogEventType SlowSequencerHandover = new(2007, nameof(SlowSequencerHandover), Information);
+    public static readonly LogEventType ClusterMismatch = new(2008, nameof(ClusterMismatch), Warning);
+    public static readonly LogEventType PeerMismatch = new(2009, nameof(PeerMismatch), Warning);
+    public static readonly LogEventType MalformedPeerMessage = new(2010, nameof(MalformedPeerMessage), Information);
+    public static readonly LogEventType ClusterLimitsAdopted = new(2011, nameof(ClusterLimitsAdopted), Information);
+    public static readonly LogEventType PartitionInEffect = new(2012, nameof(PartitionInEffect), Warning);
+
+    // Repair
+    public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);
+    public static readonly LogEventType StateTransferAbandoned = new(3001, nameof(StateTransferAbandoned), Information);
+    public static readonly LogEventType StateTransferFailed = new(3002, nameof(StateTransferFailed), Warning);
+    public static readonly LogEventType StateInstallFailed = new(3003, nameof(StateInstallFailed), Warning);
+    public static readonly LogEventType DataMissing = new(3004, nameof(DataMissing), Information);
+    public static readonly LogEventType DataDamaged = new(3005, nameof(DataDamaged), Warning);
+    public static readonly LogEventType StartingOver = new(3006, nameof(StartingOver), Information);
+    public static readonly LogEventType CommittedWritesMissing = new(3007, nameof(CommittedWritesMissing), Information);
+    public static readonly LogEventType HistoriesDiffer = new(3008, nameof(HistoriesDiffer), Information);
+    public static readonly LogEventType DigestsDiffer = new(3009, nameof(DigestsDiffer), Warning);
+
+    // Storage
+    public static readonly LogEventType DataDirectoryUnavailable = new(4000, nameof(DataDirectoryUnavailable), Warning);
+    public static readonly LogEventType DataDirectoryQuarantined = new(4001, nameof(DataDirectoryQuarantined), Warning);
+    public static readonly LogEventType DiskFull = new(4002, nameof(DiskFull), Warning);
+    public static readonly LogEventType DiskSpaceAvailable = new(4003, nameof(DiskSpaceAvailable), Warning);
+    public static readonly LogEventType DiskSpaceUnknown = new(4004, nameof(DiskSpaceUnknown), Warning);
+    public static readonly LogEventType DiskReadFailed = new(4005, nameof(DiskReadFailed), Warning);
+    public static readonly LogEventType ClusterIdWriteFailed = new(4006, nameof(ClusterIdWriteFailed), Warning);
+    public static readonly LogEventType JournalWriteDelayed = new(4100, nameof(JournalWriteDelayed), Warning);
+    public static readonly LogEventType JournalWriteResumed = new(4101, nameof(JournalWriteResumed), Warning);
+    public static readonly LogEventType JournalWriteFailed = new(4102, nameof(JournalWriteFailed), Error);
+    public static readonly LogEventType JournalWriteRejected = new(4103, nameof(JournalWriteRejected), Error);
+    public static readonly LogEventType JournalReadDelayed = new(4104, nameof(JournalReadDelayed), Warning);
+    public static readonly LogEventType JournalTruncationFailed = new(4105, nameof(JournalTruncationFailed), Warning);
+    public static readonly LogEventType WalCopyFailed = new(4106, nameof(WalCopyFailed), Warning);
+    public static readonly LogEventType CheckpointWritten = new(4200, nameof(CheckpointWritten), Information);
+    public static readonly LogEventType CheckpointLoaded = new(4201, nameof(CheckpointLoaded), Information);
+    public static readonly LogEventType CheckpointFailed = new(4202, nameof(CheckpointFailed), Warning);
+    public static readonly LogEventType IncrementalCheckpointFailed =
+        new(4203, nameof(IncrementalCheckpointFailed), Warning);
+    public static readonly LogEventType CheckpointDamaged = new(4204, nameof(CheckpointDamaged), Warning);
+    public static readonly LogEventType CheckpointUnusable = new(4205, nameof(CheckpointUnusable), Warning);
+    public static readonly LogEventType BackupReadFailed = new(4206, nameof(BackupReadFailed), Warning);
+
+    // Connections
+    public static readonly LogEventType PeerUnreachable = new(5000, nameof(PeerUnreachable), Warning);
+    public static readonly LogEventType PeerReachable = new(5001, nameof(PeerReachable), Warning);
+    public static readonly LogEventType PeerRejected = new(5002, nameof(PeerRejected), Warning);
+    public static readonly LogEventType PeerMessageDropped = new(5003, nameof(PeerMessageDropped), Warning);
+    public static readonly LogEventType ConnectionRejected = new(5004, nameof(ConnectionRejected), Warning);
+    public static readonly LogEventType ClientDisconnected = new(5005, nameof(ClientDisconnected), Warning);
+    public static readonly LogEventType TooManyConnections = new(5006, nameof(TooManyConnections), Warning);
+    public static readonly LogEventType AcceptFailed = new(5007, nameof(AcceptFailed), Warning);
+    public static readonly LogEventType ClientMessageDropped = new(5008, nameof(ClientMessageDropped), Warning);
+    public static readonly LogEventType EndpointError = new(5009, nameof(EndpointError), Warning);
+    public static readonly LogEventType CertificatesReloaded = new(5100, nameof(CertificatesReloaded), Warning);
+    public static readonly LogEventType CertificateReloadFailed = new(5101, nameof(CertificateReloadFailed), Warning);
+    public static readonly LogEventType CertificateExpiring = new(5102, nameof(CertificateExpiring), Warning);
+
+    // Akka.NET. Each of its events brings its own level.
+    public static readonly LogEventType Akka = new(9000, nameof(Akka), None);
+}
