@@ -80,8 +80,15 @@ internal sealed class ClientSource : IAsyncDisposable
 
     private async Task<RecoverKvClient> ReplaceAsync(Task<RecoverKvClient> previous)
     {
+        _options.Listener?.ClusterReplaced();
         await CloseAsync(previous).ConfigureAwait(false);
         return await ConnectAsync().ConfigureAwait(false);
+    }
+
+    private void Failed(string reason)
+    {
+        _lastFailure = reason;
+        _options.Listener?.ConnectFailed(reason);
     }
 
     private async Task<RecoverKvClient> ConnectAsync()
@@ -91,16 +98,18 @@ internal sealed class ClientSource : IAsyncDisposable
         {
             try
             {
-                return await RecoverKvClient.ConnectAsync(_contactPoints!, _options, end).ConfigureAwait(false);
+                var client = await RecoverKvClient.ConnectAsync(_contactPoints!, _options, end).ConfigureAwait(false);
+                _options.Listener?.Connected();
+                return client;
             }
             catch (NotDoneException e)
             {
-                _lastFailure = e.Message;
+                Failed(e.Message);
             }
             catch (ArgumentException e) when (_options.Tls is not null)
             {
                 // The certificate files may be in the middle of a rotation.
-                _lastFailure = e.Message;
+                Failed(e.Message);
                 await Task.Delay(TimeSpan.FromSeconds(1), end).ConfigureAwait(false);
             }
         }

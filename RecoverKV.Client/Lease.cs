@@ -14,42 +14,55 @@ namespace RecoverKV.Client;
 /// </remarks>
 public sealed class Lease : IAsyncDisposable
 {
-    private readonly RecoverKvClient _client;
-    private readonly KeptLease _kept;
-    private int _disposed;
+    // Both are null in a lease that a fake client has created.
+    private readonly RecoverKvClient? _client;
+    private readonly KeptLease? _kept;
+    private readonly CancellationToken _lost;
+    private Func<ValueTask>? _revoke;
 
-    internal Lease(RecoverKvClient client, KeptLease kept) => (_client, _kept) = (client, kept);
+    /// <summary>Creates a lease for a fake <see cref="IRecoverKvClient"/>. No cluster knows it.</summary>
+    /// <param name="id">The value of <see cref="Id"/>.</param>
+    /// <param name="timeToLive">The value of <see cref="TimeToLive"/>.</param>
+    /// <param name="revoke">Called when the lease is first disposed.</param>
+    /// <param name="lost">The value of <see cref="Lost"/>.</param>
+    public Lease(long id, TimeSpan timeToLive, Func<ValueTask>? revoke = null, CancellationToken lost = default) =>
+        (Id, TimeToLive, _revoke, _lost) = (id, timeToLive, revoke, lost);
+
+    internal Lease(RecoverKvClient client, KeptLease kept)
+        : this(
+            kept.Id, TimeSpan.FromMilliseconds(kept.TimeToLive),
+            () => new(ClientCall.Run(() => client.EndAsync(kept)))) =>
+        (_client, _kept) = (client, kept);
 
     /// <summary>The id of the lease. It is always positive.</summary>
-    public long Id => _kept.Id;
+    public long Id { get; }
 
     /// <summary>How long the lease lasts without being renewed.</summary>
-    public TimeSpan TimeToLive => TimeSpan.FromMilliseconds(_kept.TimeToLive);
+    public TimeSpan TimeToLive { get; }
 
     /// <summary>
     /// A token that is cancelled when you can no longer rely on the lease: the nodes do not know it, it may expire
     /// because it could not be renewed, or the lease or its client was disposed. The token is cancelled before the
     /// nodes can expire the lease. Its callbacks do not wait for the thread pool.
     /// </summary>
-    public CancellationToken Lost => _kept.Lost;
+    public CancellationToken Lost => _kept?.Lost ?? _lost;
 
     /// <summary>Like <see cref="Lost"/>, for the client's own waits.</summary>
-    internal CancellationToken Ended => _kept.Token;
+    internal CancellationToken Ended => _kept!.Token;
 
     /// <inheritdoc cref="LeaseKeeper.IsValid"/>
-    internal bool IsValid => _client.LeaseKeeper.IsValid(_kept);
+    internal bool IsValid => _client!.LeaseKeeper.IsValid(_kept!);
 
     /// <summary>Changes the time between renewals, which is a third of the time to live by default.</summary>
     internal void RenewEvery(TimeSpan interval) =>
-        _client.LeaseKeeper.RenewEvery(_kept, Operation.MillisecondsOf(interval));
+        _client!.LeaseKeeper.RenewEvery(_kept!, Operation.MillisecondsOf(interval));
 
     /// <summary>What it was for has ended before it: it cannot be relied on any more.</summary>
-    internal void Lose() => _client.Lose(_kept);
+    internal void Lose() => _client!.Lose(_kept!);
 
     /// <summary>
     /// Revokes the lease, which deletes its keys. A failure is not reported; the lease then expires after its time to
     /// live.
     /// </summary>
-    public ValueTask DisposeAsync() =>
-        Interlocked.Exchange(ref _disposed, 1) == 0 ? new(ClientCall.Run(() => _client.EndAsync(_kept))) : default;
+    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _revoke, null)?.Invoke() ?? default;
 }

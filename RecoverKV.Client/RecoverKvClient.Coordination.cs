@@ -28,7 +28,7 @@ public sealed partial class RecoverKvClient
     /// </remarks>
     public Task<HeldLock> LockAsync(
         string name, LockOptions? options = null, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("lock", async () =>
         {
             ArgumentException.ThrowIfNullOrEmpty(name);
             var waiter = await LockWaiter.TakeAsync(
@@ -54,7 +54,7 @@ public sealed partial class RecoverKvClient
     public Task<Leadership> CampaignAsync(
         string name, ReadOnlyMemory<byte> value, LockOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("campaign", async () =>
         {
             ArgumentException.ThrowIfNullOrEmpty(name);
             var waiter = await LockWaiter.TakeAsync(

@@ -18,7 +18,7 @@ public sealed partial class RecoverKvClient
     /// <exception cref="LeaseExistsException">A lease with this id already exists.</exception>
     public Task<Lease> GrantLeaseAsync(
         TimeSpan timeToLive, long id = 0, bool keepAlive = true, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("grant_lease", async () =>
         {
             var grant = new GrantLease(id, Operation.MillisecondsOf(timeToLive));
             var end = Deadline;
@@ -50,7 +50,7 @@ public sealed partial class RecoverKvClient
     /// <summary>Revokes a lease and deletes its keys.</summary>
     /// <exception cref="LeaseUnknownException">The lease does not exist.</exception>
     public Task RevokeLeaseAsync(long id, CancellationToken cancellationToken = default) =>
-        DoAsync(new RevokeLease(id), Deadline, cancellationToken);
+        _telemetry.Start("revoke_lease").Track(DoAsync(new RevokeLease(id), Deadline, cancellationToken));
 
     /// <summary>
     /// Renews a lease for its full time to live. A <see cref="Lease"/> needs this only if it is not kept alive
@@ -58,7 +58,7 @@ public sealed partial class RecoverKvClient
     /// </summary>
     /// <returns>The state of the lease without its keys, or null if the lease does not exist.</returns>
     public Task<LeaseState?> KeepAliveAsync(long id, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("keep_alive", async () =>
         {
             var (leases, askedAt) =
                 await LeaseQuestions.AskAsync(LeaseQuestion.KeepAlive, id, cancellationToken).ConfigureAwait(false);
@@ -70,7 +70,7 @@ public sealed partial class RecoverKvClient
     /// <summary>Gets the state of a lease, including its keys.</summary>
     /// <returns>The state of the lease, or null if the lease does not exist.</returns>
     public Task<LeaseState?> GetLeaseAsync(long id, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("get_lease", async () =>
         {
             var (leases, _) =
                 await LeaseQuestions.AskAsync(LeaseQuestion.Show, id, cancellationToken).ConfigureAwait(false);
@@ -85,7 +85,7 @@ public sealed partial class RecoverKvClient
     /// call may or may not be included.
     /// </remarks>
     public Task<IReadOnlyList<LeaseState>> ListLeasesAsync(CancellationToken cancellationToken = default) =>
-        ClientCall.Run<IReadOnlyList<LeaseState>>(async () =>
+        RunAsync<IReadOnlyList<LeaseState>>("list_leases", async () =>
         {
             var all = new List<LeaseState>();
             while (true)

@@ -1,5 +1,6 @@
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Diagnostics;
 using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
@@ -12,13 +13,17 @@ public sealed partial class RecoverKvClient
     private readonly NodeConnections _connections;
     private readonly ClientCore _core;
     private readonly PoolQueue _poolQueue;
+    private readonly ClientTelemetry _telemetry;
+    private readonly ClusterEvents _events;
     private readonly TaskCompletionSource _found = new();
     private int _disposed;
 
-    private RecoverKvClient(RecoverKvClientOptions options)
+    private RecoverKvClient(RecoverKvClientOptions options, ContactPoint first)
     {
         _options = options;
         _poolQueue = new PoolQueue(Loop);
+        _telemetry = new ClientTelemetry(first, _poolQueue.Add);
+        _events = new ClusterEvents(_telemetry, options.Listener);
         _connections = new NodeConnections(Loop, options.Tls, Received, Lost, StillComing);
         _core = new ClientCore(
             (to, message) => _connections.Send(to.Where, message), _clock, Random.Shared, _poolQueue.Add, Loop);
@@ -63,7 +68,7 @@ public sealed partial class RecoverKvClient
         ContactPoint[] points, RecoverKvClientOptions options, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var client = new RecoverKvClient(options);
+        var client = new RecoverKvClient(options, points[0]);
         using var timer = client.Loop.CancelAfter(end, options.ConnectTimeout);
         try
         {
@@ -104,14 +109,18 @@ public sealed partial class RecoverKvClient
     /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>
     private void Received(IClientMessage message, ContactPoint from)
     {
-        _core.Received(message, Map.Find(from));
+        var route = Map.Find(from);
+        _core.Received(message, route);
+        _events.Received(route, Map.Table);
         if (message is ClusterView && Map.Table is { Sequencer: not null } or { Nodes.Length: 1 })
             _found.TrySetResult();
     }
 
     private void Lost(ContactPoint node)
     {
-        if (Map.Find(node) is { } route) _core.Lost(route);
+        if (Map.Find(node) is not { } route) return;
+        _core.Lost(route);
+        if (!IsDisposed) _events.Lost(route, _connections.Failure(node));
     }
 
     private void StillComing(ContactPoint from)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Reads;
 using RecoverKV.Client.Threading;
@@ -29,7 +30,19 @@ public sealed partial class RecoverKvClient
     public Task<RangeResult> RangeAsync(
         RangeQuery query, ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellationToken = default) =>
-        RangePageAsync(query, consistency, long.MaxValue, cancellationToken);
+        _telemetry.Start("range").Track(RangePageAsync(query, consistency, long.MaxValue, cancellationToken));
+
+    /// <summary>
+    /// Reads all keys of a range with their metadata at the current revision, with linearizable consistency. The whole
+    /// result is held in memory.
+    /// </summary>
+    /// <param name="range">The keys to read.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="CompactedException">The revision was compacted during the call.</exception>
+    // Without the lower priority, RangeAsync(new() { ... }) would be ambiguous.
+    [OverloadResolutionPriority(-1)]
+    public Task<RangeResult> RangeAsync(KeyRange range, CancellationToken cancellationToken = default) =>
+        RangeAsync(new RangeQuery { Range = range }, ReadConsistency.Linearizable, cancellationToken);
 
     /// <inheritdoc cref="RangeRead.ReadAsync"/>
     internal Task<RangeResult> RangePageAsync(
@@ -50,5 +63,5 @@ public sealed partial class RecoverKvClient
     /// <exception cref="CompactedException">The revision has already been compacted.</exception>
     /// <exception cref="RevisionUnknownException">The revision does not exist yet.</exception>
     public Task CompactAsync(long revision, CancellationToken cancellationToken = default) =>
-        DoAsync(new Compact(revision), Deadline, cancellationToken);
+        _telemetry.Start("compact").Track(DoAsync(new Compact(revision), Deadline, cancellationToken));
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Threading;
 using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client;
@@ -26,7 +26,7 @@ public sealed partial class RecoverKvClient
     /// yet.</exception>
     public Task<TransactionResult> TransactAsync(
         Transaction transaction, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("transaction", async () =>
         {
             ArgumentNullException.ThrowIfNull(transaction);
             var result = await DoAsync(transaction, Deadline, cancellationToken).ConfigureAwait(false);
@@ -48,7 +48,7 @@ public sealed partial class RecoverKvClient
     /// exist.</exception>
     public Task<WriteResult> PutAsync(
         Key key, ReadOnlyMemory<byte> value, PutOptions options, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("put", async () =>
         {
             ArgumentNullException.ThrowIfNull(options);
             var put = new TransactionOperation.Put(
@@ -77,6 +77,22 @@ public sealed partial class RecoverKvClient
         Key key, string value, PutOptions options, CancellationToken cancellationToken = default) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
 
+    /// <summary>Deletes all keys in a range as one atomic write.</summary>
+    /// <param name="range">The keys to delete, such as <c>KeyRange.Prefix("cache/")</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait. A write that has been sent may still be applied.</param>
+    /// <returns>The number of deleted keys and the revision.</returns>
+    // Without the lower priority, DeleteAsync(default) would be ambiguous.
+    [OverloadResolutionPriority(-1)]
+    public Task<DeleteResult> DeleteAsync(KeyRange range, CancellationToken cancellationToken = default) =>
+        RunAsync("delete_range", async () =>
+        {
+            var result = await TransactAsync(new Transaction([], [Operation.Delete(range)], []), cancellationToken)
+                .ConfigureAwait(false);
+            return result is { IsOmitted: false, Outcomes: [var outcome] }
+                ? new DeleteResult(outcome.Count, result.Revision, result.Uid)
+                : new DeleteResult(0, result.Revision, result.Uid, CountOmitted: true);
+        });
+
     /// <summary>
     /// Atomically adds to a counter that is stored as a decimal integer. An absent key counts as 0. The key keeps its
     /// lease.
@@ -87,7 +103,7 @@ public sealed partial class RecoverKvClient
     /// <returns>The new value.</returns>
     /// <exception cref="NotANumberException">The value is not a 64-bit integer, or the sum would overflow.</exception>
     public Task<long> IncrementAsync(Key key, long by = 1, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
+        RunAsync("increment", async () =>
         {
             var summand = Encoding.ASCII.GetBytes(by.ToString(CultureInfo.InvariantCulture));
             var result = await WriteAsync(

@@ -28,7 +28,7 @@ namespace RecoverKV.Client;
 /// <para>Concurrent calls are not ordered relative to each other. Do not modify the memory of keys, values and lists
 /// until the call has completed.</para>
 /// </remarks>
-public sealed partial class RecoverKvClient : IAsyncDisposable
+public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
 {
     /// <summary>Discovers the cluster and connects to it.</summary>
     /// <param name="contactPoints">One or more nodes, each as <c>host:port</c>. One running node is enough.</param>
@@ -47,6 +47,20 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         var points = ContactPoint.ParseAll(contactPoints);
         return ClientCall.Run(() => FindClusterAsync(points, options, cancellationToken));
     }
+
+    /// <summary>Discovers the cluster and connects to it.</summary>
+    /// <param name="endpoints">One or more nodes, separated by commas, each as <c>host:port</c> or as a host with the
+    /// default port 4051. One running node is enough.</param>
+    /// <param name="options">Timeouts and TLS settings, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the attempt to connect.</param>
+    /// <returns>The connected client.</returns>
+    /// <exception cref="ArgumentException">An endpoint or an option is invalid.</exception>
+    /// <exception cref="NotDoneException">No node answered within
+    /// <see cref="RecoverKvClientOptions.ConnectTimeout"/>.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static Task<RecoverKvClient> ConnectAsync(
+        string endpoints, RecoverKvClientOptions? options = null, CancellationToken cancellationToken = default) =>
+        ConnectAsync(EndpointList.Parse(endpoints), options, cancellationToken);
 
     /// <summary>Stores a value and returns the previous version.</summary>
     /// <param name="key">The key.</param>
@@ -236,7 +250,13 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
 
     private Task<WriteResult> WriteAllAsync(
         WriteOperation[] operations, bool returnPrevious, CancellationToken cancellationToken,
-        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null)
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null) =>
+        _telemetry.Start(operations).Track(
+            SubmitWriteAsync(operations, returnPrevious, fillPrevious, callerNumber, cancellationToken));
+
+    private Task<WriteResult> SubmitWriteAsync(
+        WriteOperation[] operations, bool returnPrevious, Func<WriteResult, Task<WriteResult>>? fillPrevious,
+        CallerNumber? callerNumber, CancellationToken cancellationToken)
     {
         if (!_options.WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
             return Task.FromException<WriteResult>(reserved);
@@ -259,7 +279,26 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     public Task<GetResult> GetAsync(
         Key key, ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellationToken = default) =>
-        ReadAsync([key], consistency, static answer => Result(answer, 0), cancellationToken);
+        _telemetry.Start("get").Track(
+            ReadAsync([key], consistency, static answer => Result(answer, 0), cancellationToken));
+
+    /// <summary>Reads a key with linearizable consistency.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The result of the read. <see cref="GetResult.Exists"/> tells whether the key exists.</returns>
+    // Without the lower priority, GetAsync(key, default) would be ambiguous.
+    [OverloadResolutionPriority(-1)]
+    public Task<GetResult> GetAsync(Key key, CancellationToken cancellationToken) =>
+        GetAsync(key, ReadConsistency.Linearizable, cancellationToken);
+
+    /// <summary>
+    /// Reads a key from any node, also without a quorum. <see cref="GetResult.Age"/> is an upper bound on the age of
+    /// the result.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task<GetResult> GetStaleAsync(Key key, CancellationToken cancellationToken = default) =>
+        GetAsync(key, ReadConsistency.Stale, cancellationToken);
 
     /// <summary>Reads several keys as a consistent snapshot, at one point in the order of writes.</summary>
     /// <param name="keys">At most <see cref="ClientLimits.KeysOfRead"/> keys. Their values together must fit into one
@@ -274,7 +313,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(keys);
         if (keys.Count == 0) return Task.FromResult<IReadOnlyList<GetResult>>([]);
         // The list is its caller's again when the wait is cancelled, though the question may be asked again.
-        return ReadAsync([.. keys], consistency, Results, cancellationToken);
+        return _telemetry.Start("get_many").Track(ReadAsync([.. keys], consistency, Results, cancellationToken));
     }
 
     /// <summary>Enumerates the keys of a range with their versions, in ascending or descending byte order.</summary>
@@ -301,8 +340,19 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         if (options.Node is not null && options.Consistency != ReadConsistency.Stale)
             throw new ArgumentException("ScanOptions.Node requires ReadConsistency.Stale.", nameof(options));
         var scan = new Scan(() => NewPages(options.Node), options, Loop);
-        return new BatchedEnumerable<ScanItem>(scan.PagesAsync(cancellationToken), cancellationToken);
+        return new BatchedEnumerable<ScanItem>(
+            _telemetry.Track("scan", scan.PagesAsync(cancellationToken)), cancellationToken);
     }
+
+    /// <summary>
+    /// Enumerates the keys of a range with their values, in ascending byte order and with linearizable consistency.
+    /// </summary>
+    /// <param name="range">The keys to read, such as <c>KeyRange.Prefix("user/")</c>.</param>
+    /// <param name="cancellationToken">Cancels the scan.</param>
+    /// <remarks><inheritdoc cref="ScanAsync(ScanOptions, CancellationToken)" path="/remarks/node()"/></remarks>
+    [OverloadResolutionPriority(-1)]
+    public IAsyncEnumerable<ScanItem> ScanAsync(KeyRange range, CancellationToken cancellationToken = default) =>
+        ScanAsync(new ScanOptions { Range = range }, cancellationToken);
 
     /// <summary>Enumerates all keys with their versions, in ascending byte order.</summary>
     /// <param name="consistency">The consistency level of each page.</param>
@@ -329,7 +379,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <see cref="NodeMode.Dead"/>.
     /// </summary>
     public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        ClientCall.Run(() => Admin.StatusAsync(cancellationToken));
+        RunAsync("status", () => Admin.StatusAsync(cancellationToken));
 
     /// <summary>
     /// Makes a node write a checkpoint (snapshot) of its current state, so that its next start replays little of the
@@ -341,7 +391,7 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
     /// <exception cref="NotDoneException">The node cannot write a checkpoint, or did not finish within 30 times
     /// <see cref="RecoverKvClientOptions.Deadline"/>.</exception>
     public Task<string> CheckpointAsync(string node, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(() => Admin.CheckpointAsync(node, cancellationToken));
+        RunAsync("checkpoint", () => Admin.CheckpointAsync(node, cancellationToken));
 
     /// <inheritdoc cref="Connection.Administration.LedStatusAsync"/>
     internal Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation) =>
@@ -374,6 +424,10 @@ public sealed partial class RecoverKvClient : IAsyncDisposable
         string node, IReadOnlyList<string>? reachable, bool healingOnly = false,
         CancellationToken cancellationToken = default) =>
         ClientCall.Run(() => Admin.PartitionAsync(node, reachable, healingOnly, cancellationToken));
+
+    /// <summary>Runs an asynchronous method of the client, with a span and a measurement of this name.</summary>
+    private Task<T> RunAsync<T>(string operation, Func<Task<T>> method) =>
+        _telemetry.Start(operation).Track(ClientCall.Run(method));
 
     private Task<T> ReadAsync<T>(
         Key[] keys, ReadConsistency consistency, Func<ReadAnswer, T> result, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using RecoverKV.Client.Connection;
+using RecoverKV.Client.Diagnostics;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client;
@@ -12,7 +13,7 @@ public sealed record RecoverKvClientOptions
     public TimeSpan Deadline { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long <see cref="RecoverKvClient.ConnectAsync"/> waits for a node to respond. The default is 10 seconds.
+    /// How long <c>ConnectAsync</c> waits for a node to respond. The default is 10 seconds.
     /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -31,6 +32,9 @@ public sealed record RecoverKvClientOptions
 
     /// <summary>The node in this process, or null.</summary>
     internal ILocalNode? LocalNode { get; init; }
+
+    /// <summary>Receives changes of the connections and of the sequencer, or null.</summary>
+    internal IClusterListener? Listener { get; init; }
 
     internal void Validate()
     {

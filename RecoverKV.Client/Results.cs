@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json.Serialization;
 using RecoverKV.Client.Contracts;
 
@@ -14,9 +13,34 @@ public readonly record struct GetResult(Contracts.Version? Version, TimeSpan? Ag
     /// <summary>Whether the result may miss writes that were acknowledged before the read began.</summary>
     public bool IsStale => Age != TimeSpan.Zero;
 
+    /// <summary>Whether the key exists.</summary>
+    [JsonIgnore]
+    public bool Exists => Version is not null;
+
+    /// <summary>The value. It is empty if the key does not exist.</summary>
+    [JsonIgnore]
+    public ReadOnlyMemory<byte> Value => Version?.Value ?? default;
+
     /// <summary>The value decoded as UTF-8, or null if the key does not exist.</summary>
-    public string? Text => Version is null ? null : Encoding.UTF8.GetString(Version.Value.Span);
+    public string? Text => Version?.Text;
+
+    /// <summary>
+    /// The uid of the write that stored the value, or 0 if the key does not exist. Pass it to a compare-and-set as
+    /// <c>expectedUid</c>.
+    /// </summary>
+    [JsonIgnore]
+    public long Uid => Version?.Uid ?? 0;
 }
+
+/// <summary>The result of deleting a range.</summary>
+/// <param name="Count">The number of keys that were deleted.</param>
+/// <param name="Revision">The revision that the deletion created, or the current revision if the range was
+/// empty.</param>
+/// <param name="Uid">The position of the write in the order of all writes.</param>
+/// <param name="CountOmitted">True if the keys were deleted but their number is unknown, and <paramref name="Count"/>
+/// is 0: the write was retried after its first response was lost, and the key history has been compacted past
+/// it.</param>
+public sealed record DeleteResult(long Count, long Revision, long Uid, bool CountOmitted = false);
 
 /// <summary>The result of a committed write.</summary>
 /// <param name="Applied">False if a condition failed, in which case nothing was changed.</param>

@@ -12,12 +12,14 @@ namespace RecoverKV.Client;
 /// </remarks>
 public sealed class TransactionBuilder
 {
-    private readonly RecoverKvClient _client;
+    private readonly IRecoverKvClient _client;
     private readonly List<Condition> _conditions = [];
     private readonly List<TransactionOperation> _then = [];
     private readonly List<TransactionOperation> _else = [];
 
-    internal TransactionBuilder(RecoverKvClient client) => _client = client;
+    /// <summary>Creates an empty transaction that <paramref name="client"/> will run.</summary>
+    public TransactionBuilder(IRecoverKvClient client) =>
+        _client = client ?? throw new ArgumentNullException(nameof(client));
 
     /// <summary>Adds conditions. A transaction without conditions always succeeds.</summary>
     public TransactionBuilder If(params IEnumerable<Condition> conditions)
@@ -25,6 +27,24 @@ public sealed class TransactionBuilder
         _conditions.AddRange(conditions);
         return this;
     }
+
+    /// <summary>Adds the condition that the key exists.</summary>
+    public TransactionBuilder IfExists(Key key) => If(Condition.Exists(key));
+
+    /// <summary>Adds the condition that the key does not exist.</summary>
+    public TransactionBuilder IfAbsent(Key key) => If(Condition.Absent(key));
+
+    /// <summary>Adds the condition that the key has the given value.</summary>
+    public TransactionBuilder IfValueIs(Key key, ReadOnlyMemory<byte> value) => If(Condition.ValueIs(key, value));
+
+    /// <summary>Adds the condition that the key's value is the given string, encoded as UTF-8.</summary>
+    public TransactionBuilder IfValueIs(Key key, string value) => If(Condition.ValueIs(key, value));
+
+    /// <summary>
+    /// Adds the condition that the key has not been put or deleted since it was read with the given
+    /// <see cref="KeyValue.ModRevision"/>.
+    /// </summary>
+    public TransactionBuilder IfUnchanged(Key key, long modRevision) => If(Condition.Unchanged(key, modRevision));
 
     /// <summary>Adds operations that run if all conditions hold. Create them with <see cref="Operation"/>.</summary>
     public TransactionBuilder Then(params IEnumerable<TransactionOperation> operations)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client;
@@ -26,4 +27,17 @@ public enum WatchEventKind
 /// <param name="IsLast">True if no more events of this or an earlier revision follow. A watch that starts at the next
 /// revision then misses nothing and repeats nothing.</param>
 public readonly record struct WatchEvent(
-    WatchEventKind Kind, KeyValue Item, KeyValue? Previous, long Revision, bool IsLast);
+    WatchEventKind Kind, KeyValue Item, KeyValue? Previous, long Revision, bool IsLast)
+{
+    /// <summary>The key that changed. It is empty for a progress notification.</summary>
+    [JsonIgnore]
+    public Key Key => Item?.Key ?? default;
+
+    /// <summary>The new value. It is empty unless the event is a put.</summary>
+    [JsonIgnore]
+    public ReadOnlyMemory<byte> Value => Item?.Value ?? default;
+
+    /// <summary>The new value decoded as UTF-8, or null unless the event is a put.</summary>
+    [JsonIgnore]
+    public string? Text => Kind == WatchEventKind.Put ? Item?.Text : null;
+}

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>A key and its version, as returned by a scan.</summary>
@@ -9,6 +11,18 @@ public readonly record struct ScanItem(Key Key, Version Version, KeyNumbers Numb
 {
     /// <summary>Creates an item whose <see cref="Numbers"/> are all zero.</summary>
     public ScanItem(Key Key, Version Version) : this(Key, Version, default) { }
+
+    /// <summary>The value.</summary>
+    [JsonIgnore]
+    public ReadOnlyMemory<byte> Value => Version?.Value ?? default;
+
+    /// <summary>The value decoded as UTF-8.</summary>
+    [JsonIgnore]
+    public string Text => Version?.Text ?? "";
+
+    /// <summary>The uid of the write that stored the value.</summary>
+    [JsonIgnore]
+    public long Uid => Version?.Uid ?? 0;
 
     /// <summary>Deconstructs the item into its key and its version.</summary>
     public void Deconstruct(out Key Key, out Version Version) => (Key, Version) = (this.Key, this.Version);

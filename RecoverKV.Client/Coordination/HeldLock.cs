@@ -16,29 +16,39 @@ namespace RecoverKV.Client.Coordination;
 /// </remarks>
 public sealed class HeldLock : IAsyncDisposable
 {
-    private readonly LockWaiter _waiter;
+    private readonly Func<CancellationToken> _lost;
+    private readonly Func<ValueTask>? _release;
 
-    internal HeldLock(LockWaiter waiter) => _waiter = waiter;
+    /// <summary>Creates a lock for a fake <see cref="IRecoverKvClient"/>. No cluster knows it.</summary>
+    /// <param name="key">The value of <see cref="Key"/>.</param>
+    /// <param name="token">The value of <see cref="Token"/>.</param>
+    /// <param name="release">Called when the lock is disposed.</param>
+    /// <param name="lost">The value of <see cref="Lost"/>.</param>
+    public HeldLock(string key, long token, Func<ValueTask>? release = null, CancellationToken lost = default) =>
+        (Key, Token, _release, _lost) = (key, token, release, () => lost);
+
+    internal HeldLock(LockWaiter waiter) =>
+        (Key, Token, _release, _lost) = (waiter.Key, waiter.Token, waiter.LeaveAsync, () => waiter.Lease.Lost);
 
     /// <summary>The fencing token. Every later holder of the lock has a higher one.</summary>
-    public long Token => _waiter.Token;
+    public long Token { get; }
 
     /// <summary>
     /// A token that is cancelled when another client may soon acquire the lock, and when this object is disposed.
     /// </summary>
-    public CancellationToken Lost => _waiter.Lease.Lost;
+    public CancellationToken Lost => _lost();
 
     /// <summary>The key that represents this holder. It exists for as long as this client holds the lock.</summary>
-    public string Key => _waiter.Key;
+    public string Key { get; }
 
     /// <summary>
     /// A condition that is true while this client holds the lock. Add it to a transaction that must not run otherwise.
     /// </summary>
-    public Condition IsOwner => _waiter.IsOwner;
+    public Condition IsOwner => LockWaiter.Owns(Key, Token);
 
     /// <summary>
     /// Releases the lock to the next waiter. A failure is not reported; the lock is then released when its lease
     /// expires.
     /// </summary>
-    public ValueTask DisposeAsync() => _waiter.LeaveAsync();
+    public ValueTask DisposeAsync() => _release?.Invoke() ?? default;
 }

@@ -15,37 +15,41 @@ namespace RecoverKV.Client.Coordination;
 /// </remarks>
 public sealed class Leadership : IAsyncDisposable
 {
-    private readonly RecoverKvClient _client;
-    private readonly LockWaiter _waiter;
+    private readonly HeldLock _held;
+    private readonly Func<ReadOnlyMemory<byte>, CancellationToken, Task>? _proclaim;
 
-    internal Leadership(RecoverKvClient client, LockWaiter waiter) => (_client, _waiter) = (client, waiter);
+    /// <summary>Creates a leadership for a fake <see cref="IRecoverKvClient"/>. No cluster knows it.</summary>
+    /// <param name="held">Provides <see cref="Key"/>, <see cref="Token"/> and <see cref="Lost"/>, and is disposed with
+    /// the leadership.</param>
+    /// <param name="proclaim">Called with each value that is proclaimed.</param>
+    public Leadership(HeldLock held, Func<ReadOnlyMemory<byte>, CancellationToken, Task>? proclaim = null) =>
+        (_held, _proclaim) = (held ?? throw new ArgumentNullException(nameof(held)), proclaim);
+
+    internal Leadership(RecoverKvClient client, LockWaiter waiter)
+        : this(new HeldLock(waiter), (value, cancellation) => ProclaimAsync(client, waiter, value, cancellation))
+    {
+    }
 
     /// <summary>The fencing token. Every later leader has a higher one.</summary>
-    public long Token => _waiter.Token;
+    public long Token => _held.Token;
 
     /// <summary>
     /// A token that is cancelled when another client may soon become the leader, and when this object is disposed.
     /// </summary>
-    public CancellationToken Lost => _waiter.Lease.Lost;
+    public CancellationToken Lost => _held.Lost;
 
     /// <summary>The key that represents this leader. It exists for as long as this client is the leader.</summary>
-    public string Key => _waiter.Key;
+    public string Key => _held.Key;
 
     /// <summary>
     /// A condition that is true while this client is the leader. Add it to a transaction that must not run otherwise.
     /// </summary>
-    public Condition IsOwner => _waiter.IsOwner;
+    public Condition IsOwner => _held.IsOwner;
 
     /// <summary>Announces a new value to all observers of the election.</summary>
     /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>
     public Task ProclaimAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        ClientCall.Run(async () =>
-        {
-            var result = await _client.Transaction().If(IsOwner).Then(Operation.Put(Key, value, _waiter.Lease.Id))
-                .CommitAsync(cancellationToken).ConfigureAwait(false);
-            if (!result.Succeeded)
-                throw new LeaseUnknownException("The value was not proclaimed: this client is no longer the leader.");
-        });
+        _proclaim?.Invoke(value, cancellationToken) ?? Task.CompletedTask;
 
     /// <summary>Announces a new string value, encoded as UTF-8, to all observers of the election.</summary>
     /// <exception cref="LeaseUnknownException">This client is no longer the leader.</exception>
@@ -56,5 +60,16 @@ public sealed class Leadership : IAsyncDisposable
     /// Resigns, so that the next candidate becomes the leader. A failure is not reported; the next candidate then takes
     /// over when the lease expires.
     /// </summary>
-    public ValueTask DisposeAsync() => _waiter.LeaveAsync();
+    public ValueTask DisposeAsync() => _held.DisposeAsync();
+
+    private static Task ProclaimAsync(
+        RecoverKvClient client, LockWaiter waiter, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        ClientCall.Run(async () =>
+        {
+            var result = await client.Transaction().If(waiter.IsOwner)
+                .Then(Operation.Put(waiter.Key, value, waiter.Lease.Id))
+                .CommitAsync(cancellationToken).ConfigureAwait(false);
+            if (!result.Succeeded)
+                throw new LeaseUnknownException("The value was not proclaimed: this client is no longer the leader.");
+        });
 }

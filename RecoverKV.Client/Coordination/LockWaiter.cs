@@ -63,7 +63,11 @@ internal sealed class LockWaiter
     }
 
     /// <summary>That the place is still this one's.</summary>
-    internal Condition IsOwner => new(KeyRange.Only(Key), ConditionTarget.CreateRevision, Comparison.Equal, Token);
+    internal Condition IsOwner => Owns(Key, Token);
+
+    /// <summary>The condition that a key is still the one that was created at the revision of the token.</summary>
+    internal static Condition Owns(string key, long token) =>
+        new(KeyRange.Only(key), ConditionTarget.CreateRevision, Comparison.Equal, token);
 
     /// <summary>The places of a name among what its prefix has. Other keys may be there, too, and names that go on
     /// behind a slash. A place counts also while somebody has put its key without its lease.</summary>

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Globalization;
 using System.Reflection;
+using System.Text.Json.Serialization;
 using Google.Protobuf;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -59,8 +60,9 @@ internal static class Canonical
             .Where(p => p.GetIndexParameters().Length == 0)
             .Where(p => p.Name is not (
                 "Encoded" or "Command" or "Descriptor" or "Parser" or "HasExpectedUid" or "HasTo" or "CommonVersion"))
-            // Of a key it is only another form of the value.
+            // These are only other forms of the value.
             .Where(p => value is not KeyValue || p.Name != "Text")
+            .Where(p => !p.IsDefined(typeof(JsonIgnoreAttribute)))
             .OrderBy(p => p.Name, StringComparer.Ordinal)
             .Select(p => $"{p.Name}={Text(Get(value, p), p.PropertyType)}");
         return "{" + string.Join(",", properties) + "}";

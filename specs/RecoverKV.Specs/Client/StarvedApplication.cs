@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Coordination;
@@ -26,6 +27,12 @@ internal static class StarvedApplication
     internal static void Run(string contact, string[] tls)
     {
         BlockThreadPool();
+        // One of the two runs is traced, because a traced call ends differently.
+        ActivitySource.AddActivityListener(new()
+        {
+            ShouldListenTo = source => tls.Length > 0 && source.Name == RecoverKvTelemetry.ActivitySourceName,
+            Sample = (ref _) => ActivitySamplingResult.AllData,
+        });
         var options = new RecoverKvClientOptions
         {
             Tls = tls is [var ca, var certificate, var key]

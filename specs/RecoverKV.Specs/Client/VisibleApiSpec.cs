@@ -30,7 +30,8 @@ public sealed class VisibleApiSpec
     {
         var reached = new HashSet<Type>();
         var next = new Stack<Type>([
-            typeof(RecoverKvClient), typeof(Operation), typeof(ClientLimits),
+            typeof(RecoverKvClient), typeof(Operation), typeof(ClientLimits), typeof(RecoverKvTelemetry),
+            typeof(RecoverKvJsonExtensions),
             .. PublicTypes.Where(t => t.IsAssignableTo(typeof(RecoverKvException))),
         ]);
         while (next.TryPop(out var type))
