@@ -8,10 +8,12 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Grpc;
+using RecoverKV.Host.Http.WebConsole;
 
 namespace RecoverKV.Host.Http;
 
@@ -28,6 +30,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
     private readonly NodeCredentials? _credentials;
     private readonly GatewayLink _gateway;
     private readonly WebApplication _server;
+    private readonly ConsoleRoutes? _console;
 
     private HttpEndpoint(OwnNode node, IReadOnlyList<IPAddress> addresses, Action<LoggedEvent> log)
     {
@@ -41,6 +44,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
         _server.Use(AdmitAsync);
         _server.UseRouting();
         new Probes(node, _gateway).Map(_server);
+        if (settings.Http.Console != ConsoleAccess.Off) _console = new ConsoleRoutes(_server, node, _stopping.Token);
     }
 
     /// <summary>Starts to listen, which it does while the node itself is still starting.</summary>
@@ -72,6 +76,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
         await _stopping.CancelAsync();
         using (var timeout = new CancellationTokenSource(ShutdownTimeout)) await _server.StopAsync(timeout.Token);
         await _server.DisposeAsync();
+        if (_console is not null) await _console.DisposeAsync();
         _gateway.Dispose();
     }
 

@@ -1,0 +1,99 @@
+// The cluster view: health, one row per node, charts and events.
+
+import { Chart, chartSpan } from "./chart.js";
+import { badge, bar, byId, fact, html, update } from "./dom.js";
+import { bytes, clock, count, duration, integer, rate } from "./format.js";
+import { drawTopology, modeTones } from "./topology.js";
+
+const maxEvents = 200;
+
+const rateChart = new Chart(byId("rate-chart"), rate, [
+  { label: "Reads", style: "reads", of: point => point.reads.rate },
+  { label: "Writes", style: "writes", of: point => point.writes.rate },
+]);
+
+const latencyChart = new Chart(byId("latency-chart"), duration, [
+  { label: "Read p50", style: "reads", of: point => point.reads.p50 },
+  { label: "Write p50", style: "writes", of: point => point.writes.p50 },
+  { label: "Read p99", style: "reads faint", of: point => point.reads.p99 },
+  { label: "Write p99", style: "writes faint", of: point => point.writes.p99 },
+]);
+
+let points = [];
+
+/** Shows a response of the API, which has only the points and events that are new to this page. */
+export function showCluster(state) {
+  showHealth(state.nodes);
+  showTotals(state.nodes);
+  drawTopology(byId("topology"), state.nodes);
+  update(byId("nodes"), state.nodes.map(nodeRow));
+
+  points = [...points, ...state.points].filter(point => point.time >= state.time - chartSpan);
+  rateChart.show(points);
+  latencyChart.show(points);
+
+  const events = byId("events");
+  for (const event of state.events) events.prepend(eventRow(event));
+  while (events.childElementCount > maxEvents) events.lastChild.remove();
+}
+
+function showHealth(nodes) {
+  const alive = nodes.filter(node => node.mode === "ALIVE").length;
+  const sequencer = nodes.find(node => node.isSequencer);
+  const share = `${alive} of ${count(nodes.length, "node")} ALIVE`;
+  const [tone, title, detail] =
+    nodes.length === 0 ? ["neutral", "Starting", "Waiting for the node to start"]
+    : !sequencer ? ["bad", "No sequencer", `${share}; writes wait for an election`]
+    : alive === 0 ? ["bad", "Unavailable", share]
+    : alive < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
+    : ["good", "Healthy", `${share}; ${sequencer.id} is the sequencer`];
+  byId("health").dataset.tone = tone;
+  update(byId("health"), title);
+  update(byId("health-detail"), detail);
+}
+
+function showTotals(nodes) {
+  const newest = nodes.find(node => node.isSequencer)
+    ?? nodes.filter(node => node.mode !== "DEAD").sort((a, b) => b.revision - a.revision)[0];
+  const { keys, usage, revision, epoch } = newest ?? {};
+  const totals = { Keys: keys, Leases: usage?.leases, Revision: revision, Epoch: epoch };
+  update(byId("totals"), Object.entries(totals).map(([name, value]) => fact(name, optional(value, integer))));
+}
+
+const optional = (value, format) => (value == null ? "–" : format(value));
+
+function nodeRow(node) {
+  const { usage } = node;
+  const transfer = usage?.transferProgress;
+  return html("li", { "data-node": node.id, "data-mode": node.mode, "data-tone": modeTones[node.mode] },
+    html("div", {},
+      html("div", { class: "name" },
+        html("h3", {}, node.id),
+        badge(node.mode, modeTones[node.mode]),
+        node.isSequencer && badge("sequencer", "info")),
+      html("p", { class: "address" }, node.address)),
+    html("dl", {},
+      fact("Lag", optional(node.lag, lag => (lag === "0" ? "none" : count(lag, "write")))),
+      quota("Memory", usage?.memory),
+      quota("Disk", usage?.disk),
+      fact("Clients", optional(usage?.connections, integer)),
+      fact("Watches", optional(usage?.watches, integer))),
+    transfer != null
+      && html("p", { class: "note" }, `Copying a checkpoint: ${Math.floor(100 * transfer)}%`, bar(transfer, "warning")),
+    node.reason && html("p", { class: "note" }, node.reason));
+}
+
+function quota(name, amount) {
+  const fraction = amount?.limit > 0 ? amount.used / amount.limit : null;
+  const element = fraction === null
+    ? fact(name, optional(amount?.used, bytes))
+    : fact(name, bytes(amount.used), html("span", { class: "muted" }, ` of ${bytes(amount.limit)}`),
+      bar(fraction, fraction >= 0.95 ? "bad" : fraction >= 0.8 ? "warning" : "info"));
+  element.className = "quota";
+  return element;
+}
+
+const eventRow = event => html("li", { "data-tone": event.tone },
+  html("time", { title: new Date(event.time).toLocaleString() }, clock(event.time)),
+  html("span", { class: "dot" }),
+  html("span", {}, event.text, event.detail && html("small", {}, event.detail)));

@@ -1,0 +1,69 @@
+// Builds elements. Strings always become text nodes, so no data is ever parsed as markup.
+
+export const byId = id => document.getElementById(id);
+
+export const html = (name, attributes, ...children) => fill(document.createElement(name), attributes, children);
+
+export const svg = (name, attributes, ...children) =>
+  fill(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
+
+function fill(element, attributes, children) {
+  setAttributes(element, attributes);
+  element.append(...children.flat().filter(child => child || child === 0));
+  return element;
+}
+
+/** Sets attributes, and removes those whose value is null, undefined or false. */
+export function setAttributes(element, attributes) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (value == null || value === false) element.removeAttribute(name);
+    else element.setAttribute(name, value);
+  }
+}
+
+/** Makes `children` the content of `parent`. Nodes that stay the same keep their focus, selection and animations. */
+export function update(parent, ...children) {
+  const wanted = children.flat().filter(Boolean).map(child => (child instanceof Node ? child : new Text(child)));
+  wanted.forEach((child, i) => {
+    const old = parent.childNodes[i];
+    if (!old) {
+      parent.append(child);
+    } else if (old.nodeName !== child.nodeName || (child instanceof Text && old.data !== child.data)) {
+      old.replaceWith(child);
+    } else if (!old.isEqualNode(child)) {
+      for (const name of new Set([...old.getAttributeNames(), ...child.getAttributeNames()])) {
+        // The content security policy forbids the style attribute, but not the style object.
+        if (name === "style") old.style.cssText = child.style.cssText;
+        else setAttributes(old, { [name]: child.getAttribute(name) });
+      }
+      update(old, [...child.childNodes]);
+    }
+  });
+  while (parent.childNodes.length > wanted.length) parent.lastChild.remove();
+}
+
+export function button(label, onClick, attributes = {}) {
+  const element = html("button", { type: "button", ...attributes }, label);
+  element.addEventListener("click", onClick);
+  return element;
+}
+
+export const badge = (text, tone) => html("span", { class: "badge", "data-tone": tone }, text);
+
+export function bar(fraction, tone) {
+  const filled = html("span", {});
+  filled.style.width = `${Math.min(100, 100 * fraction).toFixed(1)}%`;
+  return html("span", { class: "bar", "data-tone": tone }, filled);
+}
+
+/** A term and its description, for a `dl`. */
+export const fact = (term, ...description) => html("div", {}, html("dt", {}, term), html("dd", {}, ...description));
+
+export const emptyRow = (columns, text) => html("tr", {}, html("td", { class: "empty", colspan: columns }, text));
+
+/** Shows text that the node has escaped, such as a key, with its escapes highlighted. */
+export function escaped(text, maxLength = 300) {
+  const parts = text.slice(0, maxLength).split(/((?:\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\[nrt\\])+)/);
+  const nodes = parts.map((part, i) => (i % 2 ? html("span", { class: "escape" }, part) : part));
+  return html("span", { class: "data" }, nodes, text.length > maxLength && "…");
+}

@@ -1,0 +1,73 @@
+// The dialogs that put and delete a key. Both apply only if the key still has the revision that the page showed.
+
+import { call, Unreachable } from "./api.js";
+import { byId, escaped, update } from "./dom.js";
+import { editableText, fromHex, toBase64, toHex } from "./value.js";
+
+const [keyInput, valueInput, hexInput] = ["put-key", "put-value", "put-hex"].map(byId);
+
+const enteredValue = isHex => (isHex ? fromHex(valueInput.value) : new TextEncoder().encode(valueInput.value));
+
+/** Edits an item, or creates a key if the item has no revision. `onChange` gets the key. */
+export function editKey({ key, value = new Uint8Array(), modRevision = "0" }, onChange) {
+  const isNew = modRevision === "0";
+  const text = editableText(value);
+  byId("put-title").textContent = isNew ? "New key" : "Edit value";
+  keyInput.value = key;
+  keyInput.readOnly = !isNew;
+  hexInput.checked = text === null;
+  valueInput.value = text ?? toHex(value);
+  open(byId("put-dialog"), async () => {
+    const entered = enteredValue(hexInput.checked);
+    const request = { key: keyInput.value.toWellFormed(), value: toBase64(entered), modRevision };
+    const { isApplied } = await call("put", request);
+    onChange(request.key);
+    if (!isApplied) throw new Error(isNew ? "Not saved: this key already exists." : conflict("saved"));
+  });
+  (isNew ? keyInput : valueInput).focus();
+}
+
+export function deleteKey({ key, modRevision }, onChange) {
+  update(byId("delete-key"), [...escaped(key).childNodes]);
+  open(byId("delete-dialog"), async () => {
+    const { isApplied } = await call("delete", { key, modRevision });
+    onChange(key);
+    if (!isApplied) throw new Error(conflict("deleted"));
+  });
+}
+
+const conflict = verb => `Not ${verb}: the key has changed since it was shown. Cancel to see its current state.`;
+
+function open(dialog, submit) {
+  const error = dialog.querySelector(".error");
+  let isBusy = false;
+  update(error);
+  dialog.querySelector(".cancel").onclick = () => dialog.close();
+  dialog.querySelector("form").onsubmit = async event => {
+    event.preventDefault();
+    if (isBusy) return;
+    isBusy = true;
+    try {
+      await submit();
+      dialog.close();
+    } catch (failure) {
+      update(error, failure.message, failure instanceof Unreachable && " The change may have been applied.");
+    }
+    isBusy = false;
+  };
+  dialog.showModal();
+}
+
+hexInput.addEventListener("change", () => {
+  const error = byId("put-dialog").querySelector(".error");
+  try {
+    const value = enteredValue(!hexInput.checked);
+    const converted = hexInput.checked ? toHex(value) : editableText(value);
+    if (converted === null) throw new Error("This value has bytes that cannot be edited as text.");
+    valueInput.value = converted;
+    update(error);
+  } catch (failure) {
+    hexInput.checked = !hexInput.checked;
+    update(error, failure.message);
+  }
+});

@@ -1,0 +1,55 @@
+// One page of the leases, and the locks and elections in which they take part.
+
+import { latestOnly } from "./api.js";
+import { bar, byId, emptyRow, escaped, html, update } from "./dom.js";
+import { count, duration, integer, timeLeft } from "./format.js";
+import { Pager } from "./pager.js";
+import { keyLink, link } from "./route.js";
+
+const call = latestOnly();
+const pager = new Pager(byId("leases-previous"), byId("leases-next"), openLeases);
+
+let timer;
+
+/** Loads the page, and reloads it for as long as it is visible. */
+export async function openLeases() {
+  clearTimeout(timer);
+  if (byId("leases-view").hidden) return;
+  const start = performance.now();
+  try {
+    if (!document.hidden) show(await call("leases", { from: pager.start }));
+  } catch (error) {
+    update(byId("leases-error"), error.message);
+  }
+  // Many leases take the sequencer a while to list, so they are listed less often.
+  timer = setTimeout(openLeases, Math.min(30_000, Math.max(1000, 10 * (performance.now() - start))));
+}
+
+function show({ leases, locks, total, next }) {
+  const isPartial = leases.length < total;
+  update(byId("leases-error"));
+  update(byId("locks-note"), isPartial && "of the leases on this page");
+  update(byId("locks"), locks.length ? locks.map(lockRow) : emptyRow(4, "No locks or elections."));
+  update(byId("leases"), leases.length ? leases.map(leaseRow) : emptyRow(4, "No leases."));
+  update(byId("leases-status"), isPartial && `Page ${pager.number} of `, count(total, "lease"));
+  pager.setNext(next);
+}
+
+const lockRow = ({ name, holder, value, token, waiting, hasMoreWaiting }) => html("tr", {},
+  html("td", { class: "clip" }, html("a", { href: link("keys", { prefix: `${name}/` }) }, escaped(name))),
+  html("td", { class: "clip" },
+    hasMoreWaiting ? "too many keys to tell" : [`lease ${holder}`, value && ": ", escaped(value)]),
+  html("td", { class: "number" }, !hasMoreWaiting && token),
+  html("td", { class: "number" }, integer(waiting), hasMoreWaiting && "+"));
+
+function leaseRow({ id, timeToLive, left, keys, keyCount, hasMoreKeys }) {
+  const others = keyCount - keys.length;
+  return html("tr", {},
+    html("td", {}, id),
+    html("td", { class: "number" }, duration(timeToLive)),
+    html("td", {}, bar(left / timeToLive, left < timeToLive / 4 ? "warning" : "info"), timeLeft(left)),
+    html("td", { class: "clip" },
+      keys.map(key => html("a", { href: keyLink(key) }, escaped(key))),
+      others > 0 && html("span", { class: "muted" }, `and ${hasMoreKeys ? "over " : ""}${integer(others)} more`),
+      keyCount === 0 && html("span", { class: "muted" }, "none")));
+}

@@ -1,0 +1,91 @@
+// Starts the page: navigation, theme, keyboard shortcuts, and the polling of the cluster's state.
+
+import { call, sleep, Unreachable } from "./api.js";
+import { showCluster } from "./cluster.js";
+import { byId, setAttributes, update } from "./dom.js";
+import { clock } from "./format.js";
+import { openKeys } from "./keys.js";
+import { openLeases } from "./leases.js";
+import { currentRoute } from "./route.js";
+import { openWatch } from "./watch.js";
+
+const views = { cluster: () => {}, keys: openKeys, watch: openWatch, leases: openLeases };
+const tabs = [...document.querySelectorAll(".top nav a")];
+
+function navigate() {
+  const { view, parameters } = currentRoute();
+  const current = Object.hasOwn(views, view) ? view : "cluster";
+  Object.keys(views).forEach((name, i) => {
+    byId(`${name}-view`).hidden = name !== current;
+    setAttributes(tabs[i], { "aria-current": name === current && "page" });
+    // Each tab leads back to where its view was left.
+    if (name === view) tabs[i].href = location.hash;
+  });
+  views[current](parameters);
+}
+
+function setTheme(theme) {
+  document.documentElement.dataset.theme = theme;
+  setAttributes(byId("theme"), { "aria-label": `Theme: ${theme}`, title: `Theme: ${theme}` });
+}
+
+function nextTheme() {
+  const theme = { auto: "light", light: "dark" }[document.documentElement.dataset.theme] ?? "auto";
+  setTheme(theme);
+  storage()?.setItem("theme", theme);
+}
+
+function storage() {
+  try {
+    return localStorage;
+  } catch {
+    return null; // The browser blocks site data.
+  }
+}
+
+function onKey(event) {
+  const isTyping = event.target.matches("input:not([type=checkbox]), textarea, dialog *");
+  if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+  const target = [...document.querySelectorAll("[aria-keyshortcuts]")]
+    .find(element => element.ariaKeyShortcuts === event.key && element.checkVisibility());
+  if (!target) return;
+  event.preventDefault();
+  target.focus();
+  target.click();
+}
+
+function setOffline(message) {
+  document.body.classList.toggle("offline", Boolean(message));
+  byId("offline").hidden = !message;
+  update(byId("offline"), message);
+}
+
+/** The node holds each request until it has a newer sample. A hidden page stops asking, so that the node can idle. */
+async function followCluster() {
+  for (let last = null; ;) {
+    while (document.hidden) {
+      await new Promise(resolve => document.addEventListener("visibilitychange", resolve, { once: true }));
+    }
+    try {
+      last = await call("cluster", { after: last?.time }, 5000);
+    } catch (error) {
+      setOffline(error instanceof Unreachable && last
+        ? `${last.node}, which serves this page, has not responded since ${clock(last.time)}. Reconnecting…`
+        : `${error.message} Retrying…`);
+      await sleep(500);
+      continue;
+    }
+    setOffline(null);
+    document.title = `RecoverKV · ${last.node}`;
+    document.body.classList.toggle("editable", last.isEditable);
+    update(byId("served-by"), `${last.node} · ${last.isEditable ? "read-write" : "read-only"}`);
+    showCluster(last);
+  }
+}
+
+setTheme(storage()?.getItem("theme") ?? "auto");
+byId("theme").addEventListener("click", nextTheme);
+addEventListener("keydown", onKey);
+addEventListener("hashchange", navigate);
+navigate();
+followCluster();

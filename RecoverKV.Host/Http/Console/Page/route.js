@@ -1,0 +1,14 @@
+// The view and its parameters are in the URL's fragment, so links and the back button work: #keys?prefix=app/
+
+export function currentRoute() {
+  const [view, ...query] = location.hash.slice(1).split("?");
+  return { view, parameters: Object.fromEntries(new URLSearchParams(query.join("?"))) };
+}
+
+export function link(view, parameters = {}) {
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
+  return query.size ? `#${view}?${query.toString().replaceAll("%2F", "/")}` : `#${view}`;
+}
+
+/** The link that shows a key among its siblings. */
+export const keyLink = key => link("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key });

@@ -1,0 +1,95 @@
+// Converts between the bytes of a value and its text, JSON and hexadecimal formats.
+
+// Control characters other than newline and tab, line separators, and characters that change the writing direction.
+const controls = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+
+const maxIndent = 32;
+
+const hexOf = (number, digits = 2) => number.toString(16).padStart(digits, "0");
+
+export function fromBase64(text) {
+  const binary = atob(text);
+  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
+}
+
+export const toBase64 = bytes => btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(""));
+
+export const toHex = bytes => Array.from(bytes, byte => hexOf(byte)).join(" ");
+
+export function fromHex(text) {
+  const digits = text.replace(/\s/g, "");
+  if (digits.length % 2 || /[^0-9a-f]/i.test(digits)) throw new Error("Expected pairs of hexadecimal digits.");
+  return Uint8Array.from(digits.match(/../g) ?? [], pair => parseInt(pair, 16));
+}
+
+const decode = (bytes, fatal) => new TextDecoder("utf-8", { fatal, ignoreBOM: true }).decode(bytes);
+
+/** The text of a value; null if it is not valid UTF-8. */
+function textOf(bytes) {
+  try {
+    return decode(bytes, true);
+  } catch {
+    return null;
+  }
+}
+
+/** The text of a value; null if a text field would hide or change a part of it, as it does with a carriage return. */
+export function editableText(bytes) {
+  const text = textOf(bytes);
+  return text?.search(controls) === -1 ? text : null;
+}
+
+/** For each format, a function that yields the value piece by piece; null if the format does not apply. */
+export function renderings(bytes) {
+  const text = textOf(bytes);
+  const isJson = text !== null && parsesAsJson(text);
+  const formats = {
+    Text: () => textPieces(text ?? decode(bytes, false)),
+    JSON: isJson ? () => jsonPieces(text) : null,
+    Hex: () => hexLines(bytes),
+  };
+  const isBinary = text === null || text.includes("\0");
+  return { formats, preferred: isJson && /^\s*[[{]/.test(text) ? "JSON" : isBinary ? "Hex" : "Text" };
+}
+
+function parsesAsJson(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function* textPieces(text) {
+  for (const [piece] of text.matchAll(/.{1,1024}/gsu)) {
+    yield piece.replace(controls, control => (control === "\r" ? "\\r" : `\\u${hexOf(control.charCodeAt(0), 4)}`));
+  }
+}
+
+/** Indents valid JSON. It copies the tokens, because parsing would round large numbers and drop duplicate names. */
+function* jsonPieces(text) {
+  let depth = 0;
+  const newLine = () => `\n${"  ".repeat(Math.min(depth, maxIndent))}`;
+  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g)) {
+    if (token === "{" || token === "[") {
+      depth++;
+      yield token + newLine();
+    } else if (token === "}" || token === "]") {
+      depth--;
+      yield newLine() + token;
+    } else if (token === ",") {
+      yield token + newLine();
+    } else {
+      yield* textPieces(token === ":" ? ": " : token);
+    }
+  }
+}
+
+function* hexLines(bytes) {
+  for (let offset = 0; offset < bytes.length; offset += 16) {
+    const line = bytes.subarray(offset, offset + 16);
+    const characters = String.fromCharCode(...line).replace(/[^ -~]/g, ".");
+    yield `${hexOf(offset, 6)}  ${toHex(line).padEnd(47)}  ${characters}\n`;
+  }
+}

@@ -1,0 +1,79 @@
+// The live watch: the latest changes under a prefix, newest first.
+
+import { sleep, stream, Unreachable } from "./api.js";
+import { badge, byId, escaped, html, update } from "./dom.js";
+import { bytes, count, integer } from "./format.js";
+import { keyLink } from "./route.js";
+
+const maxRows = 500;
+const [prefixInput, stopButton, rows] = ["watch-prefix", "watch-stop", "changes"].map(byId);
+
+let running = null;
+
+export function openWatch({ prefix }) {
+  if (prefix !== undefined) prefixInput.value = prefix;
+}
+
+const setStatus = (state, tone, ...text) => update(byId("watch-status"), badge(state, tone), " ", ...text);
+
+/** Follows the changes until it is stopped. After a broken connection, it resumes where it was. */
+async function watch(prefix, signal) {
+  let after;
+  while (!signal.aborted) {
+    try {
+      for await (const batch of stream("watch", { prefix, after }, signal)) {
+        if (batch.error) throw new Error(batch.error);
+        after = batch.revision;
+        setStatus("LIVE", "good", "Watching ", prefix ? escaped(prefix) : "all keys");
+        show(batch);
+      }
+    } catch (error) {
+      if (!(error instanceof Unreachable)) {
+        update(byId("watch-error"), error.message);
+        return stop();
+      }
+    }
+    if (signal.aborted) return;
+    setStatus("WAITING", "warning", "Reconnecting…");
+    await sleep(1000);
+  }
+}
+
+function stop() {
+  running?.abort();
+  if (document.activeElement === stopButton) prefixInput.focus();
+  stopButton.disabled = true;
+  setStatus("STOPPED", "neutral");
+}
+
+function show({ changes, skipped }) {
+  if (skipped !== "0") {
+    const text = `${count(skipped, "change")} not shown: they came faster than this page displays them.`;
+    rows.prepend(html("tr", {}, html("td", { colspan: 4, class: "muted" }, text)));
+  }
+  rows.prepend(...changes.map(row).reverse());
+  while (rows.childElementCount > maxRows) rows.lastChild.remove();
+}
+
+function row({ revision, isDelete, key, isKeyCut, value, isValueCut, size }) {
+  return html("tr", {},
+    html("td", { class: "number muted" }, integer(revision)),
+    html("td", {}, isDelete ? badge("DELETE", "bad") : badge("PUT", "info")),
+    html("td", { class: "clip" }, isKeyCut ? [escaped(key), "…"] : html("a", { href: keyLink(key) }, escaped(key))),
+    html("td", { class: "clip" },
+      isValueCut && html("span", { class: "muted" }, `${bytes(size)}: `), escaped(value), isValueCut && "…"));
+}
+
+byId("watch-form").addEventListener("submit", event => {
+  event.preventDefault();
+  running?.abort();
+  running = new AbortController();
+  stopButton.disabled = false;
+  update(byId("watch-error"));
+  update(rows);
+  setStatus("WAITING", "warning", "Starting…");
+  watch(prefixInput.value.toWellFormed(), running.signal);
+});
+
+stopButton.addEventListener("click", stop);
+byId("watch-clear").addEventListener("click", () => update(rows));
