@@ -7,6 +7,7 @@ using Akka.Remote;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Output;
 using RecoverKV.Actors.Protocol;
@@ -62,6 +63,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>Whether its cluster keeps the small <see cref="SizeLimits">default limits</see>.</summary>
     internal bool HasSmallLimits => _folder.HasSmallLimits;
 
+    /// <summary>When the certificate that it uses now expires; null without TLS.</summary>
+    internal DateTimeOffset? CertificateExpiry => ListenerContext.Of(System)?.Tls?.Current.Certificate?.NotAfter;
+
     /// <summary>Its actor system.</summary>
     internal ActorSystem System { get; }
 
@@ -89,7 +93,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// the node, and the caller closes it.</summary>
     internal static async Task<RecoverKvNode> StartAsync(
         NodeSettings settings, NameResolver resolver, Action<string>? notice, CancellationToken cancellation,
-        NodeLogger? sharedLog = null)
+        NodeLogger? sharedLog = null, NodeMetrics? metrics = null)
     {
         // Beside the start: only who needs one of them before it is ready waits for that one.
         _ = Task.Run(ControlCodec.Prepare, CancellationToken.None);
@@ -99,7 +103,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         {
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             var context = new ListenerContext(settings) { Resolver = resolver };
-            var system = CreateSystem(settings, folder, context, log);
+            var system = CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics());
             var owner = new Owner();
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),
@@ -239,7 +243,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     }
 
     private static ActorSystem CreateSystem(
-        NodeSettings settings, DataFolder folder, ListenerContext context, NodeLogger log)
+        NodeSettings settings, DataFolder folder, ListenerContext context, NodeLogger log, NodeMetrics metrics)
     {
         var storage = JournalFile.Setups(
             folder.Journal, settings.Durability,
@@ -248,7 +252,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             logRoom: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var setup = ActorSystemSetup.Create(
-            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, log, .. storage]);
+            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, log, metrics, .. storage]);
         NodeLogger.Starting = log;
         try
         {

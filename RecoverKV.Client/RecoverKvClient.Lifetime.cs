@@ -28,6 +28,7 @@ public sealed partial class RecoverKvClient
         _core = new ClientCore(
             (to, message) => _connections.Send(to.Where, message), _clock, Random.Shared, _poolQueue.Add, Loop);
         _core.Map.Choosing = true;
+        _connections.IsFront = options.IsFront;
         if (options.LocalNode is { } node) _connections.UseLocal(node);
         Loop.Post(Sweep);
     }

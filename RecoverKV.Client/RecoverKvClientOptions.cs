@@ -30,6 +30,9 @@ public sealed record RecoverKvClientOptions
     /// <summary>Whether keys of <see cref="ReservedPrefix"/> may be written: by the gRPC endpoint only.</summary>
     internal bool WritesReservedKeys { get; init; }
 
+    /// <summary>Whether the client serves a front of a node, which counts the requests in its own metrics.</summary>
+    internal bool IsFront { get => field || LocalNode is not null; init; }
+
     /// <summary>The node in this process, or null.</summary>
     internal ILocalNode? LocalNode { get; init; }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
@@ -11,7 +12,7 @@ namespace RecoverKV.Host;
 /// <summary>How an endpoint in a node's process reaches the cluster: as a client of its own node. An instance follows
 /// the node through its restarts within the process, and connects clients to its gateway directly.
 /// Thread-safe.</summary>
-internal sealed class OwnNode(NodeSettings settings) : ILocalNode
+internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null) : ILocalNode
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile RecoverKvNode? _current;
@@ -19,11 +20,17 @@ internal sealed class OwnNode(NodeSettings settings) : ILocalNode
     /// <summary>The settings of the node.</summary>
     public NodeSettings Settings { get; } = settings;
 
+    /// <summary>What the node and its fronts count.</summary>
+    public NodeMetrics Metrics { get; } = metrics ?? new NodeMetrics();
+
     /// <inheritdoc/>
     public ContactPoint Address { get; } = new(settings.Self.Host, settings.Self.Port);
 
     /// <summary>The latest run of the node; null before the first.</summary>
     public RecoverKvNode? Current => _current;
+
+    /// <summary>Whether the node has started, and has not ended since.</summary>
+    public bool IsRunning => _current is { Completion.IsCompleted: false };
 
     /// <summary>Completes with the first run.</summary>
     public Task Started => _started.Task;

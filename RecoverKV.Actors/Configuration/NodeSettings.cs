@@ -71,6 +71,9 @@ public sealed record NodeSettings
     /// <summary>The port for probes, metrics and the console.</summary>
     internal HttpSettings Http { get; private init; } = null!;
 
+    /// <summary>Where metrics are pushed.</summary>
+    internal OtlpSettings Otlp { get; private init; } = null!;
+
     /// <summary>The lowest level that is logged, as Akka calls it.</summary>
     public required string LogLevel { get; init; }
 
@@ -185,6 +188,7 @@ public sealed record NodeSettings
             ActorApi = ActorApiSettings.Read(read, self, tls.On),
             Etcd = EtcdSettings.Read(read, members, tls.On),
             Http = HttpSettings.Read(read, tls.On),
+            Otlp = OtlpSettings.Read(read),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),
             LogFormat = read.Choice(

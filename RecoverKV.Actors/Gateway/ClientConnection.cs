@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -26,6 +27,8 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     private readonly ClientListener _context;
     private readonly FrameLink _link;
     private readonly string _from;
+    private readonly NodeMetrics? _metrics;
+    private readonly NativeRequests? _requests;
     private IActorRef _gateway = ActorRefs.Nobody;
     private long _heardAt = Environment.TickCount64;
     private volatile bool _watches;
@@ -41,9 +44,11 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         public static readonly Gone Instance = new();
     }
 
-    internal ClientConnection(IActorRefProvider provider, ClientListener context, FrameLink link, string from)
+    internal ClientConnection(
+        IActorRefProvider provider, ClientListener context, FrameLink link, string from, NodeMetrics? metrics)
     {
         (Provider, _context, _link, _from) = (provider, context, link, from);
+        if (metrics is not null) (_metrics, _requests) = (metrics, new NativeRequests(metrics));
         var number = Interlocked.Increment(ref s_last).ToString(CultureInfo.InvariantCulture);
         Path = new RootActorPath(Address.AllSystems) / "clients" / number;
     }
@@ -63,6 +68,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     internal void Begin(IActorRef gateway)
     {
         _gateway = gateway;
+        _metrics?.Connected(Front.Native);
         _link.Start(this);
     }
 
@@ -109,6 +115,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is not IClientMessage answer) return;
+        _requests?.Sending(answer);
         var bytes = ClientCodec.Encode(answer);
         _context.MakeRoom(bytes.Length);
         _link.Write(ClientCodec.Head(answer), bytes.Memory);
@@ -131,6 +138,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         }
 
         _watches |= message is WatchRequest;
+        _requests?.Received(message);
         _gateway.Tell(message, this);
     }
 
@@ -141,6 +149,7 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     void ILinkListener.Ended()
     {
         _context.Leave(this);
+        _metrics?.Disconnected(Front.Native);
         if (_watches) _gateway.Tell(Gone.Instance, this);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Akka.Actor;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
@@ -46,12 +47,14 @@ internal sealed class ClientListener
     /// <summary>Reads the frames of a connection that is new.</summary>
     internal FrameReader NewReader() => new(HandshakeRequest.MaxLength, _incoming);
 
-    /// <summary>A connection that has greeted as a client.</summary>
-    internal void Enter(Socket socket, Stream stream, FrameReader incoming)
+    /// <summary>A connection that has greeted as a client. That of a node's front does not count in the
+    /// metrics.</summary>
+    internal void Enter(Socket socket, Stream stream, FrameReader incoming, bool isFront = false)
     {
         incoming.MaxLength = _context.FrameSize;
         var link = new FrameLink(socket, stream, _strand, incoming, budget: _outgoing);
-        var connection = new ClientConnection(_system.Provider, this, link, $"{socket.RemoteEndPoint}");
+        var connection = new ClientConnection(
+            _system.Provider, this, link, $"{socket.RemoteEndPoint}", isFront ? null : NodeMetrics.Of(_system));
         _connections.TryAdd(connection, 0);
         if (_closed) link.Close();
         _ = BeginAsync(connection);

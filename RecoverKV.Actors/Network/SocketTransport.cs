@@ -318,7 +318,7 @@ internal sealed class SocketTransport : Transport
             var from = (IPEndPoint)socket.RemoteEndPoint!;
             if (request.Role == Role.Client)
             {
-                _clients.Enter(socket, stream, incoming);
+                _clients.Enter(socket, stream, incoming, request.IsFront);
             }
             else if (request.Role == Role.Node)
             {

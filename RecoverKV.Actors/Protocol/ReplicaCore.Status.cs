@@ -24,6 +24,9 @@ public sealed partial class ReplicaCore
     /// <summary>Whether this node leads now.</summary>
     public bool IsSequencer => _parts.Leadership.IsLeading;
 
+    /// <inheritdoc cref="Leadership.HasSequencer"/>
+    internal bool HasSequencer => _parts.Leadership.HasSequencer;
+
     /// <summary>Every uid up to this one is on disk.</summary>
     public Uid Contiguous => _parts.Log.Contiguous;
 
@@ -72,6 +75,12 @@ public sealed partial class ReplicaCore
 
     /// <summary>R10: whether a peer's checkpoint is being copied, which makes one of its own pointless.</summary>
     internal bool TakesState => _parts.Transfer.IsActive;
+
+    /// <inheritdoc cref="StateTransfer.Share"/>
+    internal double? TransferShare => _parts.Transfer.Share;
+
+    /// <summary>The space that this replica has now.</summary>
+    internal SpaceReport Space => _parts.Quota.Report;
 
     /// <summary>R13: whether this node leads, and can log the passing of time and expire leases now.</summary>
     internal bool CanExpireLeases => _parts.Upkeep.CanExpireLeases;

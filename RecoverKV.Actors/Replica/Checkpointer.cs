@@ -80,6 +80,9 @@ internal sealed class Checkpointer(
     /// <summary>Why checkpoints cannot be written, in one line for the operator, or null.</summary>
     public string? Trouble { get; private set; }
 
+    /// <summary>When the existing checkpoint was completed, by the wall clock; null if there is none.</summary>
+    public DateTime? SavedAt { get; private set; } = last > Uid.Zero ? File.GetLastWriteTimeUtc(folder.Store) : null;
+
     /// <summary>Starts a checkpoint if one is due, or resumes one that had to wait.</summary>
     public void Tick(TimeSpan now)
     {
@@ -107,8 +110,7 @@ internal sealed class Checkpointer(
         else if (!core.TakesState && !core.IsPaused && now >= _claimedUntil
             && (_asking.Count > 0 || now >= _notBefore && (Trouble is not null || IsDue(now) || IsShrinkDue(now))))
         {
-            Begin(shrinks: !core.RepairSource.IsCheckpointInUse(now)
-        && _shrink.Begin(now, _fileBytes, core.State));
+            Begin(shrinks: !core.RepairSource.IsCheckpointInUse(now) && _shrink.Begin(now, _fileBytes, core.State));
         }
         else if (_hasKeptWal && !_policy.HasWriteLoad)
         {
@@ -133,7 +135,8 @@ internal sealed class Checkpointer(
 
     // Under write load, the next regular checkpoint shrinks the file.
     private bool IsShrinkDue(TimeSpan now) =>
-        !_policy.HasWriteLoad && !core.RepairSource.IsCheckpointInUse(now) && _shrink.IsDue(now, _fileBytes, core.State);
+        !_policy.HasWriteLoad && !core.RepairSource.IsCheckpointInUse(now)
+        && _shrink.IsDue(now, _fileBytes, core.State);
 
     // The writes and bytes applied since the last checkpoint began.
     private long Writes => core.Applied - _lastUid;
@@ -230,6 +233,7 @@ internal sealed class Checkpointer(
             $"Checkpoint of {done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes >> 20} MiB",
             ("keys", done.Head.Totals.Keys), ("uid", done.Head.Base.Applied.Value), ("bytes", done.Bytes));
         core.Checkpoints.Saved(_current!);
+        SavedAt = DateTime.UtcNow;
         _shrink.Done(done.Bytes);
         (_current, _isAnew) = (null, false);
         if (!_isDamaged) Trouble = null;

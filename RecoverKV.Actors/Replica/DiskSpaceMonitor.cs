@@ -31,7 +31,10 @@ internal sealed class DiskSpaceMonitor(
     /// <summary>What was seen.</summary>
     public sealed record Seen(
         string? Full, string? Deleted = null, Exception? Failure = null, long MaxBytes = long.MaxValue,
-        bool LacksCheckpoint = false);
+        bool LacksCheckpoint = false, (long Used, long Limit) Size = default);
+
+    /// <inheritdoc cref="DiskQuota.Size"/>
+    public (long Used, long Limit) Size { get; private set; }
 
     /// <summary>Begins to look; <see cref="Seen"/> follows. A disk that hangs is looked at once.</summary>
     public void Begin()
@@ -42,7 +45,7 @@ internal sealed class DiskSpaceMonitor(
         OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file
                 ? new Seen(null, file)
                 : new Seen(
-                    room.Look(bytes), MaxBytes: room.MaxBytes,
+                    room.Look(bytes), MaxBytes: room.MaxBytes, Size: room.Size,
                     LacksCheckpoint: hasCheckpoint && DataFolder.IsDeleted(folder.Store))) ?? new Seen(null))
             .PipeTo(self, failure: e => new Seen(null, Failure: e));
     }
@@ -70,7 +73,7 @@ internal sealed class DiskSpaceMonitor(
             log.Write(LogEvents.DiskFull, $"The disk is full; writes that add data are rejected: {full}");
         if (seen.Full is null && _full is not null)
             log.Write(LogEvents.DiskSpaceAvailable, "Disk space is available again");
-        _full = seen.Full;
+        (_full, Size) = (seen.Full, seen.Size);
         core.DiskRoom(now, seen.Full, seen.MaxBytes);
     }
 }

@@ -1,6 +1,8 @@
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
 
@@ -11,8 +13,25 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="folder">Its folder.</param>
 /// <param name="settings">The node's.</param>
 /// <param name="context">Who lets others in.</param>
-internal sealed class NodeReport(ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context)
+/// <param name="metrics">What the node's process counts.</param>
+internal sealed class NodeReport(
+    ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context, NodeMetrics metrics)
 {
+    private View _counted = core.View;
+
+    /// <summary>The latest report of this node's sequencer.</summary>
+    public MemberLags? Lags { get; set; }
+
+    /// <summary>Counts elections and new sequencers by the events that go to the journal.</summary>
+    public void Count(Fact fact)
+    {
+        if (fact is Promised promised && promised.Candidate == settings.Self.Node && !core.HasSequencer)
+            metrics.ElectionBegun();
+        if (fact is not ViewAccepted { View: var view }) return;
+        if (view.Sequencer != _counted.Sequencer) metrics.SequencerChanged();
+        _counted = view;
+    }
+
     /// <summary>The accepted view, and what clients must keep to.</summary>
     public ClusterView View(TimeSpan now, long id)
     {
@@ -31,12 +50,37 @@ internal sealed class NodeReport(ReplicaCore core, DataFolder folder, NodeSettin
     /// <summary>How the node is.</summary>
     /// <param name="now">The local clock.</param>
     /// <param name="id">The id of the request.</param>
-    /// <param name="trouble">What its host has to tell of, if the replica has nothing; null if neither has.</param>
-    public NodeStatus Status(TimeSpan now, long id, string? trouble) => new(
+    /// <param name="checkpoints">The replica's checkpoints.</param>
+    /// <param name="disk">The monitor of its disk.</param>
+    public NodeStatus Status(TimeSpan now, long id, Checkpointer checkpoints, DiskSpaceMonitor disk) => new(
         id, folder.Member.Node.Name, settings.Self.Host, settings.Self.Port, Environment.ProcessId, core.Mode(now),
         core.View.Epoch.Value, core.IsSequencer, core.KnownSequencer(now)?.Name, core.Contiguous.Value,
-        core.Committed.Value, core.Gap, core.KeyCount, Reason(now, trouble), core.Applied.Value, (long)core.Digest,
-        core.AnswersAlone(now), core.Cluster, core.State.Revision);
+        core.Committed.Value, core.Gap, core.KeyCount, Reason(now, checkpoints.Trouble), core.Applied.Value,
+        (long)core.Digest, core.AnswersAlone(now), core.Cluster, core.State.Revision)
+    {
+        Figures = Figures(core.Space, checkpoints, disk),
+    };
+
+    private NodeFigures Figures(SpaceReport space, Checkpointer checkpoints, DiskSpaceMonitor disk) => new()
+    {
+        MemoryBytes = space.Usage.Memory,
+        MemoryQuota = space.MemoryQuota,
+        DiskBytes = disk.Size.Used,
+        DiskQuota = disk.Size.Limit,
+        IsFull = space.DescribeCluster([]) is not null,
+        Watches = core.WatchCount,
+        Leases = core.State.Leases.Count,
+        Connections = metrics.Connections,
+        Members = [.. core.View.Members.Select(m => new MemberFigures(m.Node.Name, core.View.IsInSync(m), LagOf(m)))],
+        CheckpointAge = checkpoints.SavedAt is { } at ? Times.Max(DateTime.UtcNow - at, TimeSpan.Zero) : null,
+        CheckpointUid = core.Checkpoints.SavedUid.Value,
+        TransferProgress = core.TransferShare,
+        Reads = metrics.Totals(RequestKind.Read, RequestKind.Scan),
+        Writes = metrics.Totals(RequestKind.Write),
+    };
+
+    private long? LagOf(MemberId member) =>
+        core.IsSequencer && Lags is not null && Lags.Writes.TryGetValue(member.Node, out var lag) ? lag : null;
 
     private string? Reason(TimeSpan now, string? trouble)
     {

@@ -5,6 +5,7 @@ using Akka.Persistence;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Sequencing;
@@ -160,7 +161,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _core.Replay(fact);
                 break;
             case RecoveryCompleted:
-                _report = new NodeReport(_core, _folder, _settings, ListenerContext.Of(Context.System));
+                _report = new NodeReport(
+                    _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System));
                 if (_restored is null) _journalEnd = LastSequenceNr;
                 // What the checkpoint stands for need not be there.
                 var end = Math.Max(_journalEnd, (_restored?.Base.ReplayFrom ?? 0) - 1);
@@ -279,6 +281,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case SequencerOutput output:
                 _core.Receive(Now, output);
                 break;
+            case MemberLags lags:
+                _report.Lags = lags;
+                break;
             case Terminated terminated when terminated.ActorRef.Equals(_sequencer.Current):
                 _log.Write(
                     LogEvents.SequencerFailed,
@@ -373,7 +378,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 Sender.Tell(ViewFor(request.Id), _gateway);
                 break;
             case NodeStatusRequest request:
-                Sender.Tell(_report.Status(Now, request.Id, _checkpoints?.Trouble), _gateway);
+                Sender.Tell(_report.Status(Now, request.Id, _checkpoints!, _room!), _gateway);
                 break;
             case PartitionNode partition:
                 SetPartition(partition);
@@ -415,6 +420,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             {
                 case Effect.Journal journal:
                     _facts.Add(journal.Fact);
+                    _report.Count(journal.Fact);
                     break;
                 case Effect.Send send:
                     Tell(send.To, send.Message);

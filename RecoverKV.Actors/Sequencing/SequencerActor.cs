@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
@@ -28,6 +29,8 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly IActorRef _gateway;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Func<ClusterView> _currentView;
+    private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
+    private readonly LagReporter _lags = new();
 
     // The view for redirects to clients. The replica sends a new one with each change of role.
     private ClusterView _view;
@@ -83,6 +86,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 break;
             case Timer.Tick:
                 _sequencer.Tick(now);
+                if (_lags.Next(now, _sequencer) is { } lags) _replica.Tell(lags, Self);
                 break;
             case Timer.Housekeeping:
                 _callers.Forget(now);
@@ -115,6 +119,8 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                     break;
                 case Effect.ToReplica(var message):
                     if (message is SequencerOutput.Resigned) _view = _view with { Sequencer = null };
+                    if (message is SequencerOutput.Replicate(Append append))
+                        _metrics.BatchSent(append.Batch.Requests.Count);
                     _replica.Tell(message, Self);
                     break;
                 case Effect.Notice notice:

@@ -1,6 +1,13 @@
+using System.Diagnostics;
 using Akka.Actor;
 
 namespace RecoverKV.Client.Akka.Store;
+
+/// <summary>Observes the end of a request.</summary>
+/// <param name="request">The request.</param>
+/// <param name="reply">Its reply; null for a watch that has begun.</param>
+/// <param name="arrived">The <see cref="Stopwatch"/> timestamp of its arrival.</param>
+internal delegate void RequestObserver(StoreRequest request, StoreReply? reply, long arrived);
 
 /// <summary>
 /// Answers the messages of the actor API through a native client. Nodes run it at <c>/user/store</c>, and applications
@@ -16,6 +23,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
 
     private readonly ClientSource _clients;
     private readonly StoreLimits _limits;
+    private readonly RequestObserver? _observer;
     private readonly StoreReads _reader;
     private readonly Queue<Pending> _awaitingClient = new();
     private readonly Queue<(Pending Pending, RecoverKvClient Client, Task<WriteResult> Result)> _writes = new();
@@ -25,16 +33,16 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private int _requests;
     private long _bytes;
 
-    public StoreActor(Func<ClientSource> clients, StoreLimits limits)
+    public StoreActor(Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer)
     {
-        (_clients, _limits) = (clients(), limits);
+        (_clients, _limits, _observer) = (clients(), limits, observer);
         _reader = new StoreReads(_clients.Deadline);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    internal static Props PropsFor(Func<ClientSource> clients, StoreLimits limits) =>
-        Props.Create(() => new StoreActor(clients, limits)).WithDeploy(Deploy.Local);
+    internal static Props PropsFor(Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer = null) =>
+        Props.Create(() => new StoreActor(clients, limits, observer)).WithDeploy(Deploy.Local);
 
     // A watch that restarted would repeat events.
     protected override SupervisorStrategy SupervisorStrategy() =>
@@ -45,7 +53,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         switch (message)
         {
             case StoreRequest request:
-                Admit(new Pending(request, Sender));
+                Admit(new Pending(request, Sender, _observer));
                 break;
             case WriteCompleted:
                 AnswerWrites();
@@ -120,8 +128,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private void StartWaiting()
     {
         var client = Connected();
-        var overdue = Environment.TickCount64 - (long)_clients.Deadline.TotalMilliseconds;
-        while (_awaitingClient.TryPeek(out var pending) && (client is not null || pending.Arrived <= overdue))
+        while (_awaitingClient.TryPeek(out var pending) && (client is not null || pending.Age >= _clients.Deadline))
         {
             _awaitingClient.Dequeue();
             if (client is not null) Start(pending, client);
@@ -180,6 +187,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         Release(pending);
+        pending.Observe(null);
         // Without a subscriber, nothing would ever end the watch.
         if (pending.ReplyTo.IsNobody() || pending.ReplyTo.Path.Name == "deadLetters") return;
         _openWatches.Add(Context.Watch(Context.ActorOf(WatchActor.PropsFor(watch, pending.ReplyTo, client))));
@@ -199,18 +207,25 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     }
 
     /// <summary>A request that has no reply yet.</summary>
-    private sealed class Pending(StoreRequest request, IActorRef replyTo)
+    private sealed class Pending(StoreRequest request, IActorRef replyTo, RequestObserver? observer)
     {
+        private readonly long _arrived = Stopwatch.GetTimestamp();
+
         internal StoreRequest Request => request;
 
         internal IActorRef ReplyTo => replyTo;
 
         internal long Bytes { get; } = RequestCheck.SizeOf(request);
 
-        internal long Arrived { get; } = Environment.TickCount64;
+        internal TimeSpan Age => Stopwatch.GetElapsedTime(_arrived);
 
-        internal void Reply(StoreReply reply) =>
+        internal void Observe(StoreReply? reply) => observer?.Invoke(request, reply, _arrived);
+
+        internal void Reply(StoreReply reply)
+        {
+            Observe(reply);
             replyTo.Tell(request.CorrelationId == 0 ? reply : reply with { CorrelationId = request.CorrelationId });
+        }
     }
 
     private sealed record CheckClient : INoSerializationVerificationNeeded;

@@ -14,7 +14,8 @@ internal static class Dialer
     /// <exception cref="IOException">The node refused, with its words; or it could not be reached, as
     /// <see cref="SocketException"/> and <see cref="OperationCanceledException"/> tell too.</exception>
     internal static async Task<FrameLink> ConnectAsync(
-        ContactPoint node, EventLoop loop, TlsOptions? tls, CancellationToken cancellation = default)
+        ContactPoint node, EventLoop loop, TlsOptions? tls, bool isFront = false,
+        CancellationToken cancellation = default)
     {
         await loop.YieldAsync().ConfigureAwait(false);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -24,7 +25,7 @@ internal static class Dialer
         {
             var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(HandshakeRequest.MaxLength);
-            await HandshakeAsync(stream, incoming, limit.Token).ConfigureAwait(false);
+            await HandshakeAsync(stream, incoming, isFront, limit.Token).ConfigureAwait(false);
             // The largest that any node may have: answers go up to the node's own frame.
             incoming.MaxLength = ClientLimits.FrameBytesMost;
             var strand = new Strand(work => loop.Post(work.Execute));
@@ -44,9 +45,10 @@ internal static class Dialer
         else ClientCall.Start(flush.Execute);
     }
 
-    private static async Task HandshakeAsync(Stream stream, FrameReader incoming, CancellationToken limit)
+    private static async Task HandshakeAsync(Stream stream, FrameReader incoming, bool isFront, CancellationToken limit)
     {
-        await Handshake.SendAsync(stream, new HandshakeRequest(Role.Client).Encode(), limit).ConfigureAwait(false);
+        var request = new HandshakeRequest(Role.Client, IsFront: isFront);
+        await Handshake.SendAsync(stream, request.Encode(), limit).ConfigureAwait(false);
         byte[] response;
         try
         {

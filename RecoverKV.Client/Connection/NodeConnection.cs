@@ -141,7 +141,8 @@ internal sealed class NodeConnection : ILinkListener
         string? failure = null;
         try
         {
-            link = await Dialer.ConnectAsync(Node, _owner.Loop, _owner.Tls, _closing.Token).ConfigureAwait(false);
+            link = await Dialer.ConnectAsync(Node, _owner.Loop, _owner.Tls, _owner.IsFront, _closing.Token)
+                .ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException
             or InvalidDataException)

@@ -25,6 +25,9 @@ internal sealed class NodeConnections(
 
     internal TlsOptions? Tls => tls;
 
+    /// <summary>Whether the client serves a front of a node.</summary>
+    internal bool IsFront { get; set; }
+
     /// <summary>Monotonic milliseconds.</summary>
     internal static long Now => Uptime.Now;
 

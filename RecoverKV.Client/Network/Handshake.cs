@@ -26,9 +26,10 @@ internal enum Role
 /// <param name="To">Between nodes: the id of the intended receiver.</param>
 /// <param name="Nonce">Between nodes: random bytes that the receiver's proof must cover.</param>
 /// <param name="Port">For a <see cref="PriorityConnection"/>: the source port of its main connection.</param>
+/// <param name="IsFront">Whether the client is a front of a node, which has counted the requests already.</param>
 internal sealed record HandshakeRequest(
     Role Role, int Oldest = HandshakeRequest.Version, int Newest = HandshakeRequest.Version, string From = "",
-    string To = "", ReadOnlyMemory<byte> Nonce = default, int Port = 0)
+    string To = "", ReadOnlyMemory<byte> Nonce = default, int Port = 0, bool IsFront = false)
 {
     /// <summary>The version that this program speaks.</summary>
     internal const int Version = 3;
@@ -49,6 +50,7 @@ internal sealed record HandshakeRequest(
         writer.String(6, To);
         writer.Bytes(7, Nonce.Span);
         writer.Int(8, Port);
+        writer.Bool(9, IsFront);
         return writer.ToArray();
     }
 
@@ -57,6 +59,7 @@ internal sealed record HandshakeRequest(
     {
         string protocol = "", from = "", to = "";
         long role = 0, oldest = 0, newest = 0, port = 0;
+        var isFront = false;
         ReadOnlyMemory<byte> nonce = default;
         try
         {
@@ -73,6 +76,7 @@ internal sealed record HandshakeRequest(
                     case 6: to = reader.String(); break;
                     case 7: nonce = reader.Bytes(); break;
                     case 8: port = reader.Int(); break;
+                    case 9: isFront = reader.Bool(); break;
                     default: reader.Skip(); break;
                 }
             }
@@ -84,7 +88,7 @@ internal sealed record HandshakeRequest(
 
         return protocol == Protocol && role is >= (int)Role.Client and <= (int)Role.Lane && port is >= 0 and < 65536
             && oldest is >= 0 and <= int.MaxValue && newest is >= 0 and <= int.MaxValue
-            ? new HandshakeRequest((Role)role, (int)oldest, (int)newest, from, to, nonce, (int)port)
+            ? new HandshakeRequest((Role)role, (int)oldest, (int)newest, from, to, nonce, (int)port, isFront)
             : null;
     }
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
@@ -23,6 +24,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(100);
 
     private readonly NodeSettings _settings;
+    private readonly NodeMetrics _metrics;
     private readonly List<Socket> _listeners;
     private readonly Address _address;
     private readonly NodeCredentials? _credentials;
@@ -35,9 +37,10 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private volatile bool _isDisposed;
 
     private ActorEndpoint(
-        NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<LoggedEvent> log)
+        NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<LoggedEvent> log,
+        NodeMetrics metrics)
     {
-        (_settings, _listeners, _credentials) = (settings, listeners, credentials);
+        (_settings, _listeners, _credentials, _metrics) = (settings, listeners, credentials, metrics);
         var api = settings.ActorApi;
         Port = ((IPEndPoint)listeners[0].LocalEndPoint!).Port;
         _address = new Address(
@@ -66,8 +69,10 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     /// <summary>Starts to listen. The node need not be running yet.</summary>
     /// <param name="settings">The settings of the node.</param>
     /// <param name="log">Receives warnings, at most one in ten seconds.</param>
+    /// <param name="metrics">Counts the requests and connections.</param>
     /// <exception cref="CommandFailedException">The endpoint cannot listen on its address.</exception>
-    public static async Task<ActorEndpoint> StartAsync(NodeSettings settings, Action<LoggedEvent> log)
+    public static async Task<ActorEndpoint> StartAsync(
+        NodeSettings settings, Action<LoggedEvent> log, NodeMetrics? metrics = null)
     {
         var api = settings.ActorApi;
         var credentials = api.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
@@ -85,7 +90,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
                 port = ((IPEndPoint)listener.LocalEndPoint!).Port;
             }
 
-            return new ActorEndpoint(settings, listeners, credentials, log);
+            return new ActorEndpoint(settings, listeners, credentials, log, metrics ?? new NodeMetrics());
         }
         catch (SocketException e)
         {
@@ -105,7 +110,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (_system is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.HasEnded: true })
-                _system = Task.Run(() => EndpointSystem.StartAsync(_settings, _address, _warnings));
+                _system = Task.Run(() => EndpointSystem.StartAsync(_settings, _address, _warnings, _metrics));
             return _system;
         }
     }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote.Transport;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
@@ -13,7 +14,9 @@ namespace RecoverKV.Host.ActorApi;
 /// <param name="address">The address of the actor system, without Akka's protocol prefix.</param>
 /// <param name="frameSize">The largest frame in either direction.</param>
 /// <param name="warnings">Where to report what clients do wrong.</param>
-internal sealed class ClientConnections(Address address, int frameSize, RateLimitedLog warnings) : Setup
+/// <param name="metrics">Counts the connections.</param>
+internal sealed class ClientConnections(Address address, int frameSize, RateLimitedLog warnings, NodeMetrics metrics)
+    : Setup
 {
     private const int MaxConnections = 1000;
     private const long CongestedBytes = 16 * 1024 * 1024;
@@ -77,14 +80,18 @@ internal sealed class ClientConnections(Address address, int frameSize, RateLimi
         // Akka routes replies by this address, so two clients with the same one would get each other's.
         if (!_byOrigin.TryAdd(client.Origin, connection))
             return Refuse(client, $"another actor system with the address {client.Origin} is connected");
+        metrics.Connected(Front.Actor);
         listener.Notify(new InboundAssociation(connection));
         _ = connection.StartAsync();
         if (_isClosed) connection.Close();
         return true;
     }
 
-    public void Remove(ClientConnection connection) =>
-        _byOrigin.TryRemove(KeyValuePair.Create(connection.Client.Origin, connection));
+    public void Remove(ClientConnection connection)
+    {
+        if (_byOrigin.TryRemove(KeyValuePair.Create(connection.Client.Origin, connection)))
+            metrics.Disconnected(Front.Actor);
+    }
 
     /// <summary>Closes the connection of the actor system with this address, if there is one.</summary>
     public void Close(Address client) =>

@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Serialization;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
@@ -32,9 +33,11 @@ internal sealed class EndpointSystem
     /// <param name="settings">The settings of the node.</param>
     /// <param name="address">The address of the system, without Akka's protocol prefix.</param>
     /// <param name="warnings">Receives the system's log.</param>
-    public static async Task<EndpointSystem> StartAsync(NodeSettings settings, Address address, RateLimitedLog warnings)
+    /// <param name="metrics">Counts the requests and connections.</param>
+    public static async Task<EndpointSystem> StartAsync(
+        NodeSettings settings, Address address, RateLimitedLog warnings, NodeMetrics metrics)
     {
-        var connections = new ClientConnections(address, FrameSizes.For(settings.FrameSize), warnings);
+        var connections = new ClientConnections(address, FrameSizes.For(settings.FrameSize), warnings, metrics);
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConfigOf(connections.FrameSize)),
             SerializationSetup.Create(InboundGuard.ReplaceSerializers), connections);
@@ -42,11 +45,11 @@ internal sealed class EndpointSystem
         var system = await Task.Factory.StartNew(
             () => ActorSystem.Create(Name, setup), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        var options = new RecoverKvClientOptions { Tls = OwnNode.Tls(settings) };
+        var options = new RecoverKvClientOptions { Tls = OwnNode.Tls(settings), IsFront = true };
         var api = settings.ActorApi;
         var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };
         ClientSource Connect() => new(OwnNode.Contact(settings), options, followsNewCluster: true);
-        system.ActorOf(StoreActor.PropsFor(Connect, limits), StoreName);
+        system.ActorOf(StoreActor.PropsFor(Connect, limits, new ActorRequests(metrics).Answered), StoreName);
         return new EndpointSystem(system, connections);
     }
 

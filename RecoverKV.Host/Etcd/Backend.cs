@@ -5,6 +5,7 @@ using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -44,6 +45,9 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
 
     /// <summary>The settings of the node.</summary>
     public NodeSettings Settings => own.Settings;
+
+    /// <summary>Counts the calls and connections.</summary>
+    public NodeMetrics Metrics => own.Metrics;
 
     /// <summary>The memory that calls may hold.</summary>
     public CallBudget Budget { get; } = new(own.Settings.Quota.Memory);

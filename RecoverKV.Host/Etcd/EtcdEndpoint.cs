@@ -11,6 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Grpc;
@@ -123,7 +124,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         {
             SilentConnections.Called(http);
             return IsGrpc(http.Request) && byPath.TryGetValue(http.Request.Path.Value ?? "", out var method)
-                ? method.RunAsync(new GrpcCall(http, Budget, maxMessageBytes), Budget)
+                ? method.RunAsync(new GrpcCall(http, Budget, maxMessageBytes), _backend)
                 : next(http);
         });
         server.UseRouting();
@@ -136,10 +137,11 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         HttpProtocol.IsHttp2(request.Protocol) && HttpMethods.IsPost(request.Method)
         && request.ContentType is GrpcCall.ContentType or $"{GrpcCall.ContentType}+proto";
 
-    private static void Listen(
+    private void Listen(
         ListenOptions listen, SilentConnections silent, NodeCredentials? credentials, RateLimitedLog log)
     {
         listen.Protocols = HttpProtocols.Http1AndHttp2;
+        listen.Use(next => connection => _backend.Metrics.WhileConnectedAsync(Front.Etcd, () => next(connection)));
         listen.Use(next => connection => silent.RunAsync(connection, async () =>
         {
             if (credentials is null) await PlainHttp2.DetectAsync(connection);

@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
@@ -100,9 +100,8 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
             limits.Http2.InitialConnectionWindowSize = 2 * Window;
             limits.Http2.InitialStreamWindowSize = Window;
             // Some clients resolve localhost to ::1 first.
-            if (addresses.Count == 0) kestrel.ListenLocalhost(options.Port, listen => Http2(listen, silent, tls));
-            foreach (var address in addresses)
-                kestrel.Listen(address, options.Port, listen => Http2(listen, silent, tls));
+            if (addresses.Count == 0) kestrel.ListenLocalhost(options.Port, Listen);
+            foreach (var address in addresses) kestrel.Listen(address, options.Port, Listen);
         });
         var services = builder.Services;
         services.AddSingleton<IConnectionListenerFactory>(new BoundedListeners(silent));
@@ -135,13 +134,14 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         server.MapGrpcService<ReflectionServiceImpl>();
         server.MapGrpcService<ReflectionV1ServiceImpl>();
         return server;
-    }
 
-    private static void Http2(ListenOptions listen, SilentConnections silent, TlsHandshakeCallbackOptions? tls)
-    {
-        listen.Protocols = HttpProtocols.Http2;
-        listen.Use(next => connection => silent.RunAsync(connection, () => next(connection)));
-        if (tls is not null) listen.UseHttps(tls);
+        void Listen(ListenOptions listen)
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            listen.Use(next => connection => options.Metrics.WhileConnectedAsync(
+                Front.Original, () => silent.RunAsync(connection, () => next(connection))));
+            if (tls is not null) listen.UseHttps(tls);
+        }
     }
 
     /// <summary>The addresses to listen on; none: both of loopback.</summary>

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -32,6 +33,9 @@ internal sealed record GrpcOptions
 
     /// <summary>The node in the endpoint's process, or null.</summary>
     public OwnNode? LocalNode { get; init; }
+
+    /// <summary>Counts the calls and connections. Only those of a node's own process are exported.</summary>
+    public NodeMetrics Metrics { get; init; } = new();
 
     /// <summary>The servers as clients know them.</summary>
     public required ServerNames Servers { get; init; }

@@ -11,7 +11,7 @@ internal static class NodeEndpoint
     /// <summary>Listens. In a place of its own: a node without it loads nothing of ASP.NET, and starts as fast as ever.
     /// </summary>
     public static async Task<IAsyncDisposable> StartAsync(OwnNode node, Action<LoggedEvent> log) =>
-        await GrpcEndpoint.StartAsync(OptionsOf(node.Settings, log) with { LocalNode = node });
+        await GrpcEndpoint.StartAsync(OptionsOf(node.Settings, log) with { LocalNode = node, Metrics = node.Metrics });
 
     /// <summary>Derives the endpoint's options from the node's settings.</summary>
     public static GrpcOptions OptionsOf(NodeSettings settings, Action<LoggedEvent> log) => new()

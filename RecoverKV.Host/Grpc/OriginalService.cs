@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Grpc.Wire;
@@ -17,7 +19,7 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
     private readonly ServerOrders _orders = new(options, records);
 
     public override Task<Response> getValue(Request request, ServerCallContext context) =>
-        AnswerAsync(context, Codes.Failed, async (store, end) =>
+        AnswerAsync(context, RequestKind.Read, async (store, end) =>
         {
             var key = KeyOf(request);
             if (await records.FindAsync(store, request.ClientID, end) is null)
@@ -27,7 +29,7 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
         });
 
     public override Task<Response> setValue(Request request, ServerCallContext context) =>
-        AnswerAsync(context, Codes.WriteFailed, async (store, end) =>
+        AnswerAsync(context, RequestKind.Write, async (store, end) =>
         {
             var key = KeyOf(request);
             // Without an error status: the original's client library would make a failed write of it.
@@ -42,7 +44,7 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
         });
 
     public override Task<Response> initLBState(StateRequest request, ServerCallContext context) =>
-        AnswerAsync(context, Codes.Failed, async (store, end) =>
+        AnswerAsync(context, RequestKind.Admin, async (store, end) =>
         {
             if (request.ClientID.Length == 0)
                 throw new RefusalException(StatusCode.InvalidArgument, "the client ID is empty");
@@ -69,32 +71,34 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
     }
 
     public override Task<Response> freeLBState(StateRequest request, ServerCallContext context) =>
-        AnswerAsync(context, Codes.Failed, async (store, end) =>
+        AnswerAsync(context, RequestKind.Admin, async (store, end) =>
             await records.FreeAsync(store, request.ClientID, end)
                 ? Answer(Codes.Done)
                 : throw Refusal.UnknownClient(request.ClientID));
 
     public override Task<Response> stopServer(KillRequest request, ServerCallContext context) =>
-        AnswerAsync(context, Codes.Failed, async (store, end) =>
+        AnswerAsync(context, RequestKind.Admin, async (store, end) =>
         {
             await _orders.StopAsync(store, request, end);
             return Answer(Codes.Done);
         });
 
     public override Task<Response> partitionServer(PartitionRequest request, ServerCallContext context) =>
-        AnswerAsync(context, Codes.Failed, async (store, end) =>
+        AnswerAsync(context, RequestKind.Admin, async (store, end) =>
         {
             await _orders.PartitionAsync(store, request, end);
             return Answer(Codes.Done);
         });
 
     private async Task<Response> AnswerAsync(
-        ServerCallContext context, int failed, Func<RecoverKvClient, CancellationToken, Task<Response>> run)
+        ServerCallContext context, RequestKind kind, Func<RecoverKvClient, CancellationToken, Task<Response>> run)
     {
+        var (requests, arrived) = (options.Metrics.Requests(Front.Original, kind), Stopwatch.GetTimestamp());
         try
         {
             var answer = await run(await nodes.GetAsync(context.CancellationToken), context.CancellationToken);
             CallLimits.Answers(context.GetHttpContext(), answer.Value.Length);
+            requests.Record(answer.SuccessCode < 0 ? RequestResult.Rejected : RequestResult.Ok, arrived);
             return answer;
         }
         catch (Exception failure)
@@ -103,7 +107,8 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
             context.Status = Refusal.StatusOf(failure, context);
             if (context.Status.StatusCode == StatusCode.Internal)
                 options.Notice(new LoggedEvent(LogEvents.EndpointError, $"gRPC: {context.Status.Detail}"));
-            return Answer(failed);
+            requests.Record(GrpcResults.Of(context.Status.StatusCode, failure is StoreFullException), arrived);
+            return Answer(kind == RequestKind.Write ? Codes.WriteFailed : Codes.Failed);
         }
     }
 

@@ -14,6 +14,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Grpc;
 using RecoverKV.Host.Http.WebConsole;
+using RecoverKV.Host.Monitoring;
 
 namespace RecoverKV.Host.Http;
 
@@ -49,13 +50,15 @@ internal sealed class HttpEndpoint : IAsyncDisposable
 
     /// <summary>Starts to listen, which it does while the node itself is still starting.</summary>
     /// <exception cref="CommandFailedException">It cannot listen on its address.</exception>
-    public static async Task<HttpEndpoint> StartAsync(OwnNode node, Action<LoggedEvent> log)
+    public static async Task<HttpEndpoint> StartAsync(
+        OwnNode node, Action<LoggedEvent> log, MetricsExport? metrics = null)
     {
         var settings = node.Settings.Http;
         HttpEndpoint? endpoint = null;
         try
         {
             endpoint = new HttpEndpoint(node, await ListenAddresses.OfAsync(settings.Host, NameResolver.System), log);
+            metrics?.Map(endpoint._server);
             await endpoint._server.StartAsync();
             return endpoint;
         }

@@ -12,9 +12,7 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
     private const string Live = "/livez", Ready = "/readyz";
     private static readonly string[] Methods = [HttpMethods.Get, HttpMethods.Head];
 
-    private bool IsRunning => node.Current is { Completion.IsCompleted: false };
-
-    private string NoStatus => IsRunning ? "the replica does not respond" : "the node is starting";
+    private string NoStatus => node.IsRunning ? "the replica does not respond" : "the node is starting";
 
     /// <summary>Whether a path is served without a client certificate.</summary>
     public static bool IsProbe(PathString path) => path.Value is Live or Ready;
@@ -39,7 +37,7 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
 
     // A restart helps only a node that is stuck. One that is starting, catching up or without a quorum is live.
     private async Task LiveAsync(HttpContext http) =>
-        await RespondAsync(http, await StatusAsync() is null && IsRunning ? NoStatus : null);
+        await RespondAsync(http, await StatusAsync() is null && node.IsRunning ? NoStatus : null);
 
     private async Task ReadyAsync(HttpContext http) =>
         await RespondAsync(http, await StatusAsync() is { } status ? WhyNotReady(status) : NoStatus);
@@ -56,7 +54,7 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
         await http.Response.WriteAsync(StatusText.Json(status), http.RequestAborted);
     }
 
-    private async ValueTask<NodeStatus?> StatusAsync() => IsRunning ? await gateway.StatusAsync() : null;
+    private async ValueTask<NodeStatus?> StatusAsync() => node.IsRunning ? await gateway.StatusAsync() : null;
 
     private static Task RespondAsync(HttpContext http, string? failure) => http.WriteTextAsync(
         failure is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, failure ?? "ok");

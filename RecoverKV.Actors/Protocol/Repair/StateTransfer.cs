@@ -37,6 +37,9 @@ internal sealed class StateTransfer(
     /// <summary>Whether a checkpoint is being copied.</summary>
     public bool IsActive => _transfer is not null;
 
+    /// <summary>How much of it is copied, from 0 to 1; null if none is being copied.</summary>
+    public double? Share => _transfer?.Share;
+
     /// <summary>The replica starts.</summary>
     public void Start() => _startedAt = context.Now;
 

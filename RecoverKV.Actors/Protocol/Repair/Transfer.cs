@@ -38,6 +38,11 @@ internal sealed class Transfer
     /// <summary>Once the part is written that is being written: else nobody knew how far it has come.</summary>
     public bool IsGivenUp { get; set; }
 
+    /// <summary>How much of the keys and their history is written, from 0 to 1.</summary>
+    public double Share => Totals is { } totals && totals.Keys + totals.Changes is > 0 and var all
+        ? (double)(Keys + Changes(After, totals)) / all
+        : 0;
+
     public string Progress(TimeSpan now)
     {
         var text = $"receiving the state at uid {At} from {Donor}";

@@ -50,6 +50,10 @@ internal sealed class Sequencer
     /// <summary>The uid that the last queued request has or will get; null unless a view is active.</summary>
     public Uid? LastQueued => _active?.Batches.Last + _queue.Count;
 
+    /// <summary>The commit point and the progress of the replicas; null unless a view is active.</summary>
+    public (Uid Committed, Dictionary<MemberId, Uid> Contiguous)? Progress =>
+        _active is { } view ? (view.Batches.Committed, view.Followers.Progress()) : null;
+
     private Admission.Conditions Conditions => new(_latest!.Epoch, _active, _replica, Blocked);
 
     // Why no write can be committed for now, if disks are the reason.

@@ -25,6 +25,9 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     /// <summary>How large the file of a checkpoint may become with the room that there was at the last look.</summary>
     public long MaxBytes { get; private set; } = long.MaxValue;
 
+    /// <summary>The size of the directory at the last look, and the size at which it would have been full.</summary>
+    public (long Used, long Limit) Size { get; private set; }
+
     /// <summary>At most a part of the room is for what can be forgotten.</summary>
     public static long ShareOf(string folder, long? quota) =>
         Math.Min(quota ?? long.MaxValue, new DriveInfo(folder).TotalSize) / 8;
@@ -44,7 +47,8 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
         if (_full is not null) needed += reserve;
         var left = (quota ?? long.MaxValue) - used;
         // What is added goes into the log, the file, and the journal.
-        MaxBytes = most + (Math.Min(left, free / _sharers) - needed) / 3;
+        var available = Math.Min(left, free / _sharers) - needed;
+        (MaxBytes, Size) = (most + available / 3, (used, used + Math.Max(0, available)));
         var full = left < needed ? Words(left, "recoverkv.quota.disk", needed)
             : free < _sharers * needed ? Words(free, "the volume", _sharers * needed)
             : null;

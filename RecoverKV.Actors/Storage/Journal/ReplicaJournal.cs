@@ -8,6 +8,7 @@ using Akka.Persistence.Sql.Journal;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Network;
@@ -61,6 +62,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private readonly Strand _strand = Strands.Of(Context.System);
     private readonly ActorRefWithCell _self = (ActorRefWithCell)Context.Self;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
+    private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private JournalTable? _table;
     private bool _pluginStarted;
     private bool _hadIoError;
@@ -143,8 +145,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
     private void Write(WriteMessages request)
     {
-        var bytes = 0L;
+        var (bytes, begun) = (0L, Stopwatch.GetTimestamp());
         var failure = Try(table => bytes = table.Append(Events(request)));
+        if (failure is null) _metrics.JournalSynced(begun);
         if (failure is not null && IsRetried(failure))
         {
             if (_held is null)

@@ -1,12 +1,15 @@
 using System.CommandLine;
+using System.Diagnostics.Metrics;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.ActorApi;
 using RecoverKV.Host.Etcd;
 using RecoverKV.Host.Grpc;
 using RecoverKV.Host.Http;
+using RecoverKV.Host.Monitoring;
 
 namespace RecoverKV.Host.Commands;
 
@@ -43,7 +46,7 @@ internal static class NodeCommand
         var log = UnhandledExceptionHandler.Log = settings.CreateLog(terminal.WriteLogLine);
         try
         {
-            await ServeAsync(terminal, new OwnNode(settings), log, stopWithInput);
+            await ServeAsync(terminal, settings, log, stopWithInput);
             log.Close();
             return ExitCode.Done;
         }
@@ -53,29 +56,33 @@ internal static class NodeCommand
         }
     }
 
-    private static async Task ServeAsync(Terminal terminal, OwnNode own, NodeLogger log, bool stopWithInput)
+    private static async Task ServeAsync(Terminal terminal, NodeSettings settings, NodeLogger log, bool stopWithInput)
     {
-        var (settings, report) = (own.Settings, log.For(nameof(NodeCommand)));
+        var report = log.For(nameof(NodeCommand));
         foreach (var warning in settings.Warnings) report(new LoggedEvent(LogEvents.SettingWarning, warning));
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
         GcTuner.Start();
+        var isExported = settings.Http.Enabled || settings.Otlp.Endpoint is not null;
+        using var meter = isExported ? new Meter(MetricsExport.MeterName) : null;
+        var own = new OwnNode(settings, new NodeMetrics(meter));
+        using var export = meter is null ? null : new MetricsExport(own, meter);
         // It outlives the node's last moments, in which its calls go to other nodes.
         await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(own, log.For("gRPC")) : null;
-        await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, settings, log) : null;
+        await using var actors = settings.ActorApi.Enabled ? await ServeActorsAsync(terminal, own, log) : null;
         await using var etcd = settings.Etcd.Enabled ? await ServeEtcdAsync(own, log) : null;
-        await using var http = settings.Http.Enabled ? await ServeHttpAsync(own, log) : null;
+        await using var http = settings.Http.Enabled ? await ServeHttpAsync(own, export!, log) : null;
         while (await RunOnceAsync(own, log, interrupt.Token) == NodeExit.Restart)
             report(new LoggedEvent(LogEvents.NodeRestarting, "restarting the node"));
     }
 
-    private static async Task<IAsyncDisposable?> ServeActorsAsync(
-        Terminal terminal, NodeSettings settings, NodeLogger log)
+    private static async Task<IAsyncDisposable?> ServeActorsAsync(Terminal terminal, OwnNode own, NodeLogger log)
     {
+        var settings = own.Settings;
         try
         {
-            var endpoint = await ActorEndpoint.StartAsync(settings, log.For("actor API"));
+            var endpoint = await ActorEndpoint.StartAsync(settings, log.For("actor API"), own.Metrics);
             // Nothing else tells which port was free.
             if (settings.ActorApi.Port == 0) terminal.Out.WriteLine($"actor API at {endpoint.StorePath}");
             return endpoint;
@@ -98,11 +105,11 @@ internal static class NodeCommand
         }
     }
 
-    private static async Task<IAsyncDisposable?> ServeHttpAsync(OwnNode own, NodeLogger log)
+    private static async Task<IAsyncDisposable?> ServeHttpAsync(OwnNode own, MetricsExport export, NodeLogger log)
     {
         try
         {
-            return await HttpEndpoint.StartAsync(own, log.For("HTTP"));
+            return await HttpEndpoint.StartAsync(own, log.For("HTTP"), export);
         }
         catch (CommandFailedException e) when (own.Settings.Http.IsOptional)
         {
@@ -124,7 +131,7 @@ internal static class NodeCommand
         {
             // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
             started = await RecoverKvNode.StartAsync(
-                own.Settings, NameResolver.System, notice: static _ => { }, interrupt, log);
+                own.Settings, NameResolver.System, notice: static _ => { }, interrupt, log, own.Metrics);
         }
         catch (OperationCanceledException) when (interrupt.IsCancellationRequested)
         {

@@ -1,5 +1,8 @@
+using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Host.Grpc;
 
 namespace RecoverKV.Host.Etcd;
 
@@ -9,6 +12,12 @@ namespace RecoverKV.Host.Etcd;
 /// <param name="Serve">Reads the requests of a call and writes its responses.</param>
 internal sealed record EtcdMethod(string Name, string[] Paths, Func<EtcdCall, Task> Serve)
 {
+    private static readonly string NoSpace = EtcdErrors.NoSpace.Status.Detail;
+
+    private readonly RequestKind _kind = KindOf(Name);
+
+    private bool IsStream { get; init; }
+
     /// <summary>A method with one request and one response.</summary>
     public static EtcdMethod Unary<TRequest, TResponse>(
         string name, string[] paths, Admission admission, Func<TRequest, CancellationToken, Task<TResponse>> serve)
@@ -30,25 +39,51 @@ internal sealed record EtcdMethod(string Name, string[] Paths, Func<EtcdCall, Ta
         {
             await call.BeginStreamAsync();
             await serve(call.ReadAllAsync<TRequest>(end), response => call.SendAsync(response), end);
-        }));
+        }))
+        { IsStream = true };
 
     /// <summary>Serves a call to its end, and disposes it.</summary>
-    public async Task RunAsync(EtcdCall call, CallBudget budget)
+    public async Task RunAsync(EtcdCall call, Backend backend)
     {
         using var disposed = call;
+        var (budget, requests) = (backend.Budget, backend.Metrics.Requests(Front.Etcd, _kind));
+        var (arrived, result, isCounted) = (Stopwatch.GetTimestamp(), RequestResult.Canceled, false);
         // The call counts until its response has been sent, which may be after this method has returned.
         call.Http.Response.OnCompleted(EndCall, budget);
         try
         {
             if (!budget.BeginCall()) throw EtcdErrors.TooManyRequests;
+            // A stream may last for days, so it counts when it opens.
+            isCounted = IsStream;
+            if (isCounted) requests.Count(RequestResult.Ok);
             await Serve(call);
+            result = RequestResult.Ok;
             await call.EndAsync(Status.DefaultSuccess);
         }
         catch (RpcException e)
         {
+            result = GrpcResults.Of(e.StatusCode, e.Status.Detail == NoSpace);
             await call.EndAsync(e.Status);
         }
+        finally
+        {
+            if (!isCounted) requests.Record(result, arrived);
+        }
     }
+
+    private static RequestKind KindOf(string name) => name[(name.IndexOf('.', StringComparison.Ordinal) + 1)..] switch
+    {
+        "KV/Range" => RequestKind.Read,
+        "KV/Put" or "KV/DeleteRange" or "KV/Txn" or "KV/Compact" or "Lease/LeaseGrant" or "Lease/LeaseRevoke" =>
+            RequestKind.Write,
+        "Watch/Watch" => RequestKind.Watch,
+        var method => method.Split('/')[0] switch
+        {
+            "Lease" => RequestKind.Lease,
+            "Lock" or "Election" => RequestKind.Lock,
+            _ => RequestKind.Admin,
+        },
+    };
 
     private static Task EndCall(object budget)
     {

@@ -52,7 +52,7 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, int ma
     private Task ServeAsync(HttpContext http, EtcdMethod method) =>
         // Browsers add this header. Without the check, any web page could write to a node on its visitor's machine.
         (http.Request.Headers.Origin.Count > 0 ? FromWebPage : method)
-        .RunAsync(new JsonCall(http, backend.Budget, maxJsonBytes), backend.Budget);
+        .RunAsync(new JsonCall(http, backend.Budget, maxJsonBytes), backend);
 
     private async Task HealthAsync(HttpContext http)
     {

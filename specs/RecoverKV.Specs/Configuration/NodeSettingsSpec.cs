@@ -107,6 +107,8 @@ public class NodeSettingsSpec
         { "http.port", "14061", "24061", s => s.Http.Port },
         { "http.port-in-use", "fail", "warn", s => s.Http.IsOptional },
         { "http.console", "off", "read-only", s => s.Http.Console },
+        { "otlp.protocol", "grpc", "http", s => s.Otlp.UsesGrpc },
+        { "otlp.interval", "15s", "1s", s => s.Otlp.Interval },
         { "tls.client-certificates", "required", "optional", s => s.Tls.ClientsNeedCertificates },
         { "log-level", "WARNING", "DEBUG", s => s.LogLevel },
         { "log-format", "text", "json", s => s.LogFormat },
@@ -159,7 +161,7 @@ public class NodeSettingsSpec
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
-            "tls.key", "tls.authority", "http.tls", "http.allowed-hosts"]).Order());
+            "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint"]).Order());
 
     [Fact]
     public void History_takes_a_quarter_of_the_quota_at_most() => Assert.Equal(
@@ -290,6 +292,7 @@ public class NodeSettingsSpec
     [InlineData("etcd.advertise = [\"d@h:1\"]", "recoverkv.etcd.advertise: expected an id from", "got d")]
     [InlineData("etcd { enabled = on, host = \"0.0.0.0\" }", "recoverkv.etcd.tls")]
     [InlineData("http { enabled = on, host = \"0.0.0.0\" }", "recoverkv.http.tls")]
+    [InlineData("otlp.endpoint = \"collector:4317\"", "recoverkv.otlp.endpoint")]
     [InlineData("http.console = on", "recoverkv.http.console")]
     [InlineData("http.allowed-hosts = [\"https://kv.example\"]", "recoverkv.http.allowed-hosts")]
     [InlineData("grpc.host = \"a b\"", "recoverkv.grpc.host: expected", "got \"a b\"")]

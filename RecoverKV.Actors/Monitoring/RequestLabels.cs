@@ -1,0 +1,69 @@
+namespace RecoverKV.Actors.Monitoring;
+
+// The names of these members, in lower case, are label values of the metrics. docs/monitoring.md lists them.
+
+/// <summary>The API through which a client reaches a node.</summary>
+internal enum Front
+{
+    /// <summary>The native protocol.</summary>
+    Native,
+
+    /// <summary>etcd's API.</summary>
+    Etcd,
+
+    /// <summary>The remote actor API.</summary>
+    Actor,
+
+    /// <summary>The gRPC service of the original RecoverKV.</summary>
+    Original,
+}
+
+/// <summary>What a request asks for.</summary>
+internal enum RequestKind
+{
+    /// <summary>Single keys, or a range in etcd's API.</summary>
+    Read,
+
+    /// <summary>A page of a range.</summary>
+    Scan,
+
+    /// <summary>Anything that goes through the log.</summary>
+    Write,
+
+    /// <summary>A new watch.</summary>
+    Watch,
+
+    /// <summary>A keep-alive, or information about client leases.</summary>
+    Lease,
+
+    /// <summary>A call of etcd's lock and election services, which may wait for other clients.</summary>
+    Lock,
+
+    /// <summary>Status, maintenance and the like.</summary>
+    Admin,
+}
+
+/// <summary>How a request ended.</summary>
+internal enum RequestResult
+{
+    /// <summary>It was executed. That includes a write whose condition was false.</summary>
+    Ok,
+
+    /// <summary>The client was told to ask another node.</summary>
+    Redirected,
+
+    /// <summary>It is invalid, or names a lease, key or revision that does not exist.</summary>
+    Rejected,
+
+    /// <summary>The node has too many requests in flight.</summary>
+    Busy,
+
+    /// <summary>A quota is used up.</summary>
+    Full,
+
+    /// <summary>The cluster did not answer in time, or the node failed to serve it.</summary>
+    Unavailable,
+
+    /// <summary>The client gave up.</summary>
+    Canceled,
+}
