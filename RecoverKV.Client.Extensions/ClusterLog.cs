@@ -1,0 +1,75 @@
+using Microsoft.Extensions.Logging;
+using RecoverKV.Client.Diagnostics;
+
+namespace RecoverKV.Client.Extensions;
+
+/// <summary>
+/// Logs the changes of a client's connections. It writes in order on the thread pool, so that a slow logger never
+/// delays the client's thread.
+/// </summary>
+internal sealed partial class ClusterLog(ILogger logger, string client, string endpoints) : IClusterListener
+{
+    private readonly Lock _gate = new();
+    private Task _written = Task.CompletedTask;
+    private string? _lastFailure;
+
+    public void Connected() => Write(() =>
+    {
+        _lastFailure = null;
+        LogConnected(client, endpoints);
+    });
+
+    public void ConnectFailed(string reason) => Write(() =>
+    {
+        LogConnectFailed(reason == _lastFailure ? LogLevel.Debug : LogLevel.Warning, client, reason);
+        _lastFailure = reason;
+    });
+
+    public void ConnectionLost(string node, string address, string reason) =>
+        Write(() => LogConnectionLost(client, node, address, reason));
+
+    public void ConnectionRestored(string node, string address) =>
+        Write(() => LogConnectionRestored(client, node, address));
+
+    public void SequencerChanged(string? previous, string node, long epoch) => Write(() =>
+    {
+        if (previous is not null) LogSequencerChanged(client, node, epoch, previous);
+    });
+
+    public void ClusterReplaced() => Write(() => LogClusterReplaced(client, endpoints));
+
+    private void Write(Action log)
+    {
+        lock (_gate) _written = _written.ContinueWith(_ => log(), TaskScheduler.Default);
+    }
+
+    [LoggerMessage(
+        EventId = 1, EventName = "Connected", Level = LogLevel.Information,
+        Message = "Client {Client} connected to the cluster at {Endpoints}.")]
+    private partial void LogConnected(string client, string endpoints);
+
+    [LoggerMessage(
+        EventId = 2, EventName = "ConnectFailed",
+        Message = "Client {Client} cannot connect and keeps trying. {Reason}")]
+    private partial void LogConnectFailed(LogLevel level, string client, string reason);
+
+    [LoggerMessage(
+        EventId = 3, EventName = "ConnectionLost", Level = LogLevel.Warning,
+        Message = "Client {Client} has no connection to {Node} at {Address}: {Reason}.")]
+    private partial void LogConnectionLost(string client, string node, string address, string reason);
+
+    [LoggerMessage(
+        EventId = 4, EventName = "ConnectionRestored", Level = LogLevel.Information,
+        Message = "Client {Client} reconnected to {Node} at {Address}.")]
+    private partial void LogConnectionRestored(string client, string node, string address);
+
+    [LoggerMessage(
+        EventId = 5, EventName = "SequencerChanged", Level = LogLevel.Information,
+        Message = "Client {Client} follows the new sequencer {Node} in epoch {Epoch}, after {Previous}.")]
+    private partial void LogSequencerChanged(string client, string node, long epoch, string previous);
+
+    [LoggerMessage(
+        EventId = 6, EventName = "ClusterReplaced", Level = LogLevel.Warning,
+        Message = "Client {Client} connects again: the nodes at {Endpoints} now belong to a different cluster.")]
+    private partial void LogClusterReplaced(string client, string endpoints);
+}

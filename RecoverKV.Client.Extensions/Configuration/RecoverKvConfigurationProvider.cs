@@ -1,0 +1,134 @@
+using System.Text;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace RecoverKV.Client.Extensions;
+
+/// <summary>
+/// Reads the keys under a prefix and then watches them from the next revision. If the watch cannot continue, it keeps
+/// the last settings and starts again with a read.
+/// </summary>
+internal sealed partial class RecoverKvConfigurationProvider : ConfigurationProvider, IDisposable
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+
+    private readonly CancellationTokenSource _end = new();
+    private readonly TaskCompletionSource<Exception?> _firstRead = new();
+    private readonly LazyClient _client;
+    private readonly ILogger _logger;
+    private readonly Key _prefix;
+    private readonly TimeSpan? _optionalWait;
+    private int _started;
+
+    internal RecoverKvConfigurationProvider(RecoverKvConfigurationSource source)
+    {
+        _prefix = source.Prefix switch
+        {
+            null => throw new ArgumentException("Prefix is not set; expected a key prefix such as \"config/app/\"."),
+            "" or [.., '/' or ':'] => source.Prefix,
+            _ => source.Prefix + "/",
+        };
+        _optionalWait = source.Optional ? source.Connection.ConnectTimeout : null;
+        var loggers = source.LoggerFactory ?? NullLoggerFactory.Instance;
+        _logger = loggers.CreateLogger("RecoverKV.Client.Configuration");
+        _client = new LazyClient("configuration", source.Connection, loggers);
+    }
+
+    /// <summary>Waits for the first read. Later calls do nothing, because the watch keeps the data current.</summary>
+    public override void Load()
+    {
+        if (Interlocked.Exchange(ref _started, 1) != 0) return;
+        var end = _end.Token;
+        _ = Task.Run(() => FollowAsync(end), CancellationToken.None);
+        if (_optionalWait is { } wait)
+        {
+            _firstRead.Task.Wait(wait, CancellationToken.None);
+        }
+        else if (_firstRead.Task.GetAwaiter().GetResult() is { } failure)
+        {
+            // The caller gets no configuration that it could dispose.
+            Dispose();
+            throw new NotDoneException(
+                $"Cannot load the configuration under \"{_prefix}\" from RecoverKV. {failure.Message}", failure);
+        }
+    }
+
+    public void Dispose()
+    {
+        _end.Cancel();
+        _client.Dispose();
+    }
+
+    public override string ToString() => $"{nameof(RecoverKvConfigurationProvider)} for '{_prefix}'";
+
+    private async Task FollowAsync(CancellationToken end)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            try
+            {
+                await ReadAndWatchAsync(end).ConfigureAwait(false);
+            }
+#pragma warning disable CA1031 // Whatever failed, Load must learn of it, and reloading must go on.
+            catch (Exception e)
+#pragma warning restore CA1031
+            {
+                _firstRead.TrySetResult(e);
+                if (!end.IsCancellationRequested) LogInterrupted(_prefix, e.Message);
+            }
+
+            await Task.Delay(RetryDelay, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task ReadAndWatchAsync(CancellationToken end)
+    {
+        var range = KeyRange.Prefix(_prefix);
+        var snapshot = await _client.RangeAsync(new() { Range = range }, cancellationToken: end).ConfigureAwait(false);
+        var values = new SortedDictionary<Key, string>(snapshot.Items.ToDictionary(i => i.Key, i => i.Text));
+        Publish(values);
+        _firstRead.TrySetResult(null);
+        var changes = _client.WatchAsync(range, new WatchOptions { FromRevision = snapshot.Revision + 1 }, end);
+        await foreach (var change in changes.ConfigureAwait(false))
+        {
+            if (change.Text is { } text) values[change.Key] = text;
+            else values.Remove(change.Key);
+            // The keys of one transaction change together.
+            if (change.IsLast) Publish(values);
+        }
+    }
+
+    private void Publish(SortedDictionary<Key, string> values)
+    {
+        // Settings ignore case and keys do not. Of two keys for one setting, the later in byte order wins.
+        var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (key, value) in values)
+        {
+            if (key.Length > _prefix.Length)
+                data[Encoding.UTF8.GetString(key.Bytes.Span[_prefix.Length..]).Replace('/', ':')] = value;
+        }
+
+        if (data.Count == Data.Count && data.All(Data.Contains)) return;
+        Data = data;
+        try
+        {
+            OnReload();
+        }
+        catch (AggregateException e)
+        {
+            // For example, options cannot be bound to a new value. The next change may correct it.
+            LogCallbackFailed(e, _prefix);
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 7, EventName = "ConfigurationInterrupted", Level = LogLevel.Warning,
+        Message = "The configuration under {Prefix} may be out of date and will be read again. {Reason}")]
+    private partial void LogInterrupted(Key prefix, string reason);
+
+    [LoggerMessage(
+        EventId = 8, EventName = "ReloadCallbackFailed", Level = LogLevel.Error,
+        Message = "The application failed to apply a change of the configuration under {Prefix}.")]
+    private partial void LogCallbackFailed(Exception exception, Key prefix);
+}

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+
+namespace RecoverKV.Client.Extensions;
+
+/// <summary>
+/// A client that exists before its cluster is reachable. It connects in the background, and calls wait for that. It
+/// connects again if another cluster takes over the addresses. Thread-safe.
+/// </summary>
+internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, IDisposable
+{
+    private readonly ClientSource _source;
+    private readonly string _endpoints;
+    private int _disposed;
+
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    internal LazyClient(string name, RecoverKvOptions options, ILoggerFactory loggers)
+    {
+        var (endpoints, resolved) = options.Resolve();
+        _endpoints = string.Join(", ", endpoints);
+        var log = new ClusterLog(loggers.CreateLogger("RecoverKV.Client"), name, _endpoints);
+        // The client outlives the request that first resolves it, and must not keep its logging scope or activity.
+        using (ExecutionContext.SuppressFlow())
+            _source = new ClientSource(endpoints, resolved with { Listener = log }, followsNewCluster: true);
+    }
+
+    /// <summary>Why the client has no connection to any node, or null if it has one or the cause is unknown.</summary>
+    internal string? Failure => _source.Current is { IsCompletedSuccessfully: true } connected
+        ? connected.Result.WhyNoNodeIsReachable
+        : _source.LastFailure ?? $"No node has answered at {_endpoints} yet.";
+
+    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _disposed, 1) == 0 ? _source.DisposeAsync() : default;
+
+    // A container or a configuration root may be disposed synchronously.
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private RecoverKvClient? Connected
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, typeof(IRecoverKvClient));
+            return _source.Current is { IsCompletedSuccessfully: true } connected ? connected.Result : null;
+        }
+    }
+
+    private Task<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
+    {
+        return Connected is { } client ? call(client) : LaterAsync(this, call, cancellation);
+
+        static async Task<T> LaterAsync(
+            LazyClient lazy, Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation) =>
+            await call(await lazy.WaitAsync(forever: false, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    private async Task CallAsync(Func<RecoverKvClient, Task> call, CancellationToken cancellation) =>
+        await call(Connected ?? await WaitAsync(forever: false, cancellation).ConfigureAwait(false))
+            .ConfigureAwait(false);
+
+    private IAsyncEnumerable<T> Enumerate<T>(
+        Func<RecoverKvClient, IAsyncEnumerable<T>> call, bool waitsForever, CancellationToken cancellation) =>
+        Connected is { } client ? call(client) : EnumerateLaterAsync(call, waitsForever, cancellation);
+
+    private async IAsyncEnumerable<T> EnumerateLaterAsync<T>(
+        Func<RecoverKvClient, IAsyncEnumerable<T>> call, bool waitsForever,
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var client = await WaitAsync(waitsForever, cancellation).ConfigureAwait(false);
+        await foreach (var item in call(client).WithCancellation(cancellation).ConfigureAwait(false)) yield return item;
+    }
+
+    private async Task<RecoverKvClient> WaitAsync(bool forever, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _source.Current.WaitAsync(forever ? Timeout.InfiniteTimeSpan : _source.Deadline, cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new NotDoneException(string.Create(
+                CultureInfo.InvariantCulture,
+                $"The client did not connect within {_source.Deadline.TotalSeconds:0.###} s. {Failure}"));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new NotDoneException("The client was closed before it connected.");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using System.Globalization;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Client.Extensions;
+
+/// <summary>Passes if a linearizable read succeeds in time. The key need not exist.</summary>
+internal sealed class RecoverKvHealthCheck(IRecoverKvClient client, TimeSpan timeout) : IHealthCheck
+{
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout);
+        try
+        {
+            await client.GetAsync("health", ReadConsistency.Linearizable, limit.Token).ConfigureAwait(false);
+            return HealthCheckResult.Healthy();
+        }
+        catch (RecoverKvException e)
+        {
+            return new HealthCheckResult(context.Registration.FailureStatus, e.Message);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            var cause = (client as LazyClient)?.Failure ?? "The cluster may have no quorum.";
+            return new HealthCheckResult(context.Registration.FailureStatus, string.Create(
+                CultureInfo.InvariantCulture,
+                $"A read did not complete within {timeout.TotalSeconds:0.###} s. {cause}"));
+        }
+    }
+}
