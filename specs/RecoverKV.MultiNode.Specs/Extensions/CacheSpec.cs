@@ -120,6 +120,7 @@ public sealed class CacheSpec : IClassFixture<OneNode>, IDisposable
     [Fact]
     public async Task Many_sets_and_refreshes_leave_no_lease_behind()
     {
+        var before = await LeasesAsync();
         await Task.WhenAll(Enumerable.Range(0, 200).Select(async _ =>
         {
             await _cache.SetAsync("k", Data, new() { SlidingExpiration = Hour });
@@ -127,7 +128,12 @@ public sealed class CacheSpec : IClassFixture<OneNode>, IDisposable
         }));
 
         Assert.Equal(400, (await StoredAsync("k"))!.Version);
-        Assert.Empty(await _node.Client.ListLeasesAsync());
+        Assert.Equal(before + 1, await LeasesAsync());
+        await _cache.RemoveAsync("k");
+        Assert.Equal(before, await LeasesAsync());
+
+        // Unlike ListLeasesAsync, this figure includes the private leases of keys.
+        async Task<long> LeasesAsync() => (await _node.Client.GetStatusAsync()).Nodes[0].Figures!.Leases;
     }
 
     [Fact]
