@@ -93,6 +93,8 @@ internal sealed class ConsoleApi : IAsyncDisposable
         BadHttpRequestException e => (e.StatusCode, e.Message),
         JsonException e => (Status400BadRequest, $"invalid request: {e.Message}"),
         InvalidRequestException e => (Status400BadRequest, e.Message),
+        CompactedException e => (Status410Gone, e.Message),
+        RevisionUnknownException e => (Status410Gone, e.Message),
         RecoverKvException e => (Status503ServiceUnavailable, e.Message),
         _ => null,
     };

@@ -28,10 +28,11 @@ internal sealed record NodeView(
 
     // Nodes respond at slightly different times, so comparing them would give in-sync nodes a lag under load. A ZOMBIE
     // that is cut off does not know how far behind it is.
-    private static long? LagOf(NodeStatus node, IReadOnlyList<NodeStatus> all) => node.Mode switch
+    private static long? LagOf(NodeStatus node, IReadOnlyList<NodeStatus> all) => node switch
     {
-        NodeMode.Dead => null,
-        NodeMode.Zombie => Math.Max(node.Gap, all.Max(other => other.CommittedUid) - node.Uid),
+        // Without an epoch, a node is DEAD or has not read its data yet.
+        { Epoch: 0, Uid: 0, Gap: 0 } => null,
+        { Mode: NodeMode.Zombie } => Math.Max(node.Gap, all.Max(other => other.CommittedUid) - node.Uid),
         _ => node.Gap,
     };
 }

@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Http.WebConsole;
 
@@ -46,6 +47,8 @@ internal sealed class LiveWatch
     public static async Task RunAsync(
         RecoverKvClient client, Request request, Func<Batch, CancellationToken, Task> send, CancellationToken ended)
     {
+        if (request.After > 0 && request.After > await RevisionAsync(client, ended))
+            throw new RevisionUnknownException("The watch cannot resume: the cluster has been replaced or restored.");
         var options = new WatchOptions { FromRevision = request.After == 0 ? 0 : request.After + 1, Progress = true };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended);
         var events = client.WatchAsync(KeyRange.Prefix(KeyText.Parse(request.Prefix)), options, stop.Token);
@@ -62,6 +65,12 @@ internal sealed class LiveWatch
         }
 
         await reading;
+    }
+
+    private static async Task<long> RevisionAsync(RecoverKvClient client, CancellationToken cancellation)
+    {
+        var query = new RangeQuery { Range = KeyRange.Only(ReservedKeys.Probe) };
+        return (await client.RangeAsync(query, cancellationToken: cancellation)).Revision;
     }
 
     private async Task ReadAsync(IAsyncEnumerable<WatchEvent> events)

@@ -1,7 +1,10 @@
 // The only module that talks to the node.
 
+/** The cluster cannot serve the request now, but may later. */
+export class Unavailable extends Error {}
+
 /** The node did not respond. Any other error carries the node's own message. */
-export class Unreachable extends Error {
+export class Unreachable extends Unavailable {
   constructor() {
     super("The node that serves this page does not respond.");
   }
@@ -20,7 +23,7 @@ async function post(operation, request, signal) {
   }).catch(unreachable);
   if (response.ok) return response;
   const { error } = await response.json().catch(unreachable);
-  throw new Error(error);
+  throw response.status === 503 ? new Unavailable(error) : new Error(error);
 }
 
 export async function call(operation, request, timeout = 30_000) {

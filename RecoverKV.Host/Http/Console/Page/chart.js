@@ -1,11 +1,11 @@
 // A line chart of the last minutes. Its legend shows the latest values, or those under the pointer.
 
 import { html, svg, update } from "./dom.js";
-import { clock } from "./format.js";
+import { clock, wholeDuration } from "./format.js";
 
 export const chartSpan = 5 * 60_000;
 
-const margin = { left: 48, right: 4, top: 8, bottom: 20 };
+const margin = { left: 54, right: 4, top: 8, bottom: 20 };
 
 // Points that are further apart are not connected: the node was down in between.
 const maxStep = 12_000;
@@ -16,11 +16,13 @@ export class Chart {
   #time = html("span", { class: "muted" });
   #points = [];
   #pointerX = null;
+  #scale;
   #format;
   #series;
 
   /** Each series has a `label`, a CSS `style`, and `of`, which returns a point's value or null. */
-  constructor(figure, format, series) {
+  constructor(figure, scale, format, series) {
+    this.#scale = scale;
     this.#format = format;
     this.#series = series;
     figure.querySelector("figcaption").append(this.#time);
@@ -46,23 +48,22 @@ export class Chart {
     if (width === 0) return;
     const points = this.#points;
     const end = points.at(-1)?.time ?? 0;
-    // A young history fills the chart, which then widens minute by minute.
-    const minutes = Math.max(1, Math.ceil((end - (points[0]?.time ?? end)) / 60_000));
-    const top = roundUp(Math.max(0, ...this.#series.flatMap(series => points.map(series.of))));
+    const span = Math.max(60_000, end - (points[0]?.time ?? end));
+    const { ticks, fraction } = this.#scale(this.#series.flatMap(({ of }) => points.map(of)).filter(v => v > 0));
     const [right, bottom] = [width - margin.right, height - margin.bottom];
-    const x = time => right - (right - margin.left) * (end - time) / (minutes * 60_000);
-    const y = value => bottom - (bottom - margin.top) * value / top;
+    const x = time => right - (right - margin.left) * (end - time) / span;
+    const y = value => bottom - (bottom - margin.top) * fraction(value);
 
     const pointed = this.#pointerX === null ? null : points.find(point => x(point.time) >= this.#pointerX);
     update(this.#plot,
-      [0, top / 2, top].flatMap(value => [
+      ticks.flatMap(value => [
         svg("line", { x1: margin.left, x2: right, y1: y(value), y2: y(value) }),
         svg("text", { x: margin.left - 8, y: y(value) + 4, "text-anchor": "end" }, this.#format(value)),
       ]),
-      svg("text", { x: margin.left, y: height - 3 }, `${minutes} min ago`),
+      svg("text", { x: margin.left, y: height - 3 }, `${wholeDuration(span)} ago`),
       svg("text", { x: right, y: height - 3, "text-anchor": "end" }, "now"),
       this.#series.map(series => svg("path", { class: series.style, d: pathOf(points, series.of, x, y) })),
-      pointed && svg("line", { class: "cursor", x1: x(pointed.time), x2: x(pointed.time), y1: y(top), y2: bottom }));
+      pointed && svg("line", { class: "cursor", x1: x(pointed.time), x2: x(pointed.time), y1: 0, y2: bottom }));
     update(this.#time, pointed && clock(pointed.time));
     this.#showLegend(pointed ?? points.at(-1));
   }
@@ -75,11 +76,21 @@ export class Chart {
   }
 }
 
-/** The next of 1, 2, 4, 6, 8, 10, 20 and so on, whose half is a round number too. */
-function roundUp(value) {
-  if (value <= 0) return 2;
-  const power = 10 ** Math.floor(Math.log10(value));
-  return power * [1, 2, 4, 6, 8, 10].find(step => step * power >= value);
+// A scale takes the positive values. It returns its ticks, and a function that gives a value's height from 0 to 1.
+
+export function linear(values) {
+  const most = Math.max(2, ...values);
+  const power = 10 ** Math.floor(Math.log10(most));
+  const top = power * [1, 2, 3, 4, 6, 8, 10].find(step => step * power >= most);
+  return { ticks: [0, top / 2, top], fraction: value => value / top };
+}
+
+/** For latency: reads take microseconds, and writes during a fail-over take seconds. */
+export function logarithmic(values) {
+  const low = Math.floor(Math.log10(Math.min(0.1, ...values)));
+  const high = Math.ceil(Math.log10(Math.max(10, ...values)));
+  const ticks = Array.from({ length: high - low + 1 }, (_, i) => 10 ** (low + i));
+  return { ticks, fraction: value => (Math.log10(value) - low) / (high - low) };
 }
 
 function pathOf(points, valueOf, x, y) {

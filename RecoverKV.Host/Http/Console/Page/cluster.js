@@ -1,18 +1,18 @@
 // The cluster view: health, one row per node, charts and events.
 
-import { Chart, chartSpan } from "./chart.js";
+import { Chart, chartSpan, linear, logarithmic } from "./chart.js";
 import { badge, bar, byId, fact, html, update } from "./dom.js";
 import { bytes, clock, count, duration, integer, rate } from "./format.js";
 import { drawTopology, modeTones } from "./topology.js";
 
 const maxEvents = 200;
 
-const rateChart = new Chart(byId("rate-chart"), rate, [
+const rateChart = new Chart(byId("rate-chart"), linear, rate, [
   { label: "Reads", style: "reads", of: point => point.reads.rate },
   { label: "Writes", style: "writes", of: point => point.writes.rate },
 ]);
 
-const latencyChart = new Chart(byId("latency-chart"), duration, [
+const latencyChart = new Chart(byId("latency-chart"), logarithmic, duration, [
   { label: "Read p50", style: "reads", of: point => point.reads.p50 },
   { label: "Write p50", style: "writes", of: point => point.writes.p50 },
   { label: "Read p99", style: "reads faint", of: point => point.reads.p99 },
@@ -37,6 +37,8 @@ export function showCluster(state) {
   while (events.childElementCount > maxEvents) events.lastChild.remove();
 }
 
+export const showDisconnected = () => setHealth("neutral", "Not connected", "This is the last known state");
+
 function showHealth(nodes) {
   const alive = nodes.filter(node => node.mode === "ALIVE").length;
   const sequencer = nodes.find(node => node.isSequencer);
@@ -47,6 +49,10 @@ function showHealth(nodes) {
     : alive === 0 ? ["bad", "Unavailable", share]
     : alive < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
     : ["good", "Healthy", `${share}; ${sequencer.id} is the sequencer`];
+  setHealth(tone, title, detail);
+}
+
+function setHealth(tone, title, detail) {
   byId("health").dataset.tone = tone;
   update(byId("health"), title);
   update(byId("health-detail"), detail);

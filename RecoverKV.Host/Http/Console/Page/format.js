@@ -18,8 +18,8 @@ export function bytes(value) {
   return `${threeDigits.format(size)} ${units[unit]}`;
 }
 
-/** A time that counts down, in whole units. */
-export function timeLeft(milliseconds) {
+/** A duration in whole seconds or minutes. */
+export function wholeDuration(milliseconds) {
   const seconds = Math.ceil(Number(milliseconds) / 1000);
   return duration(seconds < 120 ? 1000 * seconds : 60_000 * Math.round(seconds / 60));
 }

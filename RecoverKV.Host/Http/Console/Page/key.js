@@ -3,7 +3,7 @@
 import { latestOnly } from "./api.js";
 import { button, byId, escaped, fact, html, setAttributes } from "./dom.js";
 import { deleteKey, editKey } from "./edit.js";
-import { bytes, integer, timeLeft } from "./format.js";
+import { bytes, integer, wholeDuration } from "./format.js";
 import { fromBase64, renderings } from "./value.js";
 
 const call = latestOnly();
@@ -53,7 +53,7 @@ function head(key, actions) {
 }
 
 function facts(item) {
-  const left = item.leaseLeft === null ? "expiring" : `${timeLeft(item.leaseLeft)} left`;
+  const left = item.leaseLeft === null ? "expiring" : `${wholeDuration(item.leaseLeft)} left`;
   // A key with a time to live of its own has a negative lease id.
   const lease = item.lease === "0" ? "none" : `${item.lease.startsWith("-") ? "own TTL" : item.lease}, ${left}`;
   return html("dl", {},

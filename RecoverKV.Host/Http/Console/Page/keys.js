@@ -23,6 +23,7 @@ export function openKeys(parameters) {
     pager.reset();
   }
   byId("keys-watch").href = link("watch", { prefix });
+  showPath();
   refresh();
 }
 
@@ -43,7 +44,6 @@ async function load() {
   }
   const hadFocus = rows.contains(document.activeElement);
   update(byId("keys-error"));
-  showPath();
   update(rows, page.entries.length ? page.entries.map(row) : emptyRow(3, prefix ? "No such keys." : "No keys yet."));
   update(byId("keys-status"), `Page ${pager.number}, ${count(page.entries.length, "row")}`);
   pager.setNext(page.next);

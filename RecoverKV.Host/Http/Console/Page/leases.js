@@ -2,7 +2,7 @@
 
 import { latestOnly } from "./api.js";
 import { bar, byId, emptyRow, escaped, html, update } from "./dom.js";
-import { count, duration, integer, timeLeft } from "./format.js";
+import { count, duration, integer, wholeDuration } from "./format.js";
 import { Pager } from "./pager.js";
 import { keyLink, link } from "./route.js";
 
@@ -47,7 +47,7 @@ function leaseRow({ id, timeToLive, left, keys, keyCount, hasMoreKeys }) {
   return html("tr", {},
     html("td", {}, id),
     html("td", { class: "number" }, duration(timeToLive)),
-    html("td", {}, bar(left / timeToLive, left < timeToLive / 4 ? "warning" : "info"), timeLeft(left)),
+    html("td", {}, bar(left / timeToLive, left < timeToLive / 4 ? "warning" : "info"), wholeDuration(left)),
     html("td", { class: "clip" },
       keys.map(key => html("a", { href: keyLink(key) }, escaped(key))),
       others > 0 && html("span", { class: "muted" }, `and ${hasMoreKeys ? "over " : ""}${integer(others)} more`),

@@ -1,7 +1,7 @@
 // Starts the page: navigation, theme, keyboard shortcuts, and the polling of the cluster's state.
 
 import { call, sleep, Unreachable } from "./api.js";
-import { showCluster } from "./cluster.js";
+import { showCluster, showDisconnected } from "./cluster.js";
 import { byId, setAttributes, update } from "./dom.js";
 import { clock } from "./format.js";
 import { openKeys } from "./keys.js";
@@ -72,6 +72,7 @@ async function followCluster() {
       setOffline(error instanceof Unreachable && last
         ? `${last.node}, which serves this page, has not responded since ${clock(last.time)}. Reconnecting…`
         : `${error.message} Retrying…`);
+      showDisconnected();
       await sleep(500);
       continue;
     }

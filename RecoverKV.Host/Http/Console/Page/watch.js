@@ -1,6 +1,6 @@
 // The live watch: the latest changes under a prefix, newest first.
 
-import { sleep, stream, Unreachable } from "./api.js";
+import { sleep, stream, Unavailable } from "./api.js";
 import { badge, byId, escaped, html, update } from "./dom.js";
 import { bytes, count, integer } from "./format.js";
 import { keyLink } from "./route.js";
@@ -28,7 +28,7 @@ async function watch(prefix, signal) {
         show(batch);
       }
     } catch (error) {
-      if (!(error instanceof Unreachable)) {
+      if (!(error instanceof Unavailable)) {
         update(byId("watch-error"), error.message);
         return stop();
       }
@@ -60,8 +60,13 @@ function row({ revision, isDelete, key, isKeyCut, value, isValueCut, size }) {
     html("td", { class: "number muted" }, integer(revision)),
     html("td", {}, isDelete ? badge("DELETE", "bad") : badge("PUT", "info")),
     html("td", { class: "clip" }, isKeyCut ? [escaped(key), "…"] : html("a", { href: keyLink(key) }, escaped(key))),
-    html("td", { class: "clip" },
-      isValueCut && html("span", { class: "muted" }, `${bytes(size)}: `), escaped(value), isValueCut && "…"));
+    html("td", { class: "clip" }, preview(value, isValueCut, size)));
+}
+
+function preview(value, isCut, size) {
+  const isBinary = value.replaceAll("\\\\", "").includes("\\x");
+  if (isBinary) return html("span", { class: "muted" }, `${bytes(size)} of binary data`);
+  return isCut ? [html("span", { class: "muted" }, `${bytes(size)}: `), escaped(value), "…"] : escaped(value);
 }
 
 byId("watch-form").addEventListener("submit", event => {

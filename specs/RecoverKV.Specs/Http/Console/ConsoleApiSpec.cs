@@ -5,6 +5,7 @@ using CsCheck;
 using RecoverKV.Client;
 using RecoverKV.Host;
 using RecoverKV.Host.Http.WebConsole;
+using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Http.WebConsole;
 
@@ -15,11 +16,13 @@ public sealed class ConsoleApiSpec(ConsoleNode node)
     [Fact]
     public async Task The_cluster_is_sent_whole_at_first_and_then_only_what_is_new()
     {
-        var first = await node.CallAsync("cluster", new { });
+        using var limit = new CancellationTokenSource(BarePeer.Limit);
+        JsonNode first;
+        while ((first = await node.CallAsync("cluster", new { }))["nodes"].Each("mode") is not ["ALIVE"])
+            await Task.Delay(20, limit.Token);
         var next = await node.CallAsync("cluster", new { after = first["time"] });
 
         Assert.Equal(("a", true), ((string)first["node"]!, (bool)first["isEditable"]!));
-        Assert.Equal(["ALIVE"], first["nodes"].Each("mode"));
         Assert.Contains(first["events"].Each("text"), text => text.Contains("a is the sequencer in epoch"));
         Assert.Empty(next["events"]!.AsArray());
     }
@@ -194,6 +197,7 @@ public sealed class ConsoleApiSpec(ConsoleNode node)
     [InlineData("get", """{"key":"a","revision":"many"}""", 400, "revision")]
     [InlineData("get", """{"key":"a","revision":-1}""", 400, "revision")]
     [InlineData("watch", """{"after":-5}""", 400, "revision")]
+    [InlineData("watch", """{"after":999999999}""", 410, "replaced or restored")]
     [InlineData("put", """{"key":"a","value":""}""", 400, "modRevision")]
     [InlineData("put", """{"key":"a","value":"?","modRevision":0}""", 400, "value")]
     [InlineData("put", """{"key":"","value":"","modRevision":0}""", 400, "empty")]
