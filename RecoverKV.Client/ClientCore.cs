@@ -51,6 +51,9 @@ internal sealed class ClientCore
 
     internal WatchKeeper Watches { get; }
 
+    /// <summary>Whether nothing waits for a sweep. A call that changes this sends a message or wants a view.</summary>
+    internal bool IsIdle => Map.IsIdle && Writes.IsIdle && Reads.IsIdle && Leases.IsIdle && Watches.IsIdle;
+
     /// <summary>A message of a node came.</summary>
     /// <param name="message">What it says.</param>
     /// <param name="from">The node; null if no view has named it.</param>

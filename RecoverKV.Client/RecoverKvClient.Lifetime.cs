@@ -13,6 +13,7 @@ public sealed partial class RecoverKvClient
     private readonly NodeConnections _connections;
     private readonly ClientCore _core;
     private readonly PoolQueue _poolQueue;
+    private readonly SweepTimer _sweeps;
     private readonly ClientTelemetry _telemetry;
     private readonly ClusterEvents _events;
     private readonly TaskCompletionSource _found = new();
@@ -21,16 +22,17 @@ public sealed partial class RecoverKvClient
     private RecoverKvClient(RecoverKvClientOptions options, ContactPoint first)
     {
         _options = options;
-        _poolQueue = new PoolQueue(Loop);
+        var idleSweep = TimeSpan.FromMilliseconds(options.IsFront ? Timing.FrontIdleSweep : Timing.IdleSweep);
+        _sweeps = new SweepTimer(Loop, idleSweep, Sweep, IsIdle);
+        _poolQueue = new PoolQueue(Loop, _sweeps.Wake);
         _telemetry = new ClientTelemetry(first, _poolQueue.Add);
         _events = new ClusterEvents(_telemetry, options.Listener);
         _connections = new NodeConnections(Loop, options.Tls, Received, Lost, StillComing);
-        _core = new ClientCore(
-            (to, message) => _connections.Send(to.Where, message), _clock, Random.Shared, _poolQueue.Add, Loop);
-        _core.Map.Choosing = true;
+        _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
+        (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
         _connections.IsFront = options.IsFront;
         if (options.LocalNode is { } node) _connections.UseLocal(node);
-        Loop.Post(Sweep);
+        _sweeps.Wake();
     }
 
     /// <summary>The client's thread.</summary>
@@ -63,6 +65,7 @@ public sealed partial class RecoverKvClient
         // Closing a socket while the loop waits for it would reset the connection.
         await Loop.YieldAsync().ConfigureAwait(false);
         _connections.Close();
+        _sweeps.Wake();
     }
 
     private static async Task<RecoverKvClient> FindClusterAsync(
@@ -129,10 +132,17 @@ public sealed partial class RecoverKvClient
         if (Map.Find(from) is { } route) _core.StillComing(route);
     }
 
-    private void Sweep()
+    private void Send(NodeRoute to, IClientMessage message)
     {
-        if (IsDisposed) return;
-        Loop.After(TimeSpan.FromMilliseconds(Timing.Sweep), Sweep);
+        _connections.Send(to.Where, message);
+        _sweeps.Wake();
+    }
+
+    private bool IsIdle() => !IsDisposed && _poolQueue.IsIdle && _core.IsIdle;
+
+    private bool Sweep()
+    {
+        if (IsDisposed) return false;
         try
         {
             _poolQueue.Sweep();
@@ -146,5 +156,7 @@ public sealed partial class RecoverKvClient
         {
             _core.Close($"the client failed and must be recreated: {e.Message}");
         }
+
+        return true;
     }
 }

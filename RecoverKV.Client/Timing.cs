@@ -24,6 +24,12 @@ internal static class Timing
     /// <summary>Even a client that lacks nothing asks for the view this often: a node may be back in-sync.</summary>
     internal const int IdlePoll = 1000;
 
+    /// <summary>The time between two sweeps of a client without calls. Each of them asks for the view.</summary>
+    internal const int IdleSweep = IdlePoll + 2 * Poll + 1;
+
+    /// <summary>The same for the client of a node's front, which would otherwise keep an idle node awake.</summary>
+    internal const int FrontIdleSweep = 10_000;
+
     /// <summary>A silent node is probed this often.</summary>
     internal const int Probe = 200;
 

@@ -19,11 +19,13 @@ internal sealed class GatewayLink : IDisposable
     private readonly OwnNode _own;
 
     // One timer for all requests, because a timer for each would cost more than a read.
+    // It runs only while there are any.
     private readonly Timer _sweeps;
+    private bool _isSweeping;
     private volatile Run? _run;
     private long _lastId;
 
-    public GatewayLink(OwnNode own) => (_own, _sweeps) = (own, new(_ => Sweep(), null, SweepInterval, SweepInterval));
+    public GatewayLink(OwnNode own) => (_own, _sweeps) = (own, new(_ => Sweep()));
 
     private sealed record Run(RecoverKvNode Node, LocalConnection Connection);
 
@@ -65,6 +67,7 @@ internal sealed class GatewayLink : IDisposable
         if (Connection is not { } connection) return Task.FromResult<IClientMessage?>(null);
         var reply = _pending[id] = new Pending();
         connection.SendInline(request);
+        if (!reply.Task.IsCompleted) SweepSoon();
         return reply.Task;
     }
 
@@ -83,5 +86,13 @@ internal sealed class GatewayLink : IDisposable
     {
         foreach (var (id, pending) in _pending)
             if (pending.Deadline <= Environment.TickCount64) Complete(id, null);
+        Interlocked.Exchange(ref _isSweeping, false);
+        if (!_pending.IsEmpty) SweepSoon();
+    }
+
+    private void SweepSoon()
+    {
+        if (!Volatile.Read(ref _isSweeping) && !Interlocked.Exchange(ref _isSweeping, true))
+            _sweeps.Change(SweepInterval, System.Threading.Timeout.InfiniteTimeSpan);
     }
 }

@@ -10,7 +10,11 @@ namespace RecoverKV.Host;
 /// </summary>
 internal static class GcTuner
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2), GrowthInterval = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    // How often the heap's growth is checked in each interval, unless fewer bytes were allocated in the last one.
+    private const int GrowthChecks = 4;
+    private const long Idle = 1024 * 1024;
 
     // Of what is alive; but at least so much.
     private const int GarbageShare = 8;
@@ -28,44 +32,59 @@ internal static class GcTuner
     private const int QuietTimesToTrim = 10;
 
     /// <summary>From now on until the process ends.</summary>
-    public static void Start()
-    {
-        _ = WhenGrownAsync();
-        _ = WhenQuietAsync();
-    }
+    public static void Start() => _ = RunAsync();
 
-    private static async Task WhenGrownAsync()
+    private static async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(GrowthInterval);
-        // The least that there was since the last time: about what was alive then.
-        var least = long.MaxValue;
-        while (await timer.WaitForNextTickAsync())
+        var (growth, quiet) = (new Growth(), new QuietPeriods());
+        for (var allocated = 0L; ;)
         {
-            var bytes = GC.GetTotalMemory(forceFullCollection: false);
-            least = Math.Min(least, bytes);
-            if (bytes - least < Math.Max(MinGarbage, least / GarbageShare)) continue;
-            least = bytes;
-            Collect();
+            // An idle node is woken once per interval.
+            var isIdle = GC.GetTotalAllocatedBytes() - allocated < Idle;
+            allocated = GC.GetTotalAllocatedBytes();
+            var checks = isIdle ? 1 : GrowthChecks;
+            for (var i = 0; i < checks; i++)
+            {
+                await Task.Delay(Interval / checks);
+                growth.Check();
+            }
+
+            quiet.Check();
         }
     }
 
     private static void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 
-    private static async Task WhenQuietAsync()
+    private sealed class Growth
     {
-        using var timer = new PeriodicTimer(Interval);
-        var allocated = GC.GetTotalAllocatedBytes();
-        var (collected, at) = (0L, Stopwatch.GetTimestamp());
-        var quietTimes = 0;
-        while (await timer.WaitForNextTickAsync())
+        // The smallest heap since the last collection, which is about what was alive then.
+        private long _least = long.MaxValue;
+
+        public void Check()
+        {
+            var bytes = GC.GetTotalMemory(forceFullCollection: false);
+            _least = Math.Min(_least, bytes);
+            if (bytes - _least < Math.Max(MinGarbage, _least / GarbageShare)) return;
+            _least = bytes;
+            Collect();
+        }
+    }
+
+    private sealed class QuietPeriods
+    {
+        private long _allocated = GC.GetTotalAllocatedBytes();
+        private (long Allocated, long At) _collected = (0, Stopwatch.GetTimestamp());
+        private int _quietTimes;
+
+        public void Check()
         {
             var now = GC.GetTotalAllocatedBytes();
-            var isQuiet = now - allocated < Quiet;
-            allocated = now;
-            quietTimes = isQuiet ? quietTimes + 1 : 0;
-            if (quietTimes == QuietTimesToTrim) TrimNative();
-            if (!isQuiet || now - collected < Worth && Stopwatch.GetElapsedTime(at) < MaxInterval) continue;
-            (collected, at) = (now, Stopwatch.GetTimestamp());
+            var isQuiet = now - _allocated < Quiet;
+            (_allocated, _quietTimes) = (now, isQuiet ? _quietTimes + 1 : 0);
+            if (_quietTimes == QuietTimesToTrim) TrimNative();
+            var isDue = now - _collected.Allocated >= Worth || Stopwatch.GetElapsedTime(_collected.At) >= MaxInterval;
+            if (!isQuiet || !isDue) return;
+            _collected = (now, Stopwatch.GetTimestamp());
             Collect();
         }
     }

@@ -57,9 +57,8 @@ public static class AkkaConfig
               dispatcher = {{StrandDispatcher}}
             }
           }
-          # As often as the replica's own clock ticks. Each tick wakes threads, which an idle node has little else to do
-          # for.
-          scheduler.tick-duration = 20ms
+          # Akka's own scheduler would wake an idle node at a fixed rate.
+          scheduler.implementation = "RecoverKV.Actors.Timers.OnDemandScheduler, RecoverKV.Actors"
           # Messages to a node that is down are what the protocol expects.
           log-dead-letters = off
           log-dead-letters-during-shutdown = off
@@ -120,8 +119,8 @@ public static class AkkaConfig
           # A cut that swallows packets leaves TCP waiting for minutes even after it has healed: give such a
           # connection up and make a new one. Losing its messages is what the protocol expects.
           transport-failure-detector {
-            heartbeat-interval = 500ms
-            acceptable-heartbeat-pause = 3s
+            heartbeat-interval = 1s
+            acceptable-heartbeat-pause = 2500ms
           }
           dot-netty.tcp {
             hostname = "{{settings.BindHost}}"
@@ -138,8 +137,8 @@ public static class AkkaConfig
         }
         """;
 
-    /// <summary>It runs beside the protocol, and nothing depends on it; its intervals are shorter than
-    /// Akka's.</summary>
+    /// <summary>It runs beside the protocol, and nothing depends on it. It joins sooner than Akka's
+    /// defaults would.</summary>
     private static string Cluster(NodeSettings settings) => $$"""
         akka.actor.provider = cluster
         akka.cluster {
@@ -151,9 +150,6 @@ public static class AkkaConfig
           seed-node-timeout = 1s
           retry-unsuccessful-join-after = 500ms
           periodic-tasks-initial-delay = 200ms
-          gossip-interval = 200ms
-          leader-actions-interval = 200ms
-          unreachable-nodes-reaper-interval = 200ms
         }
         """;
 

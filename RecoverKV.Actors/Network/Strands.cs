@@ -18,9 +18,14 @@ internal static class Strands
     internal static void TellAfterWaitingWork(ActorSystem system, IActorRef actor, object message) =>
         Of(system).Execute(new Delivery(actor, message));
 
-    private sealed class Delivery(IActorRef actor, object message) : IThreadPoolWorkItem
+    /// <summary>Sends a message to an actor on the strand, which handles it on this thread if the strand is idle. The
+    /// caller must hold no lock.</summary>
+    internal static void TellHere(ActorSystem system, IActorRef actor, object message, IActorRef? sender) =>
+        Of(system).ExecuteHere(new Delivery(actor, message, sender));
+
+    private sealed class Delivery(IActorRef actor, object message, IActorRef? sender = null) : IThreadPoolWorkItem
     {
-        public void Execute() => actor.Tell(message, ActorRefs.NoSender);
+        public void Execute() => actor.Tell(message, sender);
     }
 }
 

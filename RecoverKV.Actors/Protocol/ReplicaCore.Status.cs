@@ -110,6 +110,13 @@ public sealed partial class ReplicaCore
         : _parts.Lease.IsValidAt(now) ? NodeMode.Alive
         : NodeMode.Ready;
 
+    /// <summary>Whether a tick at each heartbeat is enough: the replica is in service, heartbeats arrive, and no work
+    /// proceeds from tick to tick.</summary>
+    internal bool IsSettled(TimeSpan now) =>
+        Mode(now) == NodeMode.Alive && now - _parts.ElectionTimer.LastHeartbeat <= 2 * Options.HeartbeatInterval
+        && Applied == _parts.Log.Entries.Held.Highest && !IsDiskFull && !_parts.Service.IsLeaving
+        && !_machine.Watches.HasLate && State.History.IsSwept && !(IsSequencer && State.Leases.Count > 0);
+
     /// <summary>R5: whether reads that allow it are answered from whatever this replica has applied. Such a response
     /// has an age that is not zero.</summary>
     public bool AnswersAlone(TimeSpan now) => _parts.Reads.AnswersAlone(now);

@@ -151,6 +151,13 @@ public sealed partial class ReplicaCore
         Settle();
     }
 
+    /// <summary>The host has left out ticks up to now because the replica <see cref="IsSettled"/>, so the next one is
+    /// not late.</summary>
+    internal void SkippedTicks(TimeSpan now)
+    {
+        if (Begin(now)) _parts.Ticks.Skipped();
+    }
+
     /// <summary>All journal events up to this number are on disk.</summary>
     public void Persisted(TimeSpan now, long number)
     {

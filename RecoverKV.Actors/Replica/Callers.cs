@@ -21,6 +21,7 @@ internal sealed class Callers(int maxMessageBytes)
     private static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(30);
     private readonly Dictionary<IActorRef, Caller> _callers = [];
     private readonly List<Caller> _waiting = [];
+    private TimeSpan _forgetAt;
 
     private sealed class Caller(IActorRef client) : ICaller
     {
@@ -50,8 +51,15 @@ internal sealed class Callers(int maxMessageBytes)
         return caller;
     }
 
-    /// <summary>Forgets clients that were not heard for long.</summary>
-    public void Forget(TimeSpan now) => Forget(c => now - c.UsedAt > Forgotten);
+    /// <summary>Forgets, from time to time, the clients that have been silent for long.</summary>
+    public void Tick(TimeSpan now)
+    {
+        if (now < _forgetAt) return;
+        _forgetAt = now + Forgotten / 3;
+        ForgetSilentSince(now - Forgotten);
+    }
+
+    private void ForgetSilentSince(TimeSpan since) => Forget(c => c.UsedAt < since);
 
     // Who watches, or waits for that as for a read, is known by it.
     private void Forget(Func<Caller, bool> isOld)

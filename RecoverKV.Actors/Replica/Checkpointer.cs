@@ -80,6 +80,9 @@ internal sealed class Checkpointer(
     /// <summary>Why checkpoints cannot be written, in one line for the operator, or null.</summary>
     public string? Trouble { get; private set; }
 
+    /// <summary>Whether no checkpoint is in progress or asked for.</summary>
+    public bool IsSettled => _current is null && _stopAction is null && _asking.Count == 0;
+
     /// <summary>When the existing checkpoint was completed, by the wall clock; null if there is none.</summary>
     public DateTime? SavedAt { get; private set; } = last > Uid.Zero ? File.GetLastWriteTimeUtc(folder.Store) : null;
 

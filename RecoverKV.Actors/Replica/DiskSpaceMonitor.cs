@@ -14,19 +14,13 @@ internal sealed class DiskSpaceMonitor(
     ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, IActorRef self,
     ILoggingAdapter log)
 {
-    /// <summary>How often it should look.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
 
+    private TimeSpan _begunAt = Times.Never;
     private bool _isLooking;
     private string? _full;
     private string? _failure;
-
-    /// <summary>It is time to look.</summary>
-    public sealed class Look
-    {
-        /// <summary>The only one.</summary>
-        public static readonly Look Instance = new();
-    }
 
     /// <summary>What was seen.</summary>
     public sealed record Seen(
@@ -36,11 +30,11 @@ internal sealed class DiskSpaceMonitor(
     /// <inheritdoc cref="DiskQuota.Size"/>
     public (long Used, long Limit) Size { get; private set; }
 
-    /// <summary>Begins to look; <see cref="Seen"/> follows. A disk that hangs is looked at once.</summary>
-    public void Begin()
+    /// <summary>Begins a check if one is due and none is in progress; <see cref="Seen"/> follows.</summary>
+    public void Tick(TimeSpan now, bool isIdle)
     {
-        if (_isLooking) return;
-        _isLooking = true;
+        if (_isLooking || now < _begunAt + (isIdle ? IdleInterval : Interval)) return;
+        (_isLooking, _begunAt) = (true, now);
         var (bytes, hasCheckpoint) = (core.State.FileBytes, core.Checkpoints.SavedUid > Uid.Zero);
         OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file
                 ? new Seen(null, file)

@@ -12,6 +12,7 @@ using RecoverKV.Actors.Sequencing;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Timers;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
@@ -29,7 +30,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     /// </summary>
     public const string Path = "/user/node";
 
-    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StoreRetry = TimeSpan.FromSeconds(10);
 
     private readonly NodeSettings _settings;
@@ -42,12 +42,17 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     // Another one, before the first fact, if there is a checkpoint.
     private ReplicaCore _core;
     private readonly CheckpointSettings _checkpoint;
-    private Checkpointer? _checkpoints;
-    private DiskSpaceMonitor? _room;
-    private DiskReads? _reads;
+
+    // Only during recovery, because it keeps the checkpoint's head in memory.
+    private JournalReplay? _replay;
+
+    // These exist from the end of the recovery, before which no command is handled.
+    private Checkpointer _checkpoints = null!;
+    private DiskSpaceMonitor _room = null!;
+    private DiskReads _reads = null!;
     private NodeReport _report = null!;
-    private RestoredReplica? _restored;
-    private long _journalEnd;
+    private ReplicaTicks _ticks = null!;
+
     private readonly Callers _callers;
     private readonly PeerLinks _links;
     private readonly SequencerLink _sequencer;
@@ -55,17 +60,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private readonly List<Fact> _facts = [];
     private TimeSpan _storeRetryAt = TimeSpan.MinValue;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-
-    private sealed class Tick
-    {
-        public static readonly Tick Instance = new();
-    }
-
-    /// <summary>Forgets clients that are gone.</summary>
-    private sealed class Housekeeping
-    {
-        public static readonly Housekeeping Instance = new();
-    }
 
     /// <summary>R8: leave in good order; the owner is told when it is done.</summary>
     public sealed class Leave
@@ -84,8 +78,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         public static readonly Inspect Instance = new();
     }
 
-    /// <summary>How many entries peers have sent to this replica since it started, to fill its gaps (R6).</summary>
-    public sealed record Inspection(long FetchedUids);
+    /// <summary>How many entries peers have sent to this replica since it started, to fill its gaps (R6), and
+    /// whether its timer has slowed down.</summary>
+    public sealed record Inspection(long FetchedUids, bool IsIdle);
 
     /// <summary>Made by <see cref="PropsFor"/>.</summary>
     public ReplicaActor(
@@ -112,7 +107,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             NewCluster = Guid.NewGuid(),
             IsSuccessor = folder.IsSuccessor,
         };
-        _core = new ReplicaCore(_options);
+        (_core, _replay) = (new ReplicaCore(_options), new JournalReplay(folder));
         _storeWriter = Context.ActorOf(
             Props.Create(() => new CheckpointWriter(folder.Store, PersistenceId))
                 .WithDispatcher(AkkaConfig.StoreDispatcher),
@@ -153,54 +148,51 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         {
             case SnapshotOffer { Snapshot: RestoredReplica restored }:
                 _core = new ReplicaCore(_options, restored.Base, restored.State);
-                (_restored, _journalEnd) = (restored, restored.JournalEnd);
+                _replay!.Loaded(restored);
                 break;
             case Fact fact:
-                // What an earlier run wrote last may have come after the checkpoint was read.
-                _journalEnd = Math.Max(_journalEnd, LastSequenceNr);
+                _replay!.Replayed(LastSequenceNr);
                 _core.Replay(fact);
                 break;
+            case RecoveryCompleted when _replay!.Complete(LastSequenceNr, _core.FactCount) is { } damage:
+                OnRecoveryFailure(damage);
+                break;
             case RecoveryCompleted:
-                _report = new NodeReport(
-                    _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System));
-                if (_restored is null) _journalEnd = LastSequenceNr;
-                // What the checkpoint stands for need not be there.
-                var end = Math.Max(_journalEnd, (_restored?.Base.ReplayFrom ?? 0) - 1);
-                if (_core.FactCount != end)
-                {
-                    OnRecoveryFailure(new InvariantViolationException(
-                        $"it ends at event {end}, but contains only {_core.FactCount} events"));
-                    return;
-                }
-
-                _checkpoints = new Checkpointer(
-                    _core, _folder, _checkpoint, _storeWriter, _gateway, _log, _restored?.Base.Applied ?? Uid.Zero,
-                    _restored?.Keys ?? 0);
-                var quota = _settings.Quota;
-                _room = new DiskSpaceMonitor(
-                    _core, _checkpoints, _folder, new DiskQuota(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
-                _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _log);
-                _storeWriter.Tell(CheckpointWriter.MoveLog.Instance);
-                ResumeTransfer();
-                _core.Start(Now, LostTail(), _folder.SilentSince);
-                if (_folder.HealFrom is { } peers)
-                {
-                    _log.Write(
-                        LogEvents.PartitionInEffect,
-                        "An earlier partition command is still in effect: this node fills its gaps only from "
-                        + (peers.Length == 0 ? "(no peers)" : string.Join(", ", peers)));
-                    _core.HealFrom(Now, peers);
-                }
-
-                CarryOut();
-                Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
-                Timers.StartPeriodicTimer(
-                    DiskSpaceMonitor.Look.Instance, DiskSpaceMonitor.Look.Instance, TimeSpan.Zero,
-                    DiskSpaceMonitor.Interval);
-                Timers.StartPeriodicTimer(Housekeeping.Instance, Housekeeping.Instance, TimeSpan.FromSeconds(10));
-                _gateway.Tell(new Ready(Self));
+                Start(_replay.Restored, _replay.LostTail());
+                _replay = null;
                 break;
         }
+    }
+
+    private void Start(RestoredReplica? restored, string? lostTail)
+    {
+        _report = new NodeReport(
+            _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System));
+        _checkpoints = new Checkpointer(
+            _core, _folder, _checkpoint, _storeWriter, _gateway, _log, restored?.Base.Applied ?? Uid.Zero,
+            restored?.Keys ?? 0);
+        var quota = _settings.Quota;
+        _room = new DiskSpaceMonitor(
+            _core, _checkpoints, _folder, new DiskQuota(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
+        _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _log);
+        _ticks = new ReplicaTicks(_core, Timers, Now);
+        _storeWriter.Tell(CheckpointWriter.MoveLog.Instance);
+        // R10: an earlier run may have copied a part of a peer's state.
+        if (restored?.Incoming is { } taken && taken.At > _core.Applied) _core.ResumeTransfer(taken);
+        else _storeWriter.Tell(CheckpointWriter.Drop.Instance);
+        _core.Start(Now, lostTail, _folder.SilentSince);
+        if (_folder.HealFrom is { } peers)
+        {
+            _log.Write(
+                LogEvents.PartitionInEffect,
+                "An earlier partition command is still in effect: this node fills its gaps only from "
+                + (peers.Length == 0 ? "(no peers)" : string.Join(", ", peers)));
+            _core.HealFrom(Now, peers);
+        }
+
+        CarryOut();
+        _room.Tick(Now, isIdle: false);
+        _gateway.Tell(new Ready(Self));
     }
 
     /// <inheritdoc/>
@@ -210,39 +202,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _owner.Failed(JournalFile.NotReplayed(journal, reason));
     }
 
-    // R10: what an earlier run has taken of a peer's state. What is of no use goes.
-    private void ResumeTransfer()
-    {
-        if (_restored?.Incoming is { } taken && taken.At > _core.Applied)
-            _core.ResumeTransfer(taken);
-        else _storeWriter.Tell(CheckpointWriter.Drop.Instance);
-    }
-
-    // R11: what the journal has had is known from beside it.
-    private string? LostTail()
-    {
-        var end = _journalEnd;
-        var had = Math.Max(_folder.DurableFacts, _restored?.Base.Fact ?? 0);
-        var isWhole = _restored is null || _restored.Base is { FirstFact: 1, Compacted.Value: 0 };
-        // No longer of use, and as large as the state was.
-        _restored = null;
-        if (end >= had) return null;
-        var journal = _folder.Journal;
-        return $"{journal} ends at event {end}, but it had reached event {had}: {JournalFile.Name}-wal was deleted, or "
-            + "the journal was replaced by an older copy. This node stays out of service until its peers can repair "
-            + "it. If they cannot, restore the lost files, or create a new cluster from the remaining data (`recoverkv "
-            + "rescue`)"
-            + (isWhole
-                ? $", or accept the loss by deleting {JournalCount.Name} and {CheckpointFile.Name} on each node"
-                : "");
-    }
-
     /// <inheritdoc/>
     protected override void PostStop()
     {
         _folder.SilentSince = Now;
         _callers.EndWatches(_gateway);
-        _checkpoints?.Stop();
+        if (_replay is null) _checkpoints.Stop();
         base.PostStop();
     }
 
@@ -267,6 +232,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     /// <inheritdoc/>
     protected override void OnCommand(object message)
     {
+        // After a failed recovery, the node is about to stop.
+        if (_replay is not null) return;
         switch (message)
         {
             case PeerEnvelope envelope when _core.View.Epoch == Epoch.Zero && HasSmallLimits(envelope.Header):
@@ -300,7 +267,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case ReadBatch reads:
                 _core.Read(Now, Caller, reads.Consistency, reads.Reads);
-                _checkpoints?.Read(reads.Reads.Count);
+                _checkpoints.Read(reads.Reads.Count);
                 break;
             case ScanRequest scan:
                 _core.Scan(Now, Caller, scan);
@@ -326,26 +293,20 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case JournalTrouble trouble:
                 _core.DiskTrouble(Now, trouble.What);
                 break;
-            case Tick:
-                _core.Tick(Now);
-                _checkpoints?.Tick(Now);
-                if (_folder.Cluster != _core.Cluster) RememberStore();
+            case Ticker.Tick:
                 break;
             case Effect.ApplyMore:
                 _core.ApplyMore(Now);
-                _checkpoints?.Tick(Now);
-                break;
-            case DiskSpaceMonitor.Look:
-                _room?.Begin();
+                _checkpoints.Tick(Now);
                 break;
             case DiskSpaceMonitor.Seen seen:
-                _room?.End(Now, seen);
+                _room.End(Now, seen);
                 break;
             case DiskReads.Result result:
-                if (_reads?.Take(Now, result) is { } damage) _checkpoints?.IsDamaged(damage);
+                if (_reads.Take(Now, result) is { } damage) _checkpoints.IsDamaged(damage);
                 break;
             case BackupRequest backup:
-                _reads?.Serve(Now, backup, Sender);
+                _reads.Serve(Now, backup, Sender);
                 break;
             case CheckpointWriter.Taken taken:
                 if (taken.Failure is { } lost)
@@ -363,43 +324,50 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 Context.Stop(Self);
                 return;
             case CheckpointWriter.More:
-                _checkpoints?.Next(Now);
+                _checkpoints.Next(Now);
                 break;
             case CheckpointWriter.Done done:
-                _checkpoints?.Done(Now, done);
+                _checkpoints.Done(Now, done);
                 break;
             case CheckpointWriter.Failed failed:
-                _checkpoints?.Failed(Now, failed.Cause);
-                break;
-            case Housekeeping:
-                _callers.Forget(Now);
+                _checkpoints.Failed(Now, failed.Cause);
                 break;
             case ClusterViewRequest request:
                 Sender.Tell(ViewFor(request.Id), _gateway);
                 break;
             case NodeStatusRequest request:
-                Sender.Tell(_report.Status(Now, request.Id, _checkpoints!, _room!), _gateway);
+                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room), _gateway);
                 break;
             case PartitionNode partition:
                 SetPartition(partition);
                 break;
             case CheckpointNode request:
                 // Whoever wants another one does not go on with the one that there is.
-                _reads?.EndBackup(Now, Sender);
-                _checkpoints?.Ask(request, Sender);
+                _reads.EndBackup(Now, Sender);
+                _checkpoints.Ask(request, Sender);
                 break;
             case Leave:
                 _core.Leave(Now);
                 break;
             case Inspect:
-                Sender.Tell(new Inspection(_core.FetchedUids));
+                Sender.Tell(new Inspection(_core.FetchedUids, _ticks.IsIdle));
                 break;
             default:
                 Unhandled(message);
                 break;
         }
 
+        if (_ticks.IsDueAfter(message, Now)) Tick(Now);
         CarryOut();
+    }
+
+    private void Tick(TimeSpan now)
+    {
+        _ticks.Tick(now, _checkpoints.IsSettled);
+        _checkpoints.Tick(now);
+        _room.Tick(now, _ticks.IsIdle);
+        _callers.Tick(now);
+        if (_folder.Cluster != _core.Cluster) RememberStore();
     }
 
     private ICaller Caller => _callers.Of(Sender, Now);
@@ -449,10 +417,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     Strands.TellAfterWaitingWork(Context.System, Self, effect);
                     break;
                 case Effect.ServeFromJournal serve:
-                    _reads?.Serve(serve);
+                    _reads.Serve(serve);
                     break;
                 case Effect.ServeState serve:
-                    _reads?.Serve(serve);
+                    _reads.Serve(serve);
                     break;
                 case Effect.TakeState take:
                     _storeWriter.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk));
@@ -476,8 +444,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     break;
                 case Effect.Left:
                     _owner.Leaves();
-                    if (_checkpoints is null) _owner.Left();
-                    else _checkpoints.BeginLast(_owner.Left);
+                    _checkpoints.BeginLast(_owner.Left);
                     break;
                 case Effect.Warning warning:
                     _log.Write(warning.Event, warning.Text);

@@ -7,6 +7,7 @@ using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.Timers;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Sequencing;
@@ -19,9 +20,6 @@ namespace RecoverKV.Actors.Sequencing;
 /// </summary>
 internal sealed class SequencerActor : UntypedActor, IWithTimers
 {
-    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan HousekeepingInterval = TimeSpan.FromSeconds(10);
-
     private readonly Sequencer _sequencer;
     private readonly Callers _callers;
     private readonly PeerLinks _links;
@@ -31,6 +29,8 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly Func<ClusterView> _currentView;
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly LagReporter _lags = new();
+    private readonly TimeSpan _heartbeatInterval;
+    private Ticker _ticker = null!;
 
     // The view for redirects to clients. The replica sends a new one with each change of role.
     private ClusterView _view;
@@ -38,16 +38,10 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     /// <summary>Created by <see cref="PropsFor"/>.</summary>
     public SequencerActor(NodeSettings settings, ProtocolOptions options, IActorRef gateway, ClusterView view)
     {
-        _sequencer = new Sequencer(options);
+        (_sequencer, _heartbeatInterval) = (new Sequencer(options), options.HeartbeatInterval);
         _callers = new Callers(options.AnswerBytes);
         _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
         (_gateway, _view, _currentView) = (gateway, view, () => _view!);
-    }
-
-    private enum Timer
-    {
-        Tick,
-        Housekeeping,
     }
 
     /// <inheritdoc/>
@@ -63,16 +57,13 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
             .WithDispatcher(AkkaConfig.StrandDispatcher);
 
     /// <inheritdoc/>
-    protected override void PreStart()
-    {
-        Timers.StartPeriodicTimer(Timer.Tick, Timer.Tick, TickInterval);
-        Timers.StartPeriodicTimer(Timer.Housekeeping, Timer.Housekeeping, HousekeepingInterval);
-    }
+    protected override void PreStart() => _ticker = new Ticker(Timers, _heartbeatInterval, Now);
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         var now = Now;
+        if (!IsRoutine(message)) _ticker.Work(now);
         switch (message)
         {
             case SequencerInput input:
@@ -84,12 +75,11 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
             case WriteBatch writes:
                 _sequencer.Submit(now, _callers.Of(Sender, now), writes.Requests);
                 break;
-            case Timer.Tick:
-                _sequencer.Tick(now);
+            case Ticker.Tick:
+                _sequencer.Tick(now, isHeartbeatDue: _ticker.IsIdle);
+                _ticker.Review(now, _sequencer.IsSettled);
+                _callers.Tick(now);
                 if (_lags.Next(now, _sequencer) is { } lags) _replica.Tell(lags, Self);
-                break;
-            case Timer.Housekeeping:
-                _callers.Forget(now);
                 break;
             case ClusterView view:
                 _view = view;
@@ -104,6 +94,10 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
 
         CarryOut();
     }
+
+    // What the sequencer of an idle cluster receives.
+    private static bool IsRoutine(object message) => message is Ticker.Tick or SequencerInput.NextSlice
+        or SequencerInput.StatusChanged or SequencerInput.FromMember { Message: HeartbeatAck };
 
     private void CarryOut()
     {

@@ -31,6 +31,13 @@ internal sealed class ClusterMap
     /// <summary>Called after a new table; not under a lock.</summary>
     internal Action<RouteTable> Changed { get; set; } = static _ => { };
 
+    /// <summary>Called when a view is wanted, possibly under a lock.</summary>
+    internal Action NeedsSweep { get; set; } = static () => { };
+
+    /// <summary>Whether the sequencer is known and every node responds, so that a new call is sent at once.</summary>
+    internal bool IsIdle =>
+        !_wanted && _table is { Sequencer: not null } table && !Array.Exists(table.Nodes, node => node.IsProbed);
+
     /// <summary>R12: says that most nodes are of another store than this client found, so that no call of it can be
     /// done any more; null: they are not, as far as is known.</summary>
     internal string? Replaced => _replaced;
@@ -96,7 +103,11 @@ internal sealed class ClusterMap
         $"Unknown node '{node}'; the nodes are {string.Join(", ", _table?.Nodes.Select(n => n.Node) ?? [])}.");
 
     /// <summary>Asks for a view soon. Callers repeat this for as long as what they know does not serve them.</summary>
-    internal void WantView() => _wanted = true;
+    internal void WantView()
+    {
+        _wanted = true;
+        NeedsSweep();
+    }
 
     /// <summary>Which node to read from, of those that answer: one that has few reads of this client, as one message
     /// for many costs all processes less, unless enough are <paramref name="waiting"/> for a message to another; else

@@ -92,6 +92,15 @@ internal sealed class LeaseKeeper(
         }
     }
 
+    /// <summary>Whether nothing waits for a sweep.</summary>
+    internal bool IsIdle
+    {
+        get
+        {
+            lock (_gate) return _kept.Count == 0 && _questions.Count == 0;
+        }
+    }
+
     /// <summary>Ends what has lived too long, and keeps alive what is due.</summary>
     internal void Sweep(long now)
     {

@@ -114,6 +114,15 @@ internal sealed class ReadPipeline
         Send();
     }
 
+    /// <summary>Whether nothing waits for a sweep.</summary>
+    internal bool IsIdle
+    {
+        get
+        {
+            lock (_gate) return _open.Count == 0;
+        }
+    }
+
     /// <summary>Ends calls past their deadline, and asks again what was not answered.</summary>
     internal void Sweep(long now)
     {

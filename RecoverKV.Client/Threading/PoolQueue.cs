@@ -8,10 +8,15 @@ namespace RecoverKV.Client.Threading;
 /// nothing depends on the pool: work that the pool has not started after one full sweep interval runs on the loop, and
 /// so does all further work until the pool catches up. Thread-safe.
 /// </summary>
-internal sealed class PoolQueue(EventLoop loop)
+/// <param name="loop">The client's loop.</param>
+/// <param name="needsSweep">Called when work waits for the pool.</param>
+internal sealed class PoolQueue(EventLoop loop, Action needsSweep)
 {
     private readonly ConcurrentQueue<Item> _queued = new();
     private volatile Item? _overdue;
+
+    /// <summary>Whether no work waits for a sweep.</summary>
+    internal bool IsIdle => _queued.IsEmpty;
 
     /// <summary>Runs the work exactly once, on the pool or on the loop.</summary>
     internal void Add(IThreadPoolWorkItem work)
@@ -50,6 +55,7 @@ internal sealed class PoolQueue(EventLoop loop)
         var item = new Item(work);
         _queued.Enqueue(item);
         ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
+        needsSweep();
     }
 
     private sealed class Item(IThreadPoolWorkItem work) : IThreadPoolWorkItem

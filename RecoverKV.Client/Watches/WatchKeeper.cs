@@ -125,6 +125,15 @@ internal sealed partial class WatchKeeper
         foreach (var watch in stream.Watches.ToList()) GoOn(watch);
     }
 
+    /// <summary>Whether nothing waits for a sweep.</summary>
+    internal bool IsIdle
+    {
+        get
+        {
+            lock (_gate) return _open.Count == 0;
+        }
+    }
+
     /// <summary>Leaves nodes that are silent, and asks for what pauses.</summary>
     internal void Sweep(long now)
     {

@@ -102,6 +102,15 @@ internal sealed partial class WritePipeline
         Send();
     }
 
+    /// <summary>Whether nothing waits for a sweep.</summary>
+    internal bool IsIdle
+    {
+        get
+        {
+            lock (_gate) return _waiting.Count == 0 && _clock() >= _pauseUntil && !AllOpen().Any();
+        }
+    }
+
     /// <summary>Ends calls past their deadline, and sends again what is lost.</summary>
     internal void Sweep(long now)
     {

@@ -13,6 +13,13 @@ internal sealed class TickMonitor(ProtocolContext context)
     /// <summary>The replica starts.</summary>
     public void Start() => _tickedAt = context.Now;
 
+    /// <summary>The host has left out the ticks since the last one on purpose.</summary>
+    public void Skipped()
+    {
+        Lateness.Add(context.Now - _tickedAt, TimeSpan.Zero, Lateness.Window(_threshold));
+        _tickedAt = context.Now;
+    }
+
     /// <summary>Time has passed.</summary>
     public void Tick()
     {

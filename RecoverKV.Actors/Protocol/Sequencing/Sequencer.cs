@@ -54,6 +54,13 @@ internal sealed class Sequencer
     public (Uid Committed, Dictionary<MemberId, Uid> Contiguous)? Progress =>
         _active is { } view ? (view.Batches.Committed, view.Followers.Progress()) : null;
 
+    /// <summary>Whether there is nothing to do but to send heartbeats: all nodes are in-sync and have every
+    /// write.</summary>
+    public bool IsSettled =>
+        _active is { IsOpen: true } view && view.Followers.InSync.Length == _context.Options.Nodes.Length
+        && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_slow.HasProbations
+        && !_replica.IsLeaving;
+
     private Admission.Conditions Conditions => new(_latest!.Epoch, _active, _replica, Blocked);
 
     // Why no write can be committed for now, if disks are the reason.
@@ -122,8 +129,11 @@ internal sealed class Sequencer
         }
     }
 
-    /// <summary>Time has passed. To be called every 10 to 20 ms.</summary>
-    public void Tick(TimeSpan now)
+    /// <summary>Time has passed. To be called every 10 to 20 ms, or once per heartbeat while it
+    /// <see cref="IsSettled"/>.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="isHeartbeatDue">Whether the host times the heartbeats. Its timer may fire a moment early.</param>
+    public void Tick(TimeSpan now, bool isHeartbeatDue = false)
     {
         _context.Now = now;
         _slow.Measure(_active);
@@ -136,7 +146,7 @@ internal sealed class Sequencer
             return;
         }
 
-        if (view.Grants.IsRoundDue) view.SendHeartbeats();
+        if (isHeartbeatDue || view.Grants.IsRoundDue) view.SendHeartbeats();
         view.AdvanceCommitted();
         RefuseIfBlocked(view);
         view.Batches.Resend();

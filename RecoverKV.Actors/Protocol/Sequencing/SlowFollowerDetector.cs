@@ -29,6 +29,9 @@ internal sealed class SlowFollowerDetector(ProtocolContext context)
         public bool IsServed { get; set; }
     }
 
+    /// <summary>Whether a member's probation is being measured.</summary>
+    public bool HasProbations => _probations.Count > 0;
+
     private TimeSpan Window => Lateness.Window(_threshold);
 
     private TimeSpan FirstProbation => 5 * Window;

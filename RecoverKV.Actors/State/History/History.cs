@@ -176,6 +176,9 @@ internal sealed class History
     /// <summary>Changes below this revision are of no use any more.</summary>
     public void Compact(long revision) => First = LastOf(revision - 1) + 1;
 
+    /// <summary>Whether <see cref="Sweep"/> has nothing left to do.</summary>
+    public bool IsSwept => _from >= First;
+
     /// <summary>Takes changes that are of no use out of memory, in small steps.</summary>
     /// <param name="most">At most so many.</param>
     /// <param name="gone">Told of each: its number and its key.</param>

@@ -201,6 +201,9 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         }
     }
 
+    /// <summary>Whether a watch waits for <see cref="CatchUp"/>.</summary>
+    public bool HasLate => _allLate.Count > 0;
+
     /// <summary>Tells who is late of the next changes that history has.</summary>
     public void CatchUp()
     {

@@ -1,0 +1,57 @@
+using Akka.Actor;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Sequencing;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.Timers;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Replica;
+
+/// <summary>
+/// Decides when a replica ticks. An idle replica is awake for each heartbeat anyway, so it ticks then. Its timer only
+/// has to notice that the heartbeats have stopped, and does so before the read lease ends. Used by the replica's actor
+/// only.
+/// </summary>
+internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, TimeSpan startedAt)
+{
+    private readonly Ticker _ticker = new(timers, IdleInterval(core.Options), startedAt);
+
+    // Whether the replica was idle at any time since its last tick.
+    private bool _wasIdle;
+
+    /// <inheritdoc cref="Ticker.IsIdle"/>
+    public bool IsIdle => _ticker.IsIdle;
+
+    /// <summary>Takes note of a message to the actor. Returns whether a tick should follow it.</summary>
+    public bool IsDueAfter(object message, TimeSpan now)
+    {
+        switch (message)
+        {
+            case Ticker.Tick:
+                return true;
+            case PeerEnvelope { Message: Heartbeat } or SequencerOutput.Replicate(Heartbeat):
+                return IsIdle;
+            case PeerEnvelope { Message: HeartbeatAck } or MemberLags or DiskSpaceMonitor.Seen
+                or ClusterViewRequest or NodeStatusRequest or ReplicaActor.Inspect:
+                return false;
+            default:
+                _ticker.Work(now);
+                return false;
+        }
+    }
+
+    /// <summary>Ticks the replica.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="isHostSettled">Whether the host has nothing that waits for a tick.</param>
+    public void Tick(TimeSpan now, bool isHostSettled)
+    {
+        if (_wasIdle) core.SkippedTicks(now);
+        core.Tick(now);
+        _ticker.Review(now, isHostSettled && core.IsSettled(now));
+        _wasIdle = IsIdle;
+    }
+
+    // A settled replica has heard a heartbeat within two intervals, so this leaves one more until its lease ends.
+    private static TimeSpan IdleInterval(ProtocolOptions options) =>
+        Times.Min(options.Lease / 2, options.Lease - 3 * options.HeartbeatInterval);
+}

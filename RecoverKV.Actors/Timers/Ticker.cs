@@ -1,0 +1,62 @@
+using Akka.Actor;
+
+namespace RecoverKV.Actors.Timers;
+
+/// <summary>
+/// Sends an actor its ticks: every <see cref="Interval"/> while there is work, and at a longer interval once there has
+/// been none for a second. Ticks decide only when something is noticed, never what is committed. Used by one actor.
+/// </summary>
+internal sealed class Ticker
+{
+    /// <summary>The time between ticks while there is work.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
+
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
+
+    private readonly ITimerScheduler _timers;
+    private readonly TimeSpan _idleInterval;
+    private TimeSpan _workedAt;
+
+    /// <summary>Starts to tick.</summary>
+    /// <param name="timers">The actor's timers.</param>
+    /// <param name="idleInterval">The time between ticks while there is no work.</param>
+    /// <param name="now">The local clock.</param>
+    public Ticker(ITimerScheduler timers, TimeSpan idleInterval, TimeSpan now)
+    {
+        (_timers, _idleInterval, _workedAt) = (timers, idleInterval, now);
+        Start(Interval);
+    }
+
+    /// <summary>The message.</summary>
+    public sealed class Tick
+    {
+        /// <summary>The only one.</summary>
+        public static readonly Tick Instance = new();
+    }
+
+    /// <summary>Whether ticks come at the longer interval.</summary>
+    public bool IsIdle { get; private set; }
+
+    /// <summary>There is work.</summary>
+    public void Work(TimeSpan now)
+    {
+        _workedAt = now;
+        if (!IsIdle) return;
+        IsIdle = false;
+        Start(Interval);
+    }
+
+    /// <summary>Called after each tick.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="isSettled">Whether nothing waits for the next tick.</param>
+    public void Review(TimeSpan now, bool isSettled)
+    {
+        if (!isSettled) Work(now);
+        if (IsIdle || now - _workedAt < IdleAfter || _idleInterval <= Interval) return;
+        IsIdle = true;
+        // The first of these ticks is not late for whatever the last short one found not yet due.
+        _timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, Interval, _idleInterval);
+    }
+
+    private void Start(TimeSpan interval) => _timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, interval);
+}
