@@ -60,6 +60,8 @@ internal static class Canonical
             .Where(p => p.GetIndexParameters().Length == 0)
             .Where(p => p.Name is not (
                 "Encoded" or "Command" or "Descriptor" or "Parser" or "HasExpectedUid" or "HasTo" or "CommonVersion"))
+            // NodeFiguresSpec covers this field, which is internal in the record.
+            .Where(p => value is not V1.NodeStatus || p.Name != "Figures")
             // These are only other forms of the value.
             .Where(p => value is not KeyValue || p.Name != "Text")
             .Where(p => !p.IsDefined(typeof(JsonIgnoreAttribute)))
