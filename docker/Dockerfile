@@ -21,7 +21,10 @@ RUN dotnet publish RecoverKV.Host -c Release --use-current-runtime --no-self-con
   -p:SourceRevisionId="$COMMIT" --no-restore -o /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
+# For the health check, and to read /status with `docker exec`.
+RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/*
 COPY --from=build /app /app
+COPY docker/healthcheck.sh /app/
 COPY docker/node.conf /etc/recoverkv/node.conf
 # A new volume takes its owner from this directory.
 RUN mkdir /data && chown "$APP_UID" /data
@@ -30,8 +33,9 @@ VOLUME /data
 EXPOSE 4051
 # For clients of the original RecoverKV, if recoverkv.grpc.enabled is on.
 EXPOSE 50050
+# Probes and metrics, if recoverkv.http.host is 0.0.0.0.
+EXPOSE 14061
 USER $APP_UID
-HEALTHCHECK --interval=10s --timeout=8s --start-period=30s --retries=3 \
-  CMD recoverkv status --timeout 5 --contact "$HOSTNAME:4051" || exit 1
+HEALTHCHECK --interval=10s --timeout=8s --start-period=30s --retries=3 CMD ["sh", "/app/healthcheck.sh"]
 ENTRYPOINT ["recoverkv"]
 CMD ["node", "--config", "/etc/recoverkv/node.conf"]

@@ -2,6 +2,7 @@
 #   export RECOVERKV_SECRET=$(openssl rand -hex 16)    # authenticates the nodes; keep it for later starts
 #   docker compose -f docker/compose.yaml up -d --build --wait
 #   docker compose -f docker/compose.yaml exec node1 recoverkv status
+#   docker compose -f docker/compose.yaml exec node1 curl -s 127.0.0.1:14061/status
 # Clients must run inside the Compose network, because the nodes are reachable only at the addresses in node.conf.
 name: recoverkv
 
@@ -19,7 +20,7 @@ x-node: &node
     RECOVERKV_CONTACT: node1:4051,node2:4051,node3:4051
     RECOVERKV_SECRET: ${RECOVERKV_SECRET:?set it to a random secret of at least 16 characters}
 
-# A container is healthy while `recoverkv status` succeeds for its node.
+# A container is healthy while its node is ready (/readyz), so `up --wait` returns when the cluster serves requests.
 x-health: &health
   interval: 10s
   timeout: 8s
@@ -37,7 +38,7 @@ services:
     volumes: ["node1:/data"]
     healthcheck:
       <<: *health
-      test: ["CMD", "recoverkv", "status", "node1", "--timeout", "5"]
+      test: ["CMD", "sh", "/app/healthcheck.sh", "node1"]
 
   node2:
     <<: *node
@@ -46,7 +47,7 @@ services:
     volumes: ["node2:/data"]
     healthcheck:
       <<: *health
-      test: ["CMD", "recoverkv", "status", "node2", "--timeout", "5"]
+      test: ["CMD", "sh", "/app/healthcheck.sh", "node2"]
 
   node3:
     <<: *node
@@ -55,7 +56,7 @@ services:
     volumes: ["node3:/data"]
     healthcheck:
       <<: *health
-      test: ["CMD", "recoverkv", "status", "node3", "--timeout", "5"]
+      test: ["CMD", "sh", "/app/healthcheck.sh", "node3"]
 
 volumes:
   node1:

@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.Versioning;
+using System.Xml.Linq;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
 using RecoverKV.Specs.Network;
 using RecoverKV.Specs.Storage;
@@ -62,6 +64,43 @@ public sealed class ContainerSpec
     public void One_Compose_service_builds_the_image() => Assert.Single(
         File.ReadLines(Path.Combine(Repository.Root, "docker", "compose.yaml")).SkipWhile(l => l != "services:"),
         line => line.Trim() == "build:");
+
+    [Fact]
+    public void The_image_copies_every_project_of_the_program_before_it_restores()
+    {
+        var dockerfile = File.ReadAllText(Path.Combine(Repository.Root, "docker", "Dockerfile"));
+        var beforeRestore = dockerfile.Split("RUN dotnet restore")[0];
+        List<string> projects = ["RecoverKV.Host"];
+        for (var i = 0; i < projects.Count; i++)
+        {
+            var (name, file) = (projects[i], $"{projects[i]}/{projects[i]}.csproj");
+            Assert.Contains($"COPY {file} {name}/\n", beforeRestore, StringComparison.Ordinal);
+            Assert.Contains($"COPY {name} {name}\n", dockerfile, StringComparison.Ordinal);
+            projects.AddRange([.. XDocument.Load(Path.Combine(Repository.Root, file)).Descendants("ProjectReference")
+                .Select(r => Path.GetFileNameWithoutExtension(r.Attribute("Include")!.Value)).Except(projects)]);
+        }
+    }
+
+    [Theory]
+    [InlineData(null, null, "127.0.0.1")]
+    [InlineData("0.0.0.0", "off", "0.0.0.0")]
+    public void The_image_serves_its_HTTP_port_without_the_console(string? host, string? tls, string expected)
+    {
+        Environment.SetEnvironmentVariable("RECOVERKV_HTTP_HOST", host);
+        Environment.SetEnvironmentVariable("RECOVERKV_HTTP_TLS", tls);
+        try
+        {
+            var http = NodeConfig.Load(
+                Path.Combine(Repository.Root, "docker", "node.conf"),
+                ["recoverkv.node=node1", $"recoverkv.secret={Neighbours.Secret}"]).Http;
+            Assert.Equal((true, expected, ConsoleAccess.Off), (http.Enabled, http.Host, http.Console));
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("RECOVERKV_HTTP_HOST", null);
+            Environment.SetEnvironmentVariable("RECOVERKV_HTTP_TLS", null);
+        }
+    }
 
     /// <summary>A fact that is skipped where this user cannot create a PID namespace.</summary>
     private sealed class PidNamespaceFactAttribute : FactAttribute

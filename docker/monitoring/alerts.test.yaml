@@ -1,0 +1,245 @@
+# Unit tests of alerts.yaml: promtool test rules alerts.test.yaml
+rule_files: [alerts.yaml]
+evaluation_interval: 30s
+
+tests:
+  - name: an idle cluster raises nothing
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x30
+      - series: recoverkv_mode{job="recoverkv", instance="a", mode="alive"}
+        values: 1x30
+      - series: recoverkv_mode{job="recoverkv", instance="a", mode="zombie"}
+        values: 0x30
+      - series: recoverkv_has_sequencer{job="recoverkv", instance="a"}
+        values: 1x30
+      - series: recoverkv_member_lag_writes{job="recoverkv", instance="a", member="b"}
+        values: 0x30
+      - series: recoverkv_sequencer_changes_total{job="recoverkv", instance="a"}
+        values: 1x30
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="ok"}
+        values: 0x30
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="unavailable"}
+        values: 0x30
+      - series: recoverkv_journal_sync_duration_seconds_bucket{job="recoverkv", instance="a", le="1"}
+        values: 0x30
+      - series: recoverkv_journal_sync_duration_seconds_bucket{job="recoverkv", instance="a", le="+Inf"}
+        values: 3x30
+      - series: recoverkv_full{job="recoverkv", instance="a"}
+        values: 0x30
+      - series: up{job="another-program", instance="x"}
+        values: 0x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []
+
+  - name: one node goes down, and then all
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1 0x10
+      - series: up{job="recoverkv", instance="b"}
+        values: 1x5 0x5
+      - series: recoverkv_mode{job="recoverkv", instance="b", mode="alive"}
+        values: 1x5 stale
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNodeDown"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNodeDown"}', value: 2 }
+          - { labels: '{alertname="RecoverKVNoQuorum"}', value: 1 }
+
+  - name: a node that is left alone has no quorum
+    interval: 1m
+    input_series:
+      - series: recoverkv_mode{job="recoverkv", instance="a", mode="alive"}
+        values: 1 0x10
+      - series: recoverkv_has_sequencer{job="recoverkv", instance="a"}
+        values: 1 0x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNoQuorum"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNoQuorum"}', value: 1 }
+          - { labels: '{alertname="RecoverKVNoSequencer"}', value: 1 }
+
+  - name: a node may catch up for ten minutes
+    interval: 1m
+    input_series:
+      - series: recoverkv_mode{job="recoverkv", instance="a", mode="zombie"}
+        values: 1x15
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNodeOutOfSync"}', value: 1 }
+
+  - name: only a lag that is large and does not shrink counts
+    interval: 1m
+    input_series:
+      - series: recoverkv_member_lag_writes{job="recoverkv", instance="a", member="growing"}
+        values: 20000+100x15
+      - series: recoverkv_member_lag_writes{job="recoverkv", instance="a", member="shrinking"}
+        values: 90000-1000x15
+      - series: recoverkv_member_lag_writes{job="recoverkv", instance="a", member="small"}
+        values: 0+10x15
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVMemberLagging"}', value: 1 }
+
+  - name: a rolling restart is not frequent, a change every minute is
+    interval: 1m
+    input_series:
+      - series: recoverkv_sequencer_changes_total{job="recoverkv", instance="a"}
+        values: 0x10 1+1x4 5x20 6+1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 46m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVFrequentSequencerChanges"}', value: 1 }
+
+  - name: failures count, and mistakes of clients do not
+    interval: 1m
+    input_series:
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="ok"}
+        values: 0+90x30
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="unavailable"}
+        values: 0+10x30
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="redirected"}
+        values: 0+900x30
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="read", result="rejected"}
+        values: 0+50x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVRequestsFailing"}', value: 1 }
+
+  - name: a short outage does not count as failing requests
+    interval: 1m
+    input_series:
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="ok"}
+        values: 0+90x30
+      - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="unavailable"}
+        values: 0 0 500x28
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []
+
+  - name: slow writes count, and waiting for a lock does not
+    interval: 1m
+    input_series:
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="write", le="0.5"}
+        values: 0+95x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="write", le="1"}
+        values: 0+100x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="write", le="+Inf"}
+        values: 0+100x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="lock", le="0.5"}
+        values: 0+50x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="lock", le="1"}
+        values: 0+100x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="lock", le="+Inf"}
+        values: 0+100x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="read", le="0.5"}
+        values: 0+100x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="read", le="1"}
+        values: 0+100x30
+      - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="read", le="+Inf"}
+        values: 0+100x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVRequestsSlow"}', value: 1 }
+
+  - name: a slow disk
+    interval: 1m
+    input_series:
+      - series: recoverkv_journal_sync_duration_seconds_bucket{job="recoverkv", instance="a", le="0.25"}
+        values: 0+95x30
+      - series: recoverkv_journal_sync_duration_seconds_bucket{job="recoverkv", instance="a", le="0.5"}
+        values: 0+100x30
+      - series: recoverkv_journal_sync_duration_seconds_bucket{job="recoverkv", instance="a", le="+Inf"}
+        values: 0+100x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVJournalSyncSlow"}', value: 1 }
+
+  - name: the quotas fill up
+    interval: 1m
+    input_series:
+      - series: recoverkv_memory_used_bytes{job="recoverkv", instance="a"}
+        values: 70x10 90x30
+      - series: recoverkv_memory_quota_bytes{job="recoverkv", instance="a"}
+        values: 100x40
+      - series: recoverkv_disk_used_bytes{job="recoverkv", instance="a"}
+        values: 70x20 90x20
+      - series: recoverkv_disk_quota_bytes{job="recoverkv", instance="a"}
+        values: 100x40
+      - series: recoverkv_full{job="recoverkv", instance="a"}
+        values: 0x35 1x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVMemoryNearlyFull"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVMemoryNearlyFull"}', value: 1 }
+          - { labels: '{alertname="RecoverKVDiskNearlyFull"}', value: 1 }
+          - { labels: '{alertname="RecoverKVFull"}', value: 1 }
+
+  - name: a certificate expires in 14 days and 5 minutes
+    interval: 1m
+    input_series:
+      - series: recoverkv_certificate_expiry_timestamp_seconds{job="recoverkv", instance="a"}
+        values: 1209900x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVCertificateExpiring"}', value: 1 }

@@ -1,0 +1,133 @@
+# Prometheus alert rules for RecoverKV. They expect one job for each cluster, with "recoverkv" in its name.
+# `runbook` is a page of RecoverKV's manual. After a change, run `promtool test rules alerts.test.yaml`.
+groups:
+  - name: recoverkv-availability
+    rules:
+      - alert: RecoverKVNodeDown
+        expr: up{job=~".*recoverkv.*"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus cannot scrape {{ $labels.instance }}.
+          action: Start the node, or fix the network. If `recoverkv status` shows it ALIVE, check its HTTP port.
+          runbook: docs/recovery.md#symptoms-and-actions
+
+      # A node is ALIVE only while a majority follows its sequencer. The second part covers a cluster that is all down.
+      - alert: RecoverKVNoQuorum
+        expr: >-
+          max by (job) (recoverkv_mode{mode="alive"}) == 0
+          or max by (job) (up{job=~".*recoverkv.*"}) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: No node of {{ $labels.job }} is ALIVE, so writes and linearizable reads fail.
+          action: Bring back a majority of the nodes. `recoverkv status` and /readyz give each node's reason.
+          runbook: docs/recovery.md#symptoms-and-actions
+
+      - alert: RecoverKVNoSequencer
+        expr: recoverkv_has_sequencer == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} knows no sequencer."
+          action: Read the reason at the node's /readyz. Restore its network path to the other nodes, or start them.
+          runbook: docs/recovery.md#symptoms-and-actions
+
+      - alert: RecoverKVNodeOutOfSync
+        expr: recoverkv_mode{mode="zombie"} == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is not in sync, so the cluster tolerates one failure less."
+          action: Wait if its gap shrinks or its transfer advances. Otherwise fix the cause that its /readyz names.
+          runbook: docs/recovery.md#symptoms-and-actions
+
+      - alert: RecoverKVMemberLagging
+        expr: recoverkv_member_lag_writes > 10000 and deriv(recoverkv_member_lag_writes[5m]) >= 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} lacks {{ $value | humanize }} writes and is not catching up."
+          action: Start the member if it is down. Otherwise check its disk, CPU and network, or reduce the write load.
+          runbook: docs/recovery.md#symptoms-and-actions
+
+      # A rolling restart of five nodes stays below this threshold.
+      - alert: RecoverKVFrequentSequencerChanges
+        expr: max by (job) (increase(recoverkv_sequencer_changes_total[15m])) > 6
+        labels: { severity: warning }
+        annotations:
+          summary: The sequencer of {{ $labels.job }} has changed more than 6 times in 15 minutes.
+          action: Look for restarts, packet loss, starved CPUs and slow disks. If pauses are expected, raise `lease`.
+          runbook: docs/configuration.md#failure-detection-and-elections
+
+  - name: recoverkv-requests
+    rules:
+      # Rejected and canceled requests are the client's doing, and redirects are routine.
+      - alert: RecoverKVRequestsFailing
+        expr: >-
+          sum by (job, front, kind) (rate(recoverkv_requests_total{result=~"busy|full|unavailable"}[5m]))
+          / sum by (job, front, kind) (rate(recoverkv_requests_total{result!="redirected"}[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of {{ $labels.front }} {{ $labels.kind }} requests fail."
+          action: Check their result. Reduce the load if busy, free space if full, or restore the quorum.
+          runbook: docs/limits.md#load-on-one-node
+
+      - alert: RecoverKVRequestsSlow
+        expr: >-
+          histogram_quantile(0.99,
+            sum by (job, kind, le) (rate(recoverkv_request_duration_seconds_bucket{kind=~"read|write"}[5m]))) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 1% of {{ $labels.kind }} requests take more than 500 ms.
+          action: Compare the journal sync time, CPU and GC pauses of the nodes. Writes wait for the slowest one.
+          runbook: docs/operations.md#requirements
+
+  - name: recoverkv-resources
+    rules:
+      - alert: RecoverKVJournalSyncSlow
+        expr: histogram_quantile(0.99, rate(recoverkv_journal_sync_duration_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 1% of the journal syncs of {{ $labels.instance }} take more than 250 ms.
+          action: Move other I/O off the node's disk, or give it a faster one. It delays every write of the cluster.
+          runbook: docs/operations.md#requirements
+
+      - alert: RecoverKVMemoryNearlyFull
+        expr: recoverkv_memory_used_bytes / recoverkv_memory_quota_bytes > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory quota."
+          action: Delete keys, or add memory and raise `quota.memory`, one node at a time.
+          runbook: docs/operations.md#quotas
+
+      - alert: RecoverKVDiskNearlyFull
+        expr: recoverkv_disk_used_bytes / recoverkv_disk_quota_bytes > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its disk quota."
+          action: Free space on the volume, remove quarantined data, delete keys, or raise `quota.disk`.
+          runbook: docs/operations.md#disk-usage
+
+      # A disk that is full of journal is free again after the next checkpoint.
+      - alert: RecoverKVFull
+        expr: recoverkv_full == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is full, so writes that add data fail."
+          action: Delete keys, free disk space or raise the quota. `recoverkv status` says which quota is used up.
+          runbook: docs/operations.md#quotas
+
+      - alert: RecoverKVCertificateExpiring
+        expr: recoverkv_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.instance }} has less than 14 days left.
+          action: Replace the certificate and key files. The node loads them without a restart.
+          runbook: docs/security.md#rotate-certificates
