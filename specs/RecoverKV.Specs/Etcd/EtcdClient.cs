@@ -10,7 +10,12 @@ internal sealed class EtcdClient(int port) : IDisposable
 {
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
         $"http://127.0.0.1:{port}",
-        new() { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+        new()
+        {
+            MaxReceiveMessageSize = null,
+            HttpHandler = new SocketsHttpHandler { UseProxy = false },
+            DisposeHttpClient = true,
+        });
 
     public HttpClient Http { get; } =
         new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };

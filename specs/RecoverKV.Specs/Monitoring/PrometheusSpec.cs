@@ -1,0 +1,176 @@
+using System.Diagnostics;
+using System.Net;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using RecoverKV.Specs.Etcd;
+using RecoverKV.Specs.Network;
+
+namespace RecoverKV.Specs.Monitoring;
+
+/// <summary>The dashboard and the alert rules in docker/monitoring, against a real Prometheus.</summary>
+[Trait(Tier.Name, Tier.Slow)]
+public sealed partial class PrometheusSpec
+{
+    private const string Remedy = "apt-get install prometheus";
+
+    private static readonly string Files = Path.Combine(Repository.Root, "docker", "monitoring");
+    private static readonly string Rules = File.ReadAllText(Path.Combine(Files, "alerts.yaml"));
+
+    [ProgramFact("promtool", Remedy)]
+    public async Task The_configuration_and_the_rules_pass_their_checks_and_unit_tests()
+    {
+        await PromtoolAsync(["check", "config", "prometheus.yaml"]);
+        await PromtoolAsync(["check", "rules", "--lint-fatal", "alerts.yaml"]);
+        await PromtoolAsync(["test", "rules", "alerts.test.yaml"]);
+    }
+
+    [Fact]
+    public void Every_alert_has_an_action_a_unit_test_and_a_row_in_the_manual_with_its_runbook()
+    {
+        var tests = File.ReadAllText(Path.Combine(Files, "alerts.test.yaml"));
+        var rows = File.ReadLines(Path.Combine(Repository.Root, "docs", "monitoring.md"))
+            .Where(line => line.StartsWith("| `RecoverKV", StringComparison.Ordinal))
+            .ToDictionary(row => row.Split('`')[1]);
+        var alerts = Rules.Split("- alert: ")[1..].ToDictionary(rule => rule.Split('\n')[0]);
+        Assert.Equal(alerts.Keys, rows.Keys);
+        Assert.All(alerts, alert =>
+        {
+            Assert.Contains("action: ", alert.Value, StringComparison.Ordinal);
+            Assert.Contains($"alertname=\"{alert.Key}\"", tests, StringComparison.Ordinal);
+            // ManualSpec checks the link's target.
+            var runbook = alert.Value.Split("runbook: docs/")[1].Split('\n')[0];
+            Assert.Contains($"]({runbook})", rows[alert.Key], StringComparison.Ordinal);
+        });
+    }
+
+    [ProgramFact("prometheus", Remedy)]
+    public async Task Prometheus_finds_every_series_of_a_cluster_and_alerts_when_nodes_are_killed()
+    {
+        using var certificates = new TestCertificates("a", "b", "c");
+        var cluster = new MonitoredCluster { Certificates = certificates };
+        try
+        {
+            await cluster.InitializeAsync();
+            await using var prometheus = new Prometheus(cluster, certificates);
+            await UseAsync(cluster);
+            foreach (var scrape in await cluster.ScrapeAsync()) await PromtoolAsync(["check", "metrics"], scrape.Text);
+            foreach (var query in DashboardQueries().Concat(MetricName().Matches(Rules).Select(name => name.Value)))
+                await prometheus.UntilAsync(query);
+
+            // Every group has been evaluated by now. No alert is even pending, unless this machine is slow.
+            await prometheus.UntilAsync("count(count_over_time(up[1m]) > 4) == 3");
+            await prometheus.UntilAsync("""absent(ALERTS{alertname!~".*Slow"})""");
+            await prometheus.UntilAsync("""absent(ALERTS{alertstate="firing"})""");
+
+            await cluster.Nodes[2].KillAsync();
+            await prometheus.UntilAsync($$"""
+                ALERTS{alertname="RecoverKVNodeDown", alertstate="firing", instance=~".*:{{cluster.Http[2].Number}}"}
+                """);
+            Assert.Equal(1, await prometheus.CountAsync("""ALERTS{alertname="RecoverKVNodeDown"}"""));
+
+            await cluster.Nodes[1].KillAsync();
+            await prometheus.UntilAsync("""ALERTS{alertname="RecoverKVNoQuorum", alertstate="firing"}""");
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    private static async Task UseAsync(MonitoredCluster cluster)
+    {
+        await using var client = await cluster.ConnectAsync();
+        await client.PutAsync("key", "value");
+        await client.GetAsync("key");
+        await client.CheckpointAsync("a");
+    }
+
+    // With the values that Grafana gives the variables.
+    private static List<string> DashboardQueries()
+    {
+        var dashboard = JsonNode.Parse(File.ReadAllText(Path.Combine(Files, "dashboard.json")))!;
+        var panels = dashboard["panels"]!.AsArray().Where(panel => (string?)panel!["type"] != "row")
+            .SelectMany(panel => panel!["targets"]!.AsArray()).Select(target => (string)target!["expr"]!);
+        var variables = dashboard["templating"]!["list"]!.AsArray().Where(v => (string?)v!["type"] == "query")
+            .Select(variable => LabelValues().Replace((string)variable!["query"]!, "count by ($2) ($1)"));
+        List<string> queries =
+        [
+            .. panels.Concat(variables).Select(query => query
+                .Replace("$job", "recoverkv", StringComparison.Ordinal)
+                .Replace("$instance", ".*", StringComparison.Ordinal)
+                .Replace("$__rate_interval", "1m", StringComparison.Ordinal)),
+        ];
+        Assert.NotEmpty(queries);
+        return queries;
+    }
+
+    private static async Task PromtoolAsync(string[] arguments, string input = "")
+    {
+        var (code, output) = await Programs.RunAsync(new("promtool", arguments) { WorkingDirectory = Files }, input);
+        Assert.True(code == 0, output);
+    }
+
+    [GeneratedRegex(@"recoverkv_\w+")]
+    private static partial Regex MetricName();
+
+    [GeneratedRegex(@"^label_values\((.*), (\w+)\)$")]
+    private static partial Regex LabelValues();
+
+    [GeneratedRegex(@"(alert: RecoverKV(?:NodeDown|NoQuorum)\n.*?for: )\w+", RegexOptions.Singleline)]
+    private static partial Regex AvailabilityDelay();
+
+    /// <summary>A Prometheus that scrapes a cluster over TLS every second. Its rules are the shipped ones, except that
+    /// two of them fire sooner.</summary>
+    private sealed class Prometheus : IAsyncDisposable
+    {
+        private readonly TemporaryFolder _folder = new();
+        private readonly HttpPort _api = new(HttpPort.Free(1)[0]);
+        private readonly Process _process;
+
+        public Prometheus(MonitoredCluster cluster, TestCertificates certificates)
+        {
+            File.WriteAllText(_folder.File("alerts.yaml"), AvailabilityDelay().Replace(Rules, "${1}2s"));
+            File.WriteAllText(_folder.File("prometheus.yaml"), $$"""
+                global: { scrape_interval: 1s, evaluation_interval: 1s }
+                rule_files: [alerts.yaml]
+                scrape_configs:
+                  - job_name: recoverkv
+                    scheme: https
+                    tls_config:
+                      ca_file: {{certificates.Own.Authority}}
+                      cert_file: {{certificates.Own.Certificate("client")}}
+                      key_file: {{certificates.Own.Key("client")}}
+                    static_configs:
+                      - targets: [{{string.Join(", ", cluster.Http.Select(http => $"'127.0.0.1:{http.Number}'"))}}]
+                """);
+            _process = Process.Start(
+                "prometheus",
+                [
+                    $"--config.file={_folder.File("prometheus.yaml")}", $"--storage.tsdb.path={_folder.File("data")}",
+                    $"--web.listen-address=127.0.0.1:{_api.Number}", "--log.level=error",
+                ]);
+        }
+
+        /// <summary>How many series a query finds; 0 while Prometheus is starting.</summary>
+        public async Task<int> CountAsync(string query)
+        {
+            var (status, body) = await _api.GetAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}");
+            if (status == HttpStatusCode.ServiceUnavailable) return 0;
+            Assert.True(status == HttpStatusCode.OK, $"{query}: {body}");
+            return JsonNode.Parse(body)!["data"]!["result"]!.AsArray().Count;
+        }
+
+        /// <summary>Waits until a query finds a series.</summary>
+        public async Task UntilAsync(string query) =>
+            await Poll.UntilAsync(async () => (query, Found: await CountAsync(query)), result => result.Found > 0);
+
+        public async ValueTask DisposeAsync()
+        {
+            _process.Kill();
+            await _process.WaitForExitAsync();
+            _process.Dispose();
+            _api.Dispose();
+            _folder.Dispose();
+        }
+    }
+}
