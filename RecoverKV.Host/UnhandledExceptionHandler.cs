@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
 
 namespace RecoverKV.Host;
@@ -10,28 +9,20 @@ namespace RecoverKV.Host;
 /// </summary>
 internal static class UnhandledExceptionHandler
 {
-    /// <summary>The log of the node that this process runs, if any.</summary>
-    public static NodeLogger? Log { get; set; }
-
-    /// <summary>Reports a failure as the last event of a node's log, and returns the exit code.</summary>
-    public static int End(Exception failure, NodeLogger log)
-    {
-        log.AddLast(new LoggedEvent(LogEvents.NodeFailed, Failures.Describe(failure))
-        {
-            Source = "NodeCommand",
-            Exception = failure,
-        });
-        log.Close();
-        return Failures.CodeOf(failure);
-    }
+    /// <summary>Logs a failure if this process runs a node, and returns false if the log cannot take it. It is a
+    /// delegate so that this class works where the log's assemblies cannot be loaded.</summary>
+    public static Func<Exception, bool>? TryLog { get; set; }
 
     /// <summary>Reports a failure, and returns the exit code.</summary>
-    public static int End(Exception failure)
+    public static int End(Exception failure) => End(failure, TryLog);
+
+    /// <summary>Reports a failure to a log, or else directly to standard error, and returns the exit code.</summary>
+    public static int End(Exception failure, Func<Exception, bool>? tryLog)
     {
         try
         {
-            if (Log is { } log) return End(failure, log);
-            StandardStream.WriteError(Failures.Prefix + Failures.Describe(failure));
+            if (tryLog?.Invoke(failure) is not true)
+                StandardStream.WriteError(Failures.Prefix + Failures.Describe(failure));
             return Failures.CodeOf(failure);
         }
         catch (Exception second) when (second is IOException or TypeLoadException or BadImageFormatException)

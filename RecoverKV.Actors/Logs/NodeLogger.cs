@@ -58,8 +58,14 @@ internal sealed class NodeLogger : Setup
     /// a user may set apart from <c>log-level</c>.</summary>
     public void Add(LoggedEvent entry) => _queue.Add(entry);
 
-    /// <summary>Logs why the process is about to exit, even if the queue is full.</summary>
-    public void AddLast(LoggedEvent entry) => _queue.Add(entry, evenIfFull: true);
+    /// <summary>Logs why the process is about to exit, even if the queue is full, and closes the log.</summary>
+    /// <returns>False if the entry is lost, for example because the process is out of file descriptors.</returns>
+    public bool CloseWith(LoggedEvent entry)
+    {
+        _queue.Add(entry, evenIfFull: true);
+        Close();
+        return !_queue.HasFailed;
+    }
 
     /// <summary>Waits up to a second for the queue to drain, and lets its thread end.</summary>
     public void Close() => _queue.Close(FlushTimeout);

@@ -21,6 +21,17 @@ internal sealed class OutputQueue<T>(Action<T> write, Func<long, T> dropped, int
 
     // Dropped and not reported yet. Only the writing thread uses it.
     private long _unreported;
+    private bool _hasLastWriteFailed;
+
+    /// <summary>Whether the last item was not written, because its write threw or no thread could be started. An output
+    /// that is only slow has not failed.</summary>
+    public bool HasFailed
+    {
+        get
+        {
+            lock (_gate) return _items.Count > 0 ? !_hasThread : !_isWriting && _hasLastWriteFailed;
+        }
+    }
 
     /// <summary>Adds an item. Never blocks and never throws.</summary>
     public void Add(T item) => Add(item, evenIfFull: false);
@@ -92,7 +103,9 @@ internal sealed class OutputQueue<T>(Action<T> write, Func<long, T> dropped, int
         {
             _unreported += droppedBefore;
             if (_unreported > 0 && TryWrite(dropped(_unreported))) _unreported = 0;
-            if (item is not null && !TryWrite(item)) _unreported++;
+            if (item is null) continue;
+            _hasLastWriteFailed = !TryWrite(item);
+            if (_hasLastWriteFailed) _unreported++;
         }
     }
 

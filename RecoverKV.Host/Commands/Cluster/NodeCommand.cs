@@ -43,7 +43,8 @@ internal static class NodeCommand
     private static async Task<int> RunAsync(Terminal terminal, NodeSettings settings, bool stopWithInput)
     {
         // From here on, everything on standard error goes through the log.
-        var log = UnhandledExceptionHandler.Log = settings.CreateLog(terminal.WriteLogLine);
+        var log = settings.CreateLog(terminal.WriteLogLine);
+        UnhandledExceptionHandler.TryLog = TryLog;
         try
         {
             await ServeAsync(terminal, settings, log, stopWithInput);
@@ -52,8 +53,15 @@ internal static class NodeCommand
         }
         catch (Exception failure)
         {
-            return UnhandledExceptionHandler.End(failure, log);
+            return UnhandledExceptionHandler.End(failure, TryLog);
         }
+
+        bool TryLog(Exception failure) => log.CloseWith(
+            new LoggedEvent(LogEvents.NodeFailed, Failures.Describe(failure))
+            {
+                Source = nameof(NodeCommand),
+                Exception = failure,
+            });
     }
 
     private static async Task ServeAsync(Terminal terminal, NodeSettings settings, NodeLogger log, bool stopWithInput)

@@ -37,6 +37,7 @@ public sealed class OutputQueueSpec
         for (var i = 0; i < 10; i++) queue.Add($"{i}");
         if (addsLast) queue.Add("last", evenIfFull: true);
         Assert.False(queue.Flush(TimeSpan.Zero));
+        Assert.False(queue.HasFailed);
         read.Set();
         Assert.True(queue.Close(Timeout));
         Assert.Equal(expected, string.Join(", ", _written));
@@ -50,9 +51,11 @@ public sealed class OutputQueueSpec
         queue.Add("a");
         queue.Add("b");
         Assert.True(queue.Flush(Timeout));
+        Assert.True(queue.HasFailed);
         isFull = false;
         queue.Add("c");
         Assert.True(queue.Close(Timeout));
+        Assert.False(queue.HasFailed);
         Assert.Equal(["dropped 2", "c"], _written);
     }
 

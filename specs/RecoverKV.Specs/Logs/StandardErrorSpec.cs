@@ -67,6 +67,19 @@ public sealed class StandardErrorSpec : IDisposable
         Assert.StartsWith("a cannot listen on", fatal.GetProperty("message").GetString(), StringComparison.Ordinal);
     }
 
+    [LinuxTheory]
+    [InlineData(45, "text")]
+    [InlineData(90, "text")]
+    [InlineData(110, "text")]
+    [InlineData(130, "text")]
+    [InlineData(110, "json")]
+    public async Task The_fatal_error_is_written_when_file_descriptors_run_out(int limit, string format)
+    {
+        await using var node = Start($"log-format = {format}", "sh", "-c", $"ulimit -n {limit}; exec \"$@\"", "sh");
+        Assert.Contains("ulimit -n", await node.ErrorAsync(), StringComparison.Ordinal);
+        Assert.Equal(3, await node.ExitCodeAsync());
+    }
+
     private static JsonElement[] Events(string log) =>
         [.. log.TrimEnd('\n').Split('\n').Select(line => JsonElement.Parse(line))];
 
