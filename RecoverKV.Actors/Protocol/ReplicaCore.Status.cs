@@ -111,9 +111,11 @@ public sealed partial class ReplicaCore
         : NodeMode.Ready;
 
     /// <summary>Whether a tick at each heartbeat is enough: the replica is in service, heartbeats arrive, and no work
-    /// proceeds from tick to tick.</summary>
+    /// proceeds from tick to tick. The host times an idle replica by <see cref="ProtocolOptions.Lease"/>, so the view's
+    /// lease must not be shorter.</summary>
     internal bool IsSettled(TimeSpan now) =>
         Mode(now) == NodeMode.Alive && now - _parts.ElectionTimer.LastHeartbeat <= 2 * Options.HeartbeatInterval
+        && _parts.Log.LeaseTime >= Options.Lease
         && Applied == _parts.Log.Entries.Held.Highest && !IsDiskFull && !_parts.Service.IsLeaving
         && !_machine.Watches.HasLate && State.History.IsSwept && !(IsSequencer && State.Leases.Count > 0);
 

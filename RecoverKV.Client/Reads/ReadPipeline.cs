@@ -114,12 +114,17 @@ internal sealed class ReadPipeline
         Send();
     }
 
-    /// <summary>Whether nothing waits for a sweep.</summary>
+    /// <summary>Whether nothing waits for a sweep. A batch whose reads were all cancelled still does, because it holds
+    /// back later reads until a sweep ends it.</summary>
     internal bool IsIdle
     {
         get
         {
-            lock (_gate) return _open.Count == 0;
+            lock (_gate)
+            {
+                return _open.Count == 0
+                    && (_map.Table?.Nodes ?? []).All(node => node.Lanes.All(lane => lane.InFlightBatches.Calls == 0));
+            }
         }
     }
 

@@ -102,12 +102,14 @@ internal sealed partial class WritePipeline
         Send();
     }
 
-    /// <summary>Whether nothing waits for a sweep.</summary>
+    /// <summary>Whether nothing waits for a sweep. A batch whose writes were all sent again still does, because it
+    /// holds back later writes until a sweep ends it.</summary>
     internal bool IsIdle
     {
         get
         {
-            lock (_gate) return _waiting.Count == 0 && _clock() >= _pauseUntil && !AllOpen().Any();
+            lock (_gate)
+                return _waiting.Count == 0 && _inFlight.Calls == 0 && _clock() >= _pauseUntil && !AllOpen().Any();
         }
     }
 
