@@ -7,6 +7,9 @@ namespace RecoverKV.Client.Connection;
 internal sealed class Administration(
     ClusterMap map, PendingRequests requests, Func<long> clock, TimeSpan deadline, string? secret)
 {
+    /// <summary>How the reason of a DEAD node ends if the node accepted the connection but did not respond.</summary>
+    internal const string Silent = "no response in time";
+
     /// <summary>How long a node may take to say how it is.</summary>
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(1500);
 
@@ -53,7 +56,7 @@ internal sealed class Administration(
     /// point.</summary>
     private NodeStatus StatusOfSilent(NodeRoute node, (ContactPoint, NodeStatus?)[] atContacts)
     {
-        var why = $"unreachable from this client: {map.Reachability.Failure(node) ?? "no response in time"}";
+        var why = $"unreachable from this client: {map.Reachability.Failure(node) ?? Silent}";
         foreach (var (contact, status) in atContacts)
         {
             if (status is null || (status.Node, status.Host, status.Port) != (node.Node, node.Host, node.Port))

@@ -62,11 +62,14 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
     [Fact]
     public async Task A_transaction_that_only_reads_takes_no_log_entry()
     {
-        await _etcd.PutAsync("read-only");
-        var before = (await _etcd.StatusAsync()).RaftIndex;
-        var txn = await _etcd.TxnAsync(new RequestOp { RequestRange = new() { Key = B("read-only") } });
+        // The shared node has client leases, whose clock takes log entries at any time.
+        await using var node = await EtcdNode.StartAsync();
+        var etcd = node.Client;
+        await etcd.PutAsync("read-only");
+        var before = (await etcd.StatusAsync()).RaftIndex;
+        var txn = await etcd.TxnAsync(new RequestOp { RequestRange = new() { Key = B("read-only") } });
         Assert.Single(txn.Responses[0].ResponseRange.Kvs);
-        Assert.Equal(before, (await _etcd.StatusAsync()).RaftIndex);
+        Assert.Equal(before, (await etcd.StatusAsync()).RaftIndex);
     }
 
     [Fact]

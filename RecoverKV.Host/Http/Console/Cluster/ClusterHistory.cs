@@ -1,3 +1,4 @@
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Http.WebConsole;
@@ -72,7 +73,7 @@ internal sealed class ClusterHistory
     {
         // The client gives this reason only if it has no connection error to report.
         var isSilent = node is { Mode: NodeMode.Dead, Reason: { } reason }
-            && reason.EndsWith("no response in time", StringComparison.Ordinal);
+            && reason.EndsWith(Administration.Silent, StringComparison.Ordinal);
         if (!isSilent)
         {
             _silentSince.Remove(node.Node);
