@@ -44,6 +44,9 @@ internal static class Failures
         _ => $"unexpected {failure.GetType().Name}: {failure.Message}{Place(failure)}",
     });
 
+    /// <summary>The message of a failure, or the resource whose lack has caused it.</summary>
+    public static string Cause(Exception failure) => Lack(failure) ?? failure.Message;
+
     /// <summary>The reason alone, where a text also says that something was not done.</summary>
     private static string WithoutNotDone(string text) =>
         text.Split(": ", 2) is [var outcome, var reason]

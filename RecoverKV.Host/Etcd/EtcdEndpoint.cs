@@ -63,7 +63,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
             throw new CommandFailedException(e.InnerException is AddressInUseException
                 ? $"{place} is in use: stop the process that listens on it, or choose another port for etcd's API with "
                     + "recoverkv.etcd.port"
-                : $"etcd's API cannot listen on {place}: {e.Message}");
+                : $"etcd's API cannot listen on {place}: {Failures.Cause(e)}");
         }
     }
 

@@ -65,7 +65,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
             throw new CommandFailedException(e.InnerException is AddressInUseException
                 ? $"{place} is in use: stop the process that listens on it, or choose another gRPC port with "
                     + $"{options.PortSetting}"
-                : $"gRPC cannot listen on {place}: {e.Message}");
+                : $"gRPC cannot listen on {place}: {Failures.Cause(e)}");
         }
     }
 

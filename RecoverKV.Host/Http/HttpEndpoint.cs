@@ -69,7 +69,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
             throw new CommandFailedException(e.InnerException is AddressInUseException
                 ? $"{place} is in use: stop the process that listens on it, or choose another HTTP port with "
                     + "recoverkv.http.port"
-                : $"the HTTP port cannot listen on {place}: {e.Message}");
+                : $"the HTTP port cannot listen on {place}: {Failures.Cause(e)}");
         }
     }
 
