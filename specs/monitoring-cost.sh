@@ -8,59 +8,59 @@ program=$1 mode=$2 runs=${3:-5}
 work=$(mktemp -d)
 pids=()
 
-stop() {
-  [ ${#pids[@]} -eq 0 ] || kill "${pids[@]}"
-  wait
-  pids=()
-}
-trap 'stop; rm -rf "$work"' EXIT
+trap 'kill $(jobs -p) 2> /dev/null; wait; rm -rf "$work"' EXIT
 
 # start PORT SETTINGS: three nodes at PORT+1 to PORT+3. In SETTINGS, @HTTP and @ETCD stand for a node's other ports.
 start() {
   local port=$1 i
-  rm -rf "${work:?}/$port"
   mkdir "$work/$port"
   for i in 1 2 3; do
-    local settings=${2//@HTTP/$((port + 10 + i))}
+    local http=$((port + 10 + i)) etcd=$((port + 20 + i))
+    local settings=${2//@HTTP/$http}
     cat > "$work/$port/$i.conf" <<END
 recoverkv {
   node = n$i
   members = ["n1@127.0.0.1:$((port + 1))", "n2@127.0.0.1:$((port + 2))", "n3@127.0.0.1:$((port + 3))"]
   secret = "only for this measurement"
   data = "$work/$port/$i"
-  ${settings//@ETCD/$((port + 20 + i))}
+  ${settings//@ETCD/$etcd}
 }
 END
     "$program" node --config "$work/$port/$i.conf" 2> "$work/$port/$i.log" &
     pids+=($!)
   done
-  "$program" put ready yes --contact "127.0.0.1:$((port + 1))" --timeout 60 > /dev/null
+  "$program" put ready yes --contact "127.0.0.1:$((port + 1))" --timeout 60 > /dev/null 2>&1
+}
+
+# load PORT SHARE_OF_READS WARMUP REPORT
+load() {
+  "$program" bench mixed --callers 256 --reads "$2" --distribution uniform --keys 20000 --warmup "$3" --duration 8 \
+    --contact "127.0.0.1:$(($1 + 1))" --json "$work/$4.json" > /dev/null
 }
 
 scrape() {
-  local run name
+  local run name operation
+  local -A ports=([without]=25100 [with]=25200) reads=([puts]=0 [gets]=1)
+  start 25100 ''
+  start 25200 'http { enabled = on, port = @HTTP }'
+  for name in without with; do load "${ports[$name]}" 0.5 15 warmup; done
   for run in $(seq "$runs"); do
-    for name in $([ $((run % 2)) -eq 1 ] && echo without with || echo with without); do
-      if [ "$name" = with ]; then
-        start 25100 'http { enabled = on, port = @HTTP }'
-        while sleep 1; do curl -sf 'http://127.0.0.1:2511[1-3]/metrics' > /dev/null || true; done &
-        pids+=($!)
-      else
-        start 25100 ''
-      fi
-      "$program" bench multi --callers 256 --count 600000 --warmup 15 --contact 127.0.0.1:25101 \
-        --json "$work/$name.$run.json" > /dev/null
-      stop
+    for operation in puts gets; do
+      for name in $([ $((run % 2)) -eq 1 ] && echo without with || echo with without); do
+        while [ "$name" = with ] && sleep 1; do curl -sf 'http://127.0.0.1:2521[1-3]/metrics' > /dev/null; done &
+        local scraper=$!
+        load "${ports[$name]}" "${reads[$operation]}" 3 "$operation.$name.$run"
+        kill "$scraper" 2> /dev/null || true
+      done
     done
   done
   python3 - "$work" "$runs" <<'END'
 import json, statistics, sys
 work, runs = sys.argv[1], range(1, int(sys.argv[2]) + 1)
-def rate(name, run, operation):
-    report = json.load(open(f"{work}/{name}.{run}.json"))
-    return next(figures["perSecond"] for figures in report["operations"] if figures["name"] == operation)
+def rate(operation, name, run):
+    return max(figures["perSecond"] for figures in json.load(open(f"{work}/{operation}.{name}.{run}.json"))["operations"])
 for operation in "puts", "gets":
-    rates = {name: [rate(name, run, operation) for run in runs] for name in ("without", "with")}
+    rates = {name: [rate(operation, name, run) for run in runs] for name in ("without", "with")}
     rates["ratio"] = [a / b for a, b in zip(rates["with"], rates["without"])]
     for name, values in rates.items():
         print(f"{operation} {name}: {statistics.median(values):.2f} ({min(values):.2f} to {max(values):.2f})")
@@ -70,7 +70,8 @@ END
 idle() {
   local i peers=e1=http://127.0.0.1:25311,e2=http://127.0.0.1:25312,e3=http://127.0.0.1:25313
   start 25100 ''
-  start 25200 'http { enabled = on, port = @HTTP, console = read-only }, etcd { enabled = on, port = @ETCD }'
+  start 25200 'http { enabled = on, port = @HTTP, console = read-only }
+    etcd { enabled = on, port = @ETCD }'
   for i in 1 2 3; do
     etcd --name e$i --data-dir "$work/etcd$i" --initial-cluster $peers \
       --listen-client-urls http://127.0.0.1:2530$i --advertise-client-urls http://127.0.0.1:2530$i \
