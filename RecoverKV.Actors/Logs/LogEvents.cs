@@ -15,6 +15,7 @@ internal static class LogEvents
     public static readonly LogEventType RestartRequired = new(1003, nameof(RestartRequired), Warning);
     public static readonly LogEventType NodeRestarting = new(1004, nameof(NodeRestarting), Warning);
     public static readonly LogEventType EventsDropped = new(1005, nameof(EventsDropped), Warning);
+    public static readonly LogEventType ScheduledTaskFailed = new(1006, nameof(ScheduledTaskFailed), Error);
 
     // Replication
     public static readonly LogEventType ReplicaStarted = new(2000, nameof(ReplicaStarted), Information);

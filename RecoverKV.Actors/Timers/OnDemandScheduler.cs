@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Actors.Timers;
@@ -140,7 +141,7 @@ internal sealed class OnDemandScheduler : SchedulerBase, IDisposable
         }
         catch (Exception e)
         {
-            Log.Error(e, "A scheduled task failed");
+            Log.Write(LogEvents.ScheduledTaskFailed, e, "A scheduled task failed");
         }
     }
 }
