@@ -59,11 +59,9 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         catch (Exception e) when (e is IOException or SocketException)
         {
             if (endpoint is not null) await endpoint.DisposeAsync();
-            var place = FormattableString.Invariant($"{settings.Etcd.Host}:{settings.Etcd.Port}");
-            throw new CommandFailedException(e.InnerException is AddressInUseException
-                ? $"{place} is in use: stop the process that listens on it, or choose another port for etcd's API with "
-                    + "recoverkv.etcd.port"
-                : $"etcd's API cannot listen on {place}: {Failures.Cause(e)}");
+            throw ListenFailure.Of(
+                e, "etcd's API", settings.Etcd.Host, settings.Etcd.Port,
+                "port for etcd's API with recoverkv.etcd.port");
         }
     }
 

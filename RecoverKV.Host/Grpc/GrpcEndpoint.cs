@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -61,11 +60,8 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         {
             await server.DisposeAsync();
             await nodes.DisposeAsync();
-            var place = string.Create(CultureInfo.InvariantCulture, $"{options.Host}:{options.Port}");
-            throw new CommandFailedException(e.InnerException is AddressInUseException
-                ? $"{place} is in use: stop the process that listens on it, or choose another gRPC port with "
-                    + $"{options.PortSetting}"
-                : $"gRPC cannot listen on {place}: {Failures.Cause(e)}");
+            throw ListenFailure.Of(
+                e, "gRPC", options.Host, options.Port, $"gRPC port with {options.PortSetting}");
         }
     }
 

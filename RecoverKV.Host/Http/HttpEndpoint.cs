@@ -65,11 +65,8 @@ internal sealed class HttpEndpoint : IAsyncDisposable
         catch (Exception e) when (e is IOException or SocketException)
         {
             if (endpoint is not null) await endpoint.DisposeAsync();
-            var place = FormattableString.Invariant($"{settings.Host}:{settings.Port}");
-            throw new CommandFailedException(e.InnerException is AddressInUseException
-                ? $"{place} is in use: stop the process that listens on it, or choose another HTTP port with "
-                    + "recoverkv.http.port"
-                : $"the HTTP port cannot listen on {place}: {Failures.Cause(e)}");
+            throw ListenFailure.Of(
+                e, "the HTTP port", settings.Host, settings.Port, "HTTP port with recoverkv.http.port");
         }
     }
 
