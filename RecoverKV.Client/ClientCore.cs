@@ -119,7 +119,8 @@ internal sealed class ClientCore
     /// <summary>A large message of a node is on its way: it is not silent.</summary>
     internal void StillComing(NodeRoute from) => from.Heard(_clock());
 
-    /// <summary>Looks after deadlines and retries; every <see cref="Timing.Sweep"/>.</summary>
+    /// <summary>Looks after deadlines and retries; every <see cref="Timing.Sweep"/> unless the client
+    /// <see cref="IsIdle"/>.</summary>
     internal void Sweep()
     {
         var now = _clock();

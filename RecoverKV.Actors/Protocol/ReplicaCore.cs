@@ -125,7 +125,8 @@ public sealed partial class ReplicaCore
             + $"{View}");
     }
 
-    /// <summary>Time has passed. To be called every 10 to 20 ms.</summary>
+    /// <summary>Time has passed. To be called every 10 to 20 ms. A node's own host calls it less often while the
+    /// replica is idle.</summary>
     public void Tick(TimeSpan now)
     {
         if (_parts.Service.Mismatch is not null || !Begin(now)) return;

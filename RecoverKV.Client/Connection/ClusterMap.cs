@@ -31,7 +31,7 @@ internal sealed class ClusterMap
     /// <summary>Called after a new table; not under a lock.</summary>
     internal Action<RouteTable> Changed { get; set; } = static _ => { };
 
-    /// <summary>Called when a view is wanted, possibly under a lock.</summary>
+    /// <summary>Called when a call needs a newer view. The caller may hold a lock.</summary>
     internal Action NeedsSweep { get; set; } = static () => { };
 
     /// <summary>Whether the sequencer is known and every node responds, so that a new call is sent at once.</summary>

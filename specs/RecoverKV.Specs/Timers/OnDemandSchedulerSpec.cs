@@ -70,6 +70,7 @@ public sealed class OnDemandSchedulerSpec : IDisposable
             _runs.Add("tick");
             if (!isFirst) return;
             isFirst = false;
+            // The pause under test: it blocks the scheduler's thread for 20 intervals. No result depends on timing.
             Thread.Sleep(100);
             Scheduler.ScheduleOnce(TimeSpan.Zero, () =>
             {
