@@ -63,6 +63,10 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>Whether its cluster keeps the small <see cref="SizeLimits">default limits</see>.</summary>
     internal bool HasSmallLimits => _folder.HasSmallLimits;
 
+    /// <summary>The nodes and limits of the view that its replica has accepted, with epoch 0 if there is none; null
+    /// until the replica has started. Its sequencer is not kept up to date.</summary>
+    internal ClusterView? View => _owner.View;
+
     /// <summary>When the certificate that it uses now expires; null without TLS.</summary>
     internal DateTimeOffset? CertificateExpiry => ListenerContext.Of(System)?.Tls?.Current.Certificate?.NotAfter;
 
@@ -286,6 +290,12 @@ public sealed class RecoverKvNode : IAsyncDisposable
         private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task HasLeft => _left.Task;
+
+        private volatile ClusterView? _view;
+
+        public ClusterView? View => _view;
+
+        public void ViewChanged(ClusterView view) => _view = view;
 
         public void Leaves() => _left.TrySetResult();
 

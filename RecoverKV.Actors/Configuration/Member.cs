@@ -12,6 +12,9 @@ public sealed record Member(NodeId Node, string Host, int Port)
     public string Address =>
         $"akka.tcp://{NodeSettings.SystemName}@{Host}:{Port.ToString(CultureInfo.InvariantCulture)}";
 
+    /// <summary>Its address as "host:port".</summary>
+    internal string Endpoint => $"{Host}:{Port.ToString(CultureInfo.InvariantCulture)}";
+
     /// <summary>Whether it has host and port of another one.</summary>
     public bool IsWhere(Member other) => IsAt(other.Host, other.Port);
 
@@ -19,7 +22,7 @@ public sealed record Member(NodeId Node, string Host, int Port)
     public bool IsAt(string host, long port) => Port == port && Host.Equals(host, StringComparison.OrdinalIgnoreCase);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Node}@{Host}:{Port.ToString(CultureInfo.InvariantCulture)}";
+    public override string ToString() => $"{Node}@{Endpoint}";
 
     /// <summary>Reads "id@host:port"; null if it is not of this form.</summary>
     public static Member? Parse(string text)

@@ -200,6 +200,7 @@ public sealed record NodeSettings
             SmallLimits = smallLimits,
             Protocol = limits.ApplyTo(ReadProtocol(read, [.. members.Select(m => m.Node)], frameSize), members) with
             {
+                Addresses = members.ToDictionary(m => m.Node, m => m.Endpoint),
                 MemoryQuota = quota.Memory,
                 HistoryTime = read.DurationOrUnlimited("history.keep-time", mostHours: 24 * 365),
                 HistoryBytes = Math.Min(read.Size("history.keep-bytes", 0, 64L * 1024 * 1024 * 1024), quota.Memory / 4),

@@ -43,6 +43,9 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     /// <summary>Resolves the host names of this node and its peers.</summary>
     public NameResolver Resolver { get; init; } = NameResolver.System;
 
+    /// <summary>The addresses of the other nodes.</summary>
+    public PeerDirectory Peers { get; } = new(settings.Members);
+
     /// <summary>The peers that this node cannot connect to.</summary>
     public UnreachablePeers Unreachable { get; } = new(static () => Environment.TickCount64);
 
@@ -61,10 +64,10 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     public void Open(IActorRef gateway) => _gateway.TrySetResult(gateway);
 
     /// <summary>The configured node of this id; null if there is none.</summary>
-    public Member? Find(string node) => settings.Members.FirstOrDefault(m => m.Node.Name == node);
+    public Member? Find(string node) => Peers.Find(node);
 
     /// <summary>The configured node at this address; null if there is none.</summary>
-    public Member? Find(string host, int port) => settings.Members.FirstOrDefault(m => m.IsAt(host, port));
+    public Member? Find(string host, int port) => Peers.Find(host, port);
 
     private sealed record Refusing(string Text, long At);
 

@@ -12,6 +12,14 @@ public sealed record ProtocolOptions
     /// <summary>The configured nodes, this one included; their order ranks candidates.</summary>
     public required NodeId[] Nodes { get; init; }
 
+    /// <summary>R15: the addresses of the configured nodes, as "host:port". The first membership change records
+    /// them.</summary>
+    internal IReadOnlyDictionary<NodeId, string> Addresses { get; init; } = new Dictionary<NodeId, string>();
+
+    /// <summary>R15: whether this node joins a running cluster. It then never helps to form a first view, and
+    /// <see cref="Nodes"/> holds only itself.</summary>
+    internal bool IsJoining { get; init; }
+
     /// <summary>R12: the store that the data folder belongs to; empty while it knows none.</summary>
     public Guid Cluster { get; init; }
 

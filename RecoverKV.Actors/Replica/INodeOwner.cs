@@ -1,9 +1,14 @@
+using RecoverKV.Client.Contracts;
+
 namespace RecoverKV.Actors.Replica;
 
 /// <summary>What the actors of a node tell the program that runs it. Called from any thread; the first call
 /// counts.</summary>
 internal interface INodeOwner
 {
+    /// <summary>The replica has started, or has accepted another view. Every call counts.</summary>
+    void ViewChanged(ClusterView view);
+
     /// <summary>R8: the replica has left in good order; the others do without it. It may still write a
     /// checkpoint.</summary>
     void Leaves();

@@ -192,6 +192,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
         CarryOut();
         _room.Tick(Now, isIdle: false);
+        _owner.ViewChanged(ViewFor(0));
         _gateway.Tell(new Ready(Self));
     }
 

@@ -31,6 +31,12 @@ internal sealed record NodeFigures
     /// <summary>The members of the node's view.</summary>
     public IReadOnlyList<MemberFigures> Members { get; init; } = [];
 
+    /// <summary>The learners of the node's view.</summary>
+    public IReadOnlyList<MemberFigures> Learners { get; init; } = [];
+
+    /// <summary>What the node is in its own view.</summary>
+    public NodeStanding Standing { get; init; }
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 
@@ -47,7 +53,23 @@ internal sealed record NodeFigures
     public RequestTotals Writes { get; init; } = RequestTotals.None;
 }
 
-/// <summary>A member of a view.</summary>
+/// <summary>What a node is in a cluster.</summary>
+internal enum NodeStanding
+{
+    /// <summary>A member, or a node that will form the first view.</summary>
+    Member = 0,
+
+    /// <summary>It has been added and is catching up.</summary>
+    Learner = 1,
+
+    /// <summary>It has no data and waits to be added: it is joining, or it is a spare.</summary>
+    Waiting = 2,
+
+    /// <summary>It has been removed.</summary>
+    Removed = 3,
+}
+
+/// <summary>A member or a learner of a view.</summary>
 /// <param name="Node">Its id.</param>
 /// <param name="IsInSync">Whether writes wait for it.</param>
 /// <param name="Lag">How many committed writes it has not acknowledged. Only the sequencer knows this.</param>

@@ -28,9 +28,10 @@ internal static class ClusterCodec
 
     internal static ClusterView DecodeView(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, epoch = 0;
+        long id = 0, epoch = 0, membershipVersion = 0;
         string? sequencer = null;
         var nodes = new List<NodeAddress>();
+        List<NodeAddress>? learners = null;
         int maxKeyBytes = 0, maxValueBytes = 0, maxWriteBytes = 0, frameBytes = 0, commonVersion = 0;
         var cluster = Guid.Empty;
         var reader = new WireReader(encoded);
@@ -48,6 +49,8 @@ internal static class ClusterCodec
                 case 8: maxWriteBytes = reader.Int32(); break;
                 case 9: frameBytes = reader.Int32(); break;
                 case 10: commonVersion = reader.Int32(); break;
+                case 11: ClientLimits.Add(learners ??= [], DecodeAddress(reader.Bytes()), ClientLimits.Nodes); break;
+                case 12: membershipVersion = reader.Int(); break;
                 default: reader.Skip(); break;
             }
         }
@@ -56,6 +59,8 @@ internal static class ClusterCodec
             id, epoch, sequencer, nodes, maxKeyBytes, maxValueBytes, cluster, maxWriteBytes, frameBytes)
         {
             CommonVersion = commonVersion,
+            Learners = learners?.ToArray() ?? [],
+            MembershipVersion = membershipVersion,
         };
     }
 
@@ -125,22 +130,27 @@ internal static class ClusterCodec
         writer.Int(1, view.Id);
         writer.Int(2, view.Epoch);
         writer.String(3, view.Sequencer);
-        foreach (var node in view.Nodes)
-        {
-            var mark = writer.Begin(4);
-            writer.String(1, node.Node);
-            writer.String(2, node.Host);
-            writer.Int(3, node.Port);
-            writer.Bool(4, node.InSync);
-            writer.End(mark);
-        }
-
+        foreach (var node in view.Nodes) Write(writer, 4, node);
         writer.Int(5, view.MaxKeyBytes);
         writer.Int(6, view.MaxValueBytes);
         writer.Id(7, view.Cluster);
         writer.Int(8, view.MaxWriteBytes);
         writer.Int(9, view.FrameBytes);
         writer.Int(10, view.CommonVersion);
+        foreach (var learner in view.Learners) Write(writer, 11, learner);
+        writer.Int(12, view.MembershipVersion);
+    }
+
+    private static void Write(WireWriter writer, int field, NodeAddress node)
+    {
+        var mark = writer.Begin(field);
+        writer.String(1, node.Node);
+        writer.String(2, node.Host);
+        writer.Int(3, node.Port);
+        writer.Bool(4, node.InSync);
+        writer.Int(5, node.ReservedId);
+        writer.String(6, node.Replaces);
+        writer.End(mark);
     }
 
     private static NodeAddress DecodeAddress(ReadOnlyMemory<byte> encoded)
@@ -148,6 +158,8 @@ internal static class ClusterCodec
         string node = "", host = "";
         var port = 0;
         var inSync = false;
+        long reservedId = 0;
+        string? replaces = null;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -157,11 +169,13 @@ internal static class ClusterCodec
                 case 2: host = reader.String(); break;
                 case 3: port = reader.Int32(); break;
                 case 4: inSync = reader.Bool(); break;
+                case 5: reservedId = reader.Int(); break;
+                case 6: replaces = reader.OptionalString(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new NodeAddress(node, host, port, inSync);
+        return new NodeAddress(node, host, port, inSync) { ReservedId = reservedId, Replaces = replaces };
     }
 
     private static WireWriter WithId(long id)

@@ -22,13 +22,15 @@ internal static class FiguresCodec
         if (figures.TransferProgress is { } progress) writer.AlwaysInt(12, (long)(progress * Million));
         Write(writer, 13, figures.Reads);
         Write(writer, 14, figures.Writes);
+        foreach (var learner in figures.Learners) Write(writer, 15, learner);
+        writer.Int(16, (long)figures.Standing);
         writer.End(mark);
     }
 
     internal static NodeFigures Decode(ReadOnlyMemory<byte> encoded)
     {
-        List<MemberFigures> members = [];
-        var figures = new NodeFigures { Members = members };
+        List<MemberFigures> members = [], learners = [];
+        var figures = new NodeFigures { Members = members, Learners = learners };
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -48,6 +50,8 @@ internal static class FiguresCodec
                 case 12: figures = figures with { TransferProgress = reader.Int32() / Million }; break;
                 case 13: figures = figures with { Reads = DecodeTotals(reader.Bytes()) }; break;
                 case 14: figures = figures with { Writes = DecodeTotals(reader.Bytes()) }; break;
+                case 15: ClientLimits.Add(learners, DecodeMember(reader.Bytes()), ClientLimits.Nodes); break;
+                case 16: figures = figures with { Standing = reader.NodeStanding() }; break;
                 default: reader.Skip(); break;
             }
         }

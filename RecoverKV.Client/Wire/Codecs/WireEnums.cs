@@ -34,6 +34,15 @@ internal static class WireEnums
     internal static NodeMode NodeMode(ref this WireReader reader) =>
         (NodeMode)Within(reader.Int(), (int)Contracts.NodeMode.Alive);
 
+    internal static MembershipAction MembershipAction(ref this WireReader reader) =>
+        (MembershipAction)Within(reader.Int(), (int)Contracts.MembershipAction.MoveSequencer);
+
+    internal static MembershipStatus MembershipStatus(ref this WireReader reader) =>
+        (MembershipStatus)Within(reader.Int(), (int)Contracts.MembershipStatus.NeedsUpgrade);
+
+    internal static NodeStanding NodeStanding(ref this WireReader reader) =>
+        (NodeStanding)Within(reader.Int(), (int)Contracts.NodeStanding.Removed);
+
     /// <summary>A string field whose empty form stands for null.</summary>
     internal static string? OptionalString(ref this WireReader reader) =>
         reader.String() is { Length: > 0 } s ? s : null;

@@ -16,13 +16,27 @@ public sealed record ClusterViewRequest(long Id) : IClientMessage;
 /// <param name="Port">Port of its configured address.</param>
 /// <param name="InSync">Whether the view counts it as in-sync: worth asking for linearizable reads.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeAddress(string Node, string Host, int Port, bool InSync);
+public sealed record NodeAddress(string Node, string Host, int Port, bool InSync)
+{
+    /// <summary>The id that etcd's clients were given when the address was reserved without a name; otherwise
+    /// 0.</summary>
+    internal long ReservedId { get; init; }
+
+    /// <summary>The member whose place this learner will take; null if there is none.</summary>
+    internal string? Replaces { get; init; }
+
+    /// <summary>Whether this is a reserved address from which no node has joined yet.</summary>
+    internal bool IsUnnamed => ReservedId != 0 && Node == PlaceholderName(ReservedId);
+
+    /// <summary>The name of a reserved address until a node joins from it.</summary>
+    internal static string PlaceholderName(long reservedId) => $"unnamed-{reservedId:x}";
+}
 
 /// <summary>Who leads and who is where, as the answering node knows it. A greater epoch is newer.</summary>
 /// <param name="Id">The id of the request, 0 when it accompanies another answer.</param>
 /// <param name="Epoch">The epoch of the accepted view, 0 before the first.</param>
 /// <param name="Sequencer">The node id of the sequencer, null if none is known to lead now.</param>
-/// <param name="Nodes">Every configured node.</param>
+/// <param name="Nodes">The members, which vote.</param>
 /// <param name="MaxKeyBytes">The longest key that the nodes take.</param>
 /// <param name="MaxValueBytes">The longest value that the nodes take.</param>
 /// <param name="Cluster">The id of the node's cluster. It is empty before the first view, and in clusters created by a
@@ -40,6 +54,12 @@ public sealed record ClusterView(
     /// <summary>The peer protocol version that all nodes are known to support; 0 if the sender does not know. Only a
     /// node that has been the sequencer does.</summary>
     internal int CommonVersion { get; init; }
+
+    /// <summary>The nodes that have been added and are catching up. Clients send them no calls.</summary>
+    internal IReadOnlyList<NodeAddress> Learners { get; init; } = [];
+
+    /// <summary>Counts the membership changes that were requested; 0 while the configuration lists the nodes.</summary>
+    internal long MembershipVersion { get; init; }
 }
 
 /// <summary>Asks a node for its <see cref="NodeStatus"/>.</summary>
