@@ -93,6 +93,10 @@ internal sealed class ClientCore
             case AdminReply reply:
                 PendingRequests.Answer(reply.Id, reply);
                 break;
+            case MembershipReply reply:
+                Map.Offer(reply.View, from);
+                PendingRequests.Answer(reply.Id, reply);
+                break;
             case BackupPart part:
                 PendingRequests.Answer(part.Id, part);
                 break;

@@ -18,6 +18,9 @@ public class NotDoneException : RecoverKvException
 
     /// <summary>Whether a node declined an order, rather than nobody being there to do it.</summary>
     internal bool Refused { get; init; }
+
+    /// <summary>Whether the node runs a release that does not know the request.</summary>
+    internal bool IsUnsupported { get; init; }
 }
 
 /// <summary>

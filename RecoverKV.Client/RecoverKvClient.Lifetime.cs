@@ -107,7 +107,7 @@ public sealed partial class RecoverKvClient
         Map.Choosing = false;
         Map.Reachability = new Reachability(points, _connections.Failure);
         // From now on nodes go by their configured addresses.
-        _connections.Keep([.. Map.Table!.Nodes.Select(n => n.Where)]);
+        _connections.Keep([.. Map.Table!.All.Select(n => n.Where)]);
     }
 
     /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>

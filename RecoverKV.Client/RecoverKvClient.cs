@@ -375,8 +375,8 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     }
 
     /// <summary>
-    /// Gets the status that each configured node reports. A node that does not respond is listed as
-    /// <see cref="NodeMode.Dead"/>.
+    /// Gets the status that each node reports: first the members, then the learners. A node that does not respond is
+    /// listed as <see cref="NodeMode.Dead"/>.
     /// </summary>
     public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         RunAsync("status", () => Admin.StatusAsync(cancellationToken));

@@ -39,7 +39,7 @@ internal sealed class Administration(
             await AskStatusAsync(new NodeRoute("", contact.Host, contact.Port), needed.Token).ConfigureAwait(false))));
         try
         {
-            return new ClusterStatus(await Task.WhenAll(table.Nodes.Select(async node =>
+            return new ClusterStatus(await Task.WhenAll(table.All.Select(async node =>
                 await AskStatusAsync(node, cancellation).ConfigureAwait(false)
                 ?? StatusOfSilent(node, await requests.Loop.ResumeAfterAsync(atContacts).ConfigureAwait(false))))
                 .ConfigureAwait(false));

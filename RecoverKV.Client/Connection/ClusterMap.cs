@@ -76,7 +76,8 @@ internal sealed class ClusterMap
                     view = view with { Sequencer = leads.Node };
             }
 
-            _table = table = new RouteTable(view, [.. view.Nodes.Select(n => Route(n, known))]);
+            _table = table = new RouteTable(
+                view, [.. view.Nodes.Select(n => Route(n, known))], [.. view.Learners.Select(n => Route(n, known))]);
             // What still waits for a node that is gone must look for another.
             foreach (var gone in known?.Nodes.Except(table.Nodes) ?? []) gone.Suspect();
             foreach (var node in known?.Nodes ?? [])
@@ -92,15 +93,15 @@ internal sealed class ClusterMap
 
     /// <summary>The node at this address, if views name it.</summary>
     internal NodeRoute? Find(ContactPoint where) =>
-        _table is { } table ? Array.Find(table.Nodes, n => n.Where == where) : null;
+        _table is { } table ? Array.Find(table.All, n => n.Where == where) : null;
 
     /// <summary>The node with this id, if views name it.</summary>
-    internal NodeRoute? Find(string node) => _table is { } table ? Array.Find(table.Nodes, n => n.Node == node) : null;
+    internal NodeRoute? Find(string node) => _table is { } table ? Array.Find(table.All, n => n.Node == node) : null;
 
     /// <summary>The node with this id.</summary>
     /// <exception cref="InvalidRequestException">There is none.</exception>
     internal NodeRoute Named(string node) => Find(node) ?? throw new InvalidRequestException(
-        $"Unknown node '{node}'; the nodes are {string.Join(", ", _table?.Nodes.Select(n => n.Node) ?? [])}.");
+        $"Unknown node '{node}'; the nodes are {string.Join(", ", _table?.All.Select(n => n.Node) ?? [])}.");
 
     /// <summary>Asks for a view soon. Callers repeat this for as long as what they know does not serve them.</summary>
     internal void WantView()
@@ -196,7 +197,7 @@ internal sealed class ClusterMap
 
     private static NodeRoute Route(NodeAddress address, RouteTable? known)
     {
-        var route = known is null ? null : Array.Find(known.Nodes, n => n.Node == address.Node);
+        var route = known is null ? null : Array.Find(known.All, n => n.Node == address.Node);
         return route is not null && route.Host == address.Host && route.Port == address.Port
             ? route
             : new NodeRoute(address.Node, address.Host, address.Port);

@@ -69,8 +69,8 @@ internal sealed class PendingRequests(Action<NodeRoute, IClientMessage> send, Ev
         foreach (var question in _open.Values)
         {
             if (question.Node != from || question.Manifest != manifest) continue;
-            question.End.TrySetException(
-                new NotDoneException($"Node {from.Node} does not support this request ({manifest})."));
+            var reason = $"Node {from.Node} does not support this request ({manifest}).";
+            question.End.TrySetException(new NotDoneException(reason) { IsUnsupported = true });
         }
     }
 

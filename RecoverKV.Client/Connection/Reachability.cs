@@ -13,7 +13,7 @@ internal sealed class Reachability(IReadOnlyList<ContactPoint> contacts, Func<Co
     /// <summary>The contact points that are no node's configured address. A node may answer there even if its
     /// configured name does not resolve on this machine.</summary>
     internal IEnumerable<ContactPoint> OtherAddresses(RouteTable table) =>
-        contacts.Except(table.Nodes.Select(n => n.Where));
+        contacts.Except(table.All.Select(n => n.Where));
 
     /// <summary>Why the client cannot connect to this node; null if no failure is known.</summary>
     internal string? Failure(NodeRoute node) => lastFailure(node.Where) ?? NameResolver.System.Delay(node.Host);

@@ -5,13 +5,14 @@ namespace RecoverKV.Client.Connection;
 /// <summary>The newest view that this client has, with the routes to its nodes. Immutable.</summary>
 internal sealed class RouteTable
 {
-    internal RouteTable(ClusterView view, NodeRoute[] nodes)
+    internal RouteTable(ClusterView view, NodeRoute[] nodes, NodeRoute[] learners)
     {
         View = view.FrameBytes > 0
             ? view
             : view with { FrameBytes = ClientLimits.FrameBytes, MaxWriteBytes = ClientLimits.WriteBytes };
         MessageBytes = Math.Min(Timing.MessageBytes, Limits.MessageBytes(View));
         Nodes = nodes;
+        All = [.. nodes, .. learners];
         Sequencer = view.Sequencer is null ? null : Array.Find(nodes, n => n.Node == view.Sequencer);
         var inSync = view.Nodes.Where(n => n.InSync).Select(n => n.Node).ToHashSet();
         InSync = Array.FindAll(nodes, n => inSync.Contains(n.Node));
@@ -19,7 +20,11 @@ internal sealed class RouteTable
 
     internal ClusterView View { get; }
 
+    /// <summary>The members. Only they are sent calls.</summary>
     internal NodeRoute[] Nodes { get; }
+
+    /// <summary>The members, then the learners.</summary>
+    internal NodeRoute[] All { get; }
 
     /// <summary>Most bytes of keys and values in one message, unless a single call has more: the nodes take as much.
     /// </summary>
@@ -41,7 +46,10 @@ internal sealed class RouteTable
     internal static bool IsUsable(ClusterView view) =>
         view is { Epoch: >= 0, MaxKeyBytes: > 0, MaxValueBytes: >= 0, Nodes.Count: > 0 }
         && view is { FrameBytes: 0 } or { FrameBytes: >= ClientLimits.FrameBytesLeast, MaxWriteBytes: > 0 }
-        && view.Nodes.All(n => n.Node.Length > 0 && n.Port is > 0 and < 65536)
-        && view.Nodes.All(n => Uri.CheckHostName(n.Host) != UriHostNameType.Unknown)
-        && view.Nodes.Select(n => n.Node).Distinct().Count() == view.Nodes.Count;
+        && AreUsable([.. view.Nodes, .. view.Learners]);
+
+    private static bool AreUsable(NodeAddress[] nodes) =>
+        nodes.All(n => n.Node.Length > 0 && n.Port is > 0 and < 65536)
+        && nodes.All(n => Uri.CheckHostName(n.Host) != UriHostNameType.Unknown)
+        && nodes.DistinctBy(n => n.Node).Count() == nodes.Length;
 }

@@ -415,7 +415,7 @@ public sealed class WritePipelineSpec
         Assert.NotNull(Limits.Broken(keys, ReadConsistency.Linearizable, small));
 
         // Nodes that do not say what they take have the default.
-        var old = new RouteTable(PipelineHarness.View(1, "a") with { MaxValueBytes = 6_000_000 }, []).View;
+        var old = new RouteTable(PipelineHarness.View(1, "a") with { MaxValueBytes = 6_000_000 }, [], []).View;
         Assert.NotNull(Limits.Broken([new(OperationKind.Put, "k", new byte[ClientLimits.WriteBytes])], old, out _));
     }
 
