@@ -10,6 +10,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Output;
+using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
@@ -47,6 +48,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private readonly IActorRef _gateway;
     private readonly Action<string>? _notice;
     private readonly NodeLogger _log;
+    private readonly NodePool _pool;
 
     private RecoverKvNode(
         NodeSettings settings, DataFolder folder, ActorSystem system, Owner owner, IActorRef supervisor,
@@ -54,6 +56,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     {
         (Settings, _folder, System, _owner, _supervisor, _gateway, _notice, _log) =
             (settings, folder, system, owner, supervisor, gateway, notice, log);
+        _pool = new NodePool(settings, ListenerContext.Of(system)!, () => owner.View, log);
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
 
@@ -215,6 +218,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         if (end.Reason.Length > 0) log.Write(LogEvents.RestartRequired, end.Reason);
         try
         {
+            await _pool.DisposeAsync().ConfigureAwait(false);
             // The replica first: nothing may be journalled once the folder is let go of.
             if (!System.WhenTerminated.IsCompleted) await _supervisor.GracefulStop(ShutdownLimit).ConfigureAwait(false);
             var ended = end.Exit == NodeExit.Left

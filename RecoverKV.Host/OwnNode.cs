@@ -40,9 +40,7 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
         [string.Create(CultureInfo.InvariantCulture, $"{settings.Self.Host}:{settings.Self.Port}")];
 
     /// <summary>The node's certificate as a client certificate, or null without TLS.</summary>
-    public static TlsOptions? Tls(NodeSettings settings) => settings.Tls is { On: true } tls
-        ? new TlsOptions { Authority = tls.Authority, Certificate = tls.Certificate, Key = tls.Key }
-        : null;
+    public static TlsOptions? Tls(NodeSettings settings) => settings.Tls.ForClient();
 
     /// <summary>The node has started, or has started again.</summary>
     public void Attach(RecoverKvNode node)

@@ -36,7 +36,8 @@ internal sealed record EtcdSettings
         var enabled = read.Choice("etcd.enabled", SettingsReader.OnOff);
         var host = read.Host("etcd.host");
         var port = read.Int("etcd.port", 1, 65535);
-        var advertised = ReadAdvertised(read, members);
+        List<Member> advertised =
+            [.. read.Members("etcd.advertise", "a list of \"id@host:port\"", "entries like \"id@host:port\"")];
         return new EtcdSettings
         {
             Enabled = enabled,
@@ -48,17 +49,6 @@ internal sealed record EtcdSettings
             IsOptional = read.Choice("etcd.port-in-use", SettingsReader.FailWarn),
             Version = ReadVersion(read),
         };
-    }
-
-    private static List<Member> ReadAdvertised(SettingsReader read, IReadOnlyList<Member> members)
-    {
-        List<Member> advertised =
-            [.. read.Members("etcd.advertise", "a list of \"id@host:port\"", "entries like \"id@host:port\"")];
-        return advertised.Find(entry => members.All(member => member.Node != entry.Node)) is { } unknown
-            ? throw InvalidSettingsException.Expected(
-                "recoverkv.etcd.advertise", $"{unknown.Node}",
-                $"an id from recoverkv.members ({string.Join(", ", members.Select(member => member.Node))})")
-            : advertised;
     }
 
     private static Version ReadVersion(SettingsReader read) =>

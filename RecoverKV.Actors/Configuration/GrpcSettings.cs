@@ -28,7 +28,7 @@ public sealed record GrpcSettings
         Host = read.Host("grpc.host"),
         Port = read.Int("grpc.port", 1, 65535),
         Tls = ReadTls(read, tls),
-        Servers = ReadServers(read, members) is { Count: > 0 } servers ? servers : members,
+        Servers = ReadServers(read) is { Count: > 0 } servers ? servers : members,
     };
 
     /// <summary>As the node has it beyond loopback, where it must have been decided; without on loopback, where the
@@ -54,17 +54,13 @@ public sealed record GrpcSettings
         return isBeyond && nodeHasIt;
     }
 
-    private static List<Member> ReadServers(SettingsReader read, IReadOnlyList<Member> members)
+    private static List<Member> ReadServers(SettingsReader read)
     {
         const string path = "recoverkv.grpc.servers", right = "a list of \"id@host:port\"";
-        const string entry = "entries like \"id@host:port\" with an id from recoverkv.members";
+        const string entry = "entries like \"id@host:port\"";
         var servers = new List<Member>();
         foreach (var server in read.Members("grpc.servers", right, entry))
         {
-            if (members.All(m => m.Node != server.Node))
-                throw InvalidSettingsException.Expected(
-                    path, $"{server.Node}",
-                    $"an id from recoverkv.members ({string.Join(", ", members.Select(m => m.Node))})");
             if (servers.Any(server.IsWhere))
                 throw InvalidSettingsException.Expected(
                     path, $"{server.Host}:{server.Port} twice", "unique addresses");

@@ -37,7 +37,8 @@ public sealed record NodeSettings
     /// <summary>This node, as the others reach it.</summary>
     public required Member Self { get; init; }
 
-    /// <summary>All nodes, in the order that ranks them.</summary>
+    /// <summary>The nodes that form a new cluster, in the order that ranks them. For a node that joins a running
+    /// cluster, only that node.</summary>
     public required IReadOnlyList<Member> Members { get; init; }
 
     /// <summary>Full path of the data folder.</summary>
@@ -61,6 +62,9 @@ public sealed record NodeSettings
 
     /// <summary>The endpoint for the clients of the original.</summary>
     public required GrpcSettings Grpc { get; init; }
+
+    /// <summary>How the node finds its cluster and the pool.</summary>
+    internal PoolSettings Pool { get; private init; } = null!;
 
     /// <summary>The remote actor API. <see cref="Load(Config)"/> sets it.</summary>
     internal ActorApiSettings ActorApi { get; private init; } = null!;
@@ -156,16 +160,15 @@ public sealed record NodeSettings
     public static NodeSettings Load(Config config)
     {
         var read = new SettingsReader(config, Reference);
-        var members = ReadMembers(read);
-        var node = read.RequiredText("node", "this node's id from recoverkv.members");
-        var self = members.FirstOrDefault(m => m.Node.Name == node) ?? throw InvalidSettingsException.Expected(
-            "recoverkv.node", SettingsReader.Quote(node),
-            $"an id from recoverkv.members ({string.Join(", ", members.Select(m => m.Node))})");
+        var listed = ReadMembers(read);
+        var self = ReadSelf(read, listed);
+        var pool = PoolSettings.Read(read, self, listed);
+        List<Member> members = pool.IsJoining ? [self] : [.. listed.Select(m => m.Node == self.Node ? self : m)];
         var bindHost = read.Host("bind.host", orEmpty: true);
         var bindPort = read.Int("bind.port", 0, 65535);
         if (bindHost.Length == 0) bindHost = self.Host;
         var data = ReadData(read);
-        var tls = TlsSettings.Read(read, node, bindHost);
+        var tls = TlsSettings.Read(read, self.Node.Name, bindHost);
         var quota = QuotaSettings.Read(read, members.Count(m => m.Host == self.Host));
         var frameSize = (int)read.Size("frame-size", ClientLimits.FrameBytesLeast, ClientLimits.FrameBytesMost);
         var (limits, smallLimits) = SizeLimits.Read(read, frameSize);
@@ -182,7 +185,8 @@ public sealed record NodeSettings
             }),
             Chaos = read.Choice("chaos", SettingsReader.OnOff),
             ChaosSecret = read.Text("chaos-secret"),
-            Secret = ReadSecret(read, members, tls.On),
+            Secret = ReadSecret(read, self, pool, tls.On),
+            Pool = pool,
             Tls = tls,
             Grpc = GrpcSettings.Read(read, members, tls.On),
             ActorApi = ActorApiSettings.Read(read, self, tls.On),
@@ -201,6 +205,7 @@ public sealed record NodeSettings
             Protocol = limits.ApplyTo(ReadProtocol(read, [.. members.Select(m => m.Node)], frameSize), members) with
             {
                 Addresses = members.ToDictionary(m => m.Node, m => m.Endpoint),
+                IsJoining = pool.IsJoining,
                 MemoryQuota = quota.Memory,
                 HistoryTime = read.DurationOrUnlimited("history.keep-time", mostHours: 24 * 365),
                 HistoryBytes = Math.Min(read.Size("history.keep-bytes", 0, 64L * 1024 * 1024 * 1024), quota.Memory / 4),
@@ -232,20 +237,21 @@ public sealed record NodeSettings
         Self.Node.Name, LogLevel,
         category => LoggerFactory?.CreateLogger(category) ?? new LineLogger(LogFormat, writeLine));
 
-    private static string ReadSecret(SettingsReader read, List<Member> members, bool tls)
+    private static string ReadSecret(SettingsReader read, Member self, PoolSettings pool, bool tls)
     {
         const int least = 16, most = 1024;
         var secret = read.Text("secret");
         if (secret.Length == 0) secret = Environment.GetEnvironmentVariable(SecretVariable) ?? "";
-        if (secret.Length == 0 && (tls || members.Count == 1 || members.All(m => Hosts.IsLoopback(m.Host))))
-            return secret;
+        var isAlone = !pool.IsJoining && pool.Contacts.Count == 0;
+        var isLocal = Hosts.IsLoopback(self.Host) && pool.Contacts.All(contact => Hosts.IsLoopback(contact.Host));
+        if (secret.Length == 0 && (tls || isAlone || isLocal)) return secret;
         return secret.Length is >= least and <= most
             ? secret
             : throw InvalidSettingsException.Expected(
                 "recoverkv.secret", secret.Length == 0 ? "" : $"{secret.Length} characters",
                 $"{least} to {most} characters",
                 "Use the same random secret on all nodes, either in this setting or in the environment variable "
-                + $"{SecretVariable}.");
+                + $"{SecretVariable}. Nodes on different machines need either a secret or TLS (recoverkv.tls).");
     }
 
     private static string ReadData(SettingsReader read)
@@ -259,6 +265,28 @@ public sealed record NodeSettings
             ? path
             : throw InvalidSettingsException.Expected(
                 "recoverkv.data", $"{bytes} bytes", $"a full path of at most {most} bytes");
+    }
+
+    private static Member ReadSelf(SettingsReader read, List<Member> members)
+    {
+        var address = read.Text("address");
+        var node = read.RequiredText("node", address.Length == 0 ? "this node's id from recoverkv.members" : "an id");
+        if (address.Length == 0)
+            return members.Find(m => m.Node.Name == node) ?? throw InvalidSettingsException.Expected(
+                "recoverkv.node", SettingsReader.Quote(node),
+                $"an id from recoverkv.members ({string.Join(", ", members.Select(m => m.Node))})");
+        if (!Member.IsNodeId(node))
+            throw InvalidSettingsException.Expected(
+                "recoverkv.node", SettingsReader.Quote(node), "up to 32 letters, digits, - and _");
+        var (host, port) = PoolSettings.Address("address", address);
+        if (host is "0.0.0.0" or "[::]")
+            throw InvalidSettingsException.Expected(
+                "recoverkv.address", SettingsReader.Quote(address), "an address at which other nodes reach this one",
+                "To listen on all interfaces, set recoverkv.bind.host.");
+        return members.Find(m => m.Node.Name != node && m.IsAt(host, port)) is { } other
+            ? throw InvalidSettingsException.Expected(
+                "recoverkv.address", $"that of {other}", "an address that no other node of recoverkv.members has")
+            : new Member(new NodeId(node), host, port);
     }
 
     private static List<Member> ReadMembers(SettingsReader read)
@@ -279,10 +307,11 @@ public sealed record NodeSettings
             members.Add(member);
         }
 
-        return members.Count is >= 1 and <= 9
-            ? members
-            : throw InvalidSettingsException.Expected(
-                path, $"{members.Count}", "1 to 9 nodes (3 or 5 are recommended)");
+        const string count = "1 to 9 nodes (3 or 5 are recommended)";
+        if (members.Count == 0 && read.Text("address").Length == 0)
+            throw InvalidSettingsException.Expected(
+                path, "0", count, "A node that joins a running cluster sets recoverkv.address instead.");
+        return members.Count <= 9 ? members : throw InvalidSettingsException.Expected(path, $"{members.Count}", count);
     }
 
     private static ProtocolOptions ReadProtocol(SettingsReader read, NodeId[] nodes, int frameSize)

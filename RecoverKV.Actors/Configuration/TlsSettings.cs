@@ -1,3 +1,4 @@
+using RecoverKV.Client;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Configuration;
@@ -56,6 +57,10 @@ public sealed record TlsSettings
     /// <summary>Whether it was decided if there is TLS: it need not be where nobody but this machine can
     /// listen.</summary>
     internal static bool IsGiven(SettingsReader read) => read.Text("tls.mode").Length > 0;
+
+    /// <summary>The node's certificate as a client certificate, or null without TLS.</summary>
+    internal TlsOptions? ForClient() =>
+        On ? new TlsOptions { Authority = Authority, Certificate = Certificate, Key = Key } : null;
 
     /// <summary>Reads the files.</summary>
     /// <param name="node">The id that the certificate must have.</param>

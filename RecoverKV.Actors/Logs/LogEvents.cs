@@ -32,6 +32,10 @@ internal static class LogEvents
     public static readonly LogEventType ClusterLimitsAdopted = new(2011, nameof(ClusterLimitsAdopted), Information);
     public static readonly LogEventType PartitionInEffect = new(2012, nameof(PartitionInEffect), Warning);
 
+    // Joining and the pool
+    public static readonly LogEventType JoinDelayed = new(2200, nameof(JoinDelayed), Warning);
+    public static readonly LogEventType JoinAccepted = new(2201, nameof(JoinAccepted), Information);
+
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);
     public static readonly LogEventType StateTransferAbandoned = new(3001, nameof(StateTransferAbandoned), Information);

@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -15,6 +16,7 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
 {
     // Peers try again within seconds.
     private const long Recent = 15_000;
+    private readonly Lazy<byte[]> _secret = SecretOf(settings);
     private Refusing? _refusal;
     private readonly TaskCompletionSource<IActorRef> _gateway = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -28,12 +30,18 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     /// <summary>Whom clients talk to, once it is there.</summary>
     public Task<IActorRef> Gateway => _gateway.Task;
 
-    /// <summary>The cluster's secret (<c>recoverkv.secret</c>); empty where there is one node only, or where
-    /// certificates say who is a node.</summary>
-    public byte[] Secret { get; } = Encoding.UTF8.GetBytes(
-        settings.Secret.Length == 0 && settings.Members.Count > 1 && !settings.Tls.On
-            ? LocalSecret.ReadOrMake()
-            : settings.Secret);
+    /// <summary>The cluster's secret. It is empty where certificates say who is a node, and in a single node that
+    /// accepts no peers.</summary>
+    public byte[] Secret => _secret.Value;
+
+    /// <summary>What this node says about itself to a peer that knows only its address.</summary>
+    public Func<NodeIdentity> Identity { get; set; } = () => new NodeIdentity(settings.Self);
+
+    /// <summary>Why the node has not joined its cluster yet; null if it is not joining.</summary>
+    public string? JoinProblem { get; set; }
+
+    /// <summary>The members of the pool, for the node's status.</summary>
+    public IReadOnlyList<PoolMember> Pool { get; set; } = [];
 
     /// <summary>What connections are encrypted with; null if they are not.</summary>
     public NodeCredentials? Tls { get; } = settings.Tls.On
@@ -63,23 +71,38 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     /// <summary>The gateway is there.</summary>
     public void Open(IActorRef gateway) => _gateway.TrySetResult(gateway);
 
-    /// <summary>The configured node of this id; null if there is none.</summary>
+    /// <summary>The known node of this id; null if there is none.</summary>
     public Member? Find(string node) => Peers.Find(node);
 
-    /// <summary>The configured node at this address; null if there is none.</summary>
+    /// <summary>The known node at this address; null if there is none.</summary>
     public Member? Find(string host, int port) => Peers.Find(host, port);
+
+    /// <summary>What keeps the node from its peers, in one line; null if nothing does.</summary>
+    public string? DescribeProblems() =>
+        (Identity().Standing == NodeStanding.Waiting ? JoinProblem : null) ?? Unreachable.Describe(Peers.IsExpected);
+
+    private static Lazy<byte[]> SecretOf(NodeSettings settings)
+    {
+        if (settings.Secret.Length > 0 || settings.Tls.On) return new(Encoding.UTF8.GetBytes(settings.Secret));
+        if (settings.Members.Count > 1 || settings.Pool.IsJoining)
+            return new(Encoding.UTF8.GetBytes(LocalSecret.ReadOrMake()));
+        // A single node runs without the file, and needs it only when its first peer connects.
+        return new(() => Hosts.IsLoopback(settings.Self.Host) ? Encoding.UTF8.GetBytes(LocalSecret.OrEmpty()) : []);
+    }
 
     private sealed record Refusing(string Text, long At);
 
     /// <summary>What only who knows the secret can say about this greeting. Both nonces are in it, so that it is good
     /// once, and which side says it, so that it cannot be sent back.</summary>
-    public byte[] Proof(bool accepts, HandshakeRequest request, ReadOnlyMemory<byte> nonce)
+    public byte[] Proof(
+        bool accepts, HandshakeRequest request, ReadOnlyMemory<byte> nonce, ReadOnlyMemory<byte> identity = default)
     {
         using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Secret);
         hash.AppendData(accepts ? "recoverkv accepts"u8 : "recoverkv connects"u8);
         // All of it, with the length of each part.
         hash.AppendData(request.Encode());
         hash.AppendData(nonce.Span);
+        hash.AppendData(identity.Span);
         return hash.GetHashAndReset();
     }
 }

@@ -15,7 +15,7 @@ internal static class LocalSecret
     public static string ReadOrMake()
     {
         var home = Environment.GetFolderPath(
-            Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.Create);
+            Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
         if (home.Length == 0) home = Path.Combine(Path.GetTempPath(), $"recoverkv-{Environment.UserName}");
         var file = Path.Combine([home, .. Name]);
         try
@@ -30,6 +30,19 @@ internal static class LocalSecret
             throw new NodeFailedException(
                 $"Cannot read or create {file}, the secret shared by this user's local nodes: {e.Message}. "
                 + "Alternatively, set recoverkv.secret.", e);
+        }
+    }
+
+    /// <summary>The same, or an empty string if the file cannot be read or created.</summary>
+    public static string OrEmpty()
+    {
+        try
+        {
+            return ReadOrMake();
+        }
+        catch (NodeFailedException)
+        {
+            return "";
         }
     }
 

@@ -33,9 +33,42 @@ internal static class NodeHandshake
         var request = new HandshakeRequest(
             role, From: context.Self, To: to.Node.Name, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Port: port);
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
-        var response = await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
-        if (!CryptographicOperations.FixedTimeEquals(
-            response.Proof.Span, context.Proof(accepts: true, request, response.Nonce)))
+        var response = await ReceiveAsync(stream, incoming, $"{to}", cancellation).ConfigureAwait(false);
+        await ProveAsync(stream, incoming, context, $"{to}", request, response, objection, cancellation)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>The side that has made a connection to whichever node is at an address. The proof covers the identity
+    /// that the node gives, so another node's response cannot be passed off as its own.</summary>
+    /// <param name="stream">The stream of the connection.</param>
+    /// <param name="incoming">The reader of incoming frames.</param>
+    /// <param name="context">This node's network context.</param>
+    /// <param name="address">The address, for messages.</param>
+    /// <param name="role"><see cref="Role.Probe"/> or <see cref="Role.Pool"/>.</param>
+    /// <param name="objectTo">Why the node that answers is rejected; null if it is accepted.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="IOException">Refused, here or there.</exception>
+    internal static async Task<NodeIdentity> IdentifyAsync(
+        Stream stream, FrameReader incoming, ListenerContext context, string address, Role role,
+        Func<Member, string?> objectTo, CancellationToken cancellation)
+    {
+        var request = new HandshakeRequest(role, From: context.Self, Nonce: RandomNumberGenerator.GetBytes(NonceBytes));
+        await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
+        var response = await ReceiveAsync(stream, incoming, address, cancellation).ConfigureAwait(false);
+        var identity = NodeIdentity.Decode(response.Identity) ?? throw new IOException(
+            $"{address} runs an older release that cannot change the membership; upgrade all nodes first");
+        await ProveAsync(stream, incoming, context, address, request, response, objectTo(identity.Member), cancellation)
+            .ConfigureAwait(false);
+        return identity;
+    }
+
+    private static async Task ProveAsync(
+        Stream stream, FrameReader incoming, ListenerContext context, string to, HandshakeRequest request,
+        HandshakeResponse response, string? objection, CancellationToken cancellation)
+    {
+        var identity = request.AsksIdentity ? response.Identity : default;
+        if (response.Nonce.Length != NonceBytes || !CryptographicOperations.FixedTimeEquals(
+            response.Proof.Span, context.Proof(accepts: true, request, response.Nonce, identity)))
             objection ??= WrongSecret;
         if (objection is not null)
         {
@@ -47,7 +80,7 @@ internal static class NodeHandshake
         }
 
         var proof = new HandshakeResponse(
-            HandshakeRequest.Version, Proof: context.Proof(accepts: false, request, response.Nonce));
+            HandshakeRequest.Version, Proof: context.Proof(accepts: false, request, response.Nonce, identity));
         await Handshake.SendAsync(stream, proof.Encode(), cancellation).ConfigureAwait(false);
         await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
     }
@@ -59,15 +92,18 @@ internal static class NodeHandshake
         CancellationToken cancellation)
     {
         if (context.Secret.Length == 0 && context.Tls is null)
-            return "this node accepts no peers because recoverkv.secret is not set";
+            return $"{context.Self} accepts no peers because recoverkv.secret is not set; restart it with the secret "
+                + "that all nodes will share, or with TLS (recoverkv.tls)";
         if (request.Nonce.Length != NonceBytes || !Member.IsNodeId(request.From)) return "invalid peer handshake";
         // Who stands in another's place would pass the proof on, as that other's.
-        if (request.To != context.Self)
+        if (!request.AsksIdentity && request.To != context.Self)
             return $"the connection was meant for another node but reached {context.Self}; check the addresses in "
-                + "recoverkv.members on both nodes";
+                + (context.Peers.IsRecorded ? "`recoverkv member list`" : "recoverkv.members on both nodes");
         var nonce = RandomNumberGenerator.GetBytes(NonceBytes);
+        var identity = request.AsksIdentity ? context.Identity().Encode() : [];
         var response = new HandshakeResponse(
-            HandshakeRequest.Version, Nonce: nonce, Proof: context.Proof(accepts: true, request, nonce));
+            HandshakeRequest.Version, Nonce: nonce, Proof: context.Proof(accepts: true, request, nonce, identity),
+            Identity: identity);
         await Handshake.SendAsync(stream, response.Encode(), cancellation).ConfigureAwait(false);
         if (await Handshake.ReceiveAsync(stream, incoming, cancellation).ConfigureAwait(false) is not { } frame)
             return "";
@@ -75,7 +111,7 @@ internal static class NodeHandshake
         if (answer is { Version: 0, Refusal.Length: > 0 }) return $"it rejected this node: {answer.Refusal}";
         if (answer is null
             || !CryptographicOperations.FixedTimeEquals(
-                answer.Proof.Span, context.Proof(accepts: false, request, nonce)))
+                answer.Proof.Span, context.Proof(accepts: false, request, nonce, identity)))
         {
             return WrongSecret;
         }
@@ -86,7 +122,7 @@ internal static class NodeHandshake
     }
 
     private static async Task<HandshakeResponse> ReceiveAsync(
-        Stream stream, FrameReader incoming, Member from, CancellationToken cancellation)
+        Stream stream, FrameReader incoming, string from, CancellationToken cancellation)
     {
         var frame = await Handshake.ReceiveAsync(stream, incoming, cancellation).ConfigureAwait(false)
             ?? throw new IOException($"{from} closed the connection during the handshake");

@@ -11,9 +11,9 @@ namespace RecoverKV.Actors.Network;
 /// Used on a strand.
 /// </summary>
 /// <param name="peer">The id that the peer has proven to have.</param>
-/// <param name="member">As it is configured here; null if it is not.</param>
+/// <param name="peers">Checks and learns the address that the peer announces.</param>
 /// <param name="complain">Told, in words, what was dropped.</param>
-internal sealed class PeerFilter(string peer, Member? member, Action<string> complain)
+internal sealed class PeerFilter(string peer, PeerDirectory peers, Action<string> complain)
 {
     /// <summary>Akka's identifiers of serializers: Akka.Cluster's messages, and messages by a path of names.</summary>
     private const int ClusterMessages = 5, Selection = 6;
@@ -80,12 +80,13 @@ internal sealed class PeerFilter(string peer, Member? member, Action<string> com
                 continue;
             }
 
-            // What it is told goes there: to where it is configured, and nowhere else. Each is looked at, whatever the
+            // What it is told goes there: to its listed address, if it has one. Each is looked at, whatever the
             // command: Akka's parser joins what stands in a frame twice.
             var (host, port) = Origin(Field(reader.Bytes(), 1));
-            if (member is not null && !member.IsAt(host, port))
-                return $"it announces the address {Short(Encoding.UTF8.GetBytes(host))}:{port}, but recoverkv.members "
-                    + $"on this node has {member}";
+            var address = $"{Short(Encoding.UTF8.GetBytes(host))}:{port}";
+            if (Member.Parse($"{peer}@{host}:{port}") is not { } member)
+                return $"it announces the invalid address {address}";
+            if (peers.Announce(member) is { } why) return $"it announces the address {address}, but {why}";
         }
 
         return null;

@@ -39,6 +39,7 @@ internal sealed class SocketTransport : Transport
     private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfThisProcess();
     private readonly PendingHandshakes _handshakes;
     private readonly ConnectionAcceptor _reception;
+    private readonly PeerConnector _connector;
     private readonly ListenerContext _context;
     private readonly ClientListener _clients;
     private readonly RateLimitedLog _warnings;
@@ -71,6 +72,7 @@ internal sealed class SocketTransport : Transport
         _clients = new ClientListener(
             (ExtendedActorSystem)system, _context, _strand, line => _warnings.Add(LogEvents.ClientDisconnected, line));
         _reception = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
+        _connector = new PeerConnector(_context, config.GetTimeSpan("connection-timeout"), Reserve);
     }
 
     /// <inheritdoc/>
@@ -98,21 +100,22 @@ internal sealed class SocketTransport : Transport
     {
         // Whatever a message says of where to answer: nodes are connected to, and nobody else.
         if (_context.Find(remoteAddress.Host ?? "", remoteAddress.Port ?? 0) is not { } member)
-            throw new InvalidAssociationException($"{remoteAddress} is not in recoverkv.members");
+            throw new InvalidAssociationException($"{remoteAddress} is not the address of a known node");
         try
         {
-            var (socket, stream, incoming) = await ConnectAsync(member).ConfigureAwait(false);
+            var (socket, stream, incoming) = await _connector.ConnectAsync(member).ConfigureAwait(false);
             Log(LogEvents.PeerReachable, member, _context.Unreachable.Reached(member));
             var main = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!);
             var lane = new PriorityConnection(
-                async () => (await ConnectAsync(member, main).ConfigureAwait(false)).Stream, _strand);
+                async () => (await _connector.ConnectAsync(member, main).ConfigureAwait(false)).Stream, _strand);
             return Link(socket, stream, incoming, remoteAddress, member.Node.Name, lane);
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException or IOException
-            or InvalidDataException)
+        catch (Exception e) when (PeerConnector.IsFailure(e))
         {
-            // The peer responded, but one side rejected the other.
-            if (e is IOException { InnerException: null } and not TooFewDescriptorsException)
+            var why = e is OperationCanceledException ? "timed out" : e.Message;
+            var failure = new InvalidAssociationException($"Cannot connect to {remoteAddress}: {why}", e);
+            if (!_context.Peers.IsExpected(member)) throw failure;
+            if (PeerConnector.IsRejection(e))
             {
                 _context.Refused(e.Message);
                 _ofPeers.Add(LogEvents.PeerRejected, e.Message);
@@ -123,8 +126,7 @@ internal sealed class SocketTransport : Transport
                 Log(LogEvents.PeerUnreachable, member, _context.Unreachable.Failed(member, e));
             }
 
-            var why = e is OperationCanceledException ? "timed out" : e.Message;
-            throw new InvalidAssociationException($"Cannot connect to {remoteAddress}: {why}", e);
+            throw failure;
         }
     }
 
@@ -182,62 +184,10 @@ internal sealed class SocketTransport : Transport
         }
     }
 
-    /// <summary>Opens a connection to a peer and authenticates both sides.</summary>
-    /// <param name="to">The peer.</param>
-    /// <param name="main">For a side lane, the ends of its main connection. The peer finds that connection by its
-    /// source address and port, so the lane must go to the same one of the peer's addresses.</param>
-    private async Task<(Socket Socket, Stream Stream, FrameReader Incoming)> ConnectAsync(
-        Member to, (IPEndPoint Local, IPEndPoint Remote)? main = null)
-    {
-        using var limit = new CancellationTokenSource(Config.GetTimeSpan("connection-timeout"));
-        var (role, port) = (main is null ? Role.Node : Role.Lane, main?.Local.Port ?? 0);
-        var addresses = main is var (_, remote)
-            ? [remote.Address]
-            : await _context.Resolver.ResolveAsync(to.Host, limit.Token).ConfigureAwait(false);
-        var socket = await TcpConnector.ConnectAsync(addresses, to.Port, Reserve, limit.Token).ConfigureAwait(false);
-        Stream? stream = null;
-        try
-        {
-            Prepare(socket);
-            stream = new NetworkStream(socket, ownsSocket: true);
-            string? objection = null;
-            if (_context.Tls is { } tls)
-            {
-                var secured = await SecureAsync(tls.Current.ConnectAsync(stream, Hosts.Bare(to.Host), limit.Token), to)
-                    .ConfigureAwait(false);
-                using var shown = secured.Certificate;
-                (stream, objection) = (secured.Stream, NodeCredentials.Objection(secured, to.Node.Name));
-            }
-
-            var incoming = new FrameReader(HandshakeRequest.MaxLength);
-            await NodeHandshake.ConnectAsync(
-                stream, incoming, _context, to, role, port, objection, limit.Token).ConfigureAwait(false);
-            return (socket, stream, incoming);
-        }
-        catch
-        {
-            if (stream is not null) await stream.DisposeAsync().ConfigureAwait(false);
-            socket.Dispose();
-            throw;
-        }
-    }
-
     private void Reserve(Socket socket)
     {
         if (!_descriptors.MayKeep(socket, isPeer: true)) throw new TooFewDescriptorsException(_descriptors.Limit);
         SetBuffers(socket);
-    }
-
-    private static async Task<Secured> SecureAsync(Task<Secured> securing, Member with)
-    {
-        try
-        {
-            return await securing.ConfigureAwait(false);
-        }
-        catch (IOException e) when (e.InnerException is null)
-        {
-            throw new IOException($"{with}: {e.Message}; check that recoverkv.tls.mode is on at that node");
-        }
     }
 
     private AkkaLink Link(
@@ -245,8 +195,7 @@ internal sealed class SocketTransport : Transport
         PriorityConnection? lane = null, EndPoint? from = null)
     {
         incoming.Trust(_longest);
-        var filter = new PeerFilter(
-            node, _context.Find(node), line => _ofPeers.Add(LogEvents.PeerMessageDropped, line));
+        var filter = new PeerFilter(node, _context.Peers, line => _ofPeers.Add(LogEvents.PeerMessageDropped, line));
         var link = new AkkaLink(
             new FrameLink(socket, stream, _strand, incoming, lane: lane), filter, _local!, remote, Forget);
         _links.TryAdd(link, from);
@@ -265,12 +214,6 @@ internal sealed class SocketTransport : Transport
     {
         if (SizeOf("send-buffer-size") is > 0 and var outgoing) socket.SendBufferSize = (int)outgoing;
         if (SizeOf("receive-buffer-size") is > 0 and var incoming) socket.ReceiveBufferSize = (int)incoming;
-    }
-
-    private static void Prepare(Socket socket)
-    {
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
     }
 
     private async Task AcceptAsync(Socket server)
@@ -314,7 +257,7 @@ internal sealed class SocketTransport : Transport
         try
         {
             var (request, stream) = accepted;
-            Prepare(socket);
+            PeerConnector.Prepare(socket);
             var from = (IPEndPoint)socket.RemoteEndPoint!;
             if (request.Role == Role.Client)
             {
@@ -327,7 +270,8 @@ internal sealed class SocketTransport : Transport
                 listener.Notify(
                     new InboundAssociation(Link(socket, stream, incoming, remote, request.From, from: from)));
             }
-            else if (_fromPeers.TryGetValue(new IPEndPoint(from.Address, request.Port), out var link)
+            else if (request.Role == Role.Lane
+                && _fromPeers.TryGetValue(new IPEndPoint(from.Address, request.Port), out var link)
                 && link.Peer == request.From)
             {
                 incoming.Trust(_longest);
@@ -336,6 +280,7 @@ internal sealed class SocketTransport : Transport
             else
             {
                 await stream.DisposeAsync().ConfigureAwait(false);
+                incoming.Dispose();
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

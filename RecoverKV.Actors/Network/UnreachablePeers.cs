@@ -53,10 +53,18 @@ internal sealed class UnreachablePeers(Func<long> clock)
     }
 
     /// <summary>Describes the current outages in one line; null if there are none.</summary>
-    internal string? Describe()
+    /// <param name="isExpected">Whether a peer still belongs to the cluster. Other peers are forgotten.</param>
+    internal string? Describe(Func<Member, bool>? isExpected = null)
     {
         lock (_gate)
         {
+            var known = _outages.Keys.Union(_loggedAt.Keys).ToList();
+            foreach (var gone in known.Where(peer => isExpected?.Invoke(peer) == false))
+            {
+                _outages.Remove(gone);
+                _loggedAt.Remove(gone);
+            }
+
             var now = clock();
             var current = _outages
                 .Where(o => o.Value.IsReported && now - o.Value.LastAttempt < Expiry)

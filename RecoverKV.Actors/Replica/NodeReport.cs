@@ -71,6 +71,7 @@ internal sealed class NodeReport(
         Watches = core.WatchCount,
         Leases = core.State.Leases.Count,
         Connections = metrics.Connections,
+        Pool = context?.Pool ?? [],
         Members = [.. core.View.Members.Select(m => new MemberFigures(m.Node.Name, core.View.IsInSync(m), LagOf(m)))],
         CheckpointAge = checkpoints.SavedAt is { } at ? Times.Max(DateTime.UtcNow - at, TimeSpan.Zero) : null,
         CheckpointUid = core.Checkpoints.SavedUid.Value,
@@ -86,7 +87,7 @@ internal sealed class NodeReport(
     {
         // The protocol sees a refused or unreachable peer only as silence, so the transport supplies the cause.
         var own = core.Reason(now) ?? (core.Mode(now) == NodeMode.Alive ? null : context?.Refusal) ?? trouble;
-        var peers = context?.Unreachable.Describe();
+        var peers = context?.DescribeProblems();
         return own is null || peers is null ? own ?? peers : $"{own}; {peers}";
     }
 }

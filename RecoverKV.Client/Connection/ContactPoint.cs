@@ -17,18 +17,19 @@ internal sealed record ContactPoint(string Host, int Port)
             : throw new ArgumentException("At least one contact point (host:port) is required.");
     }
 
-    private static ContactPoint Parse(string text)
+    /// <summary>Reads "host:port"; null if the text has another form.</summary>
+    internal static ContactPoint? TryParse(string? text)
     {
         var colon = text?.LastIndexOf(':') ?? -1;
-        if (colon > 0
+        return colon > 0
             && int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             && port is > 0 and < 65536
-            && Hosts.Normalize(text![..colon]) is { } host)
-        {
-            return new ContactPoint(host, port);
-        }
-
-        throw new ArgumentException(
-            $"'{text}' is not a valid contact point; expected host:port, such as 127.0.0.1:4053 or [::1]:4053.");
+            && Hosts.Normalize(text![..colon]) is { } host
+            ? new ContactPoint(host, port)
+            : null;
     }
+
+    private static ContactPoint Parse(string text) => TryParse(text)
+        ?? throw new ArgumentException(
+            $"'{text}' is not a valid contact point; expected host:port, such as 127.0.0.1:4053 or [::1]:4053.");
 }

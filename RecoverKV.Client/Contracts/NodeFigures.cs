@@ -37,6 +37,9 @@ internal sealed record NodeFigures
     /// <summary>What the node is in its own view.</summary>
     public NodeStanding Standing { get; init; }
 
+    /// <summary>The pool as the node sees it, ordered by name; empty while the node is in no pool.</summary>
+    public IReadOnlyList<PoolMember> Pool { get; init; } = [];
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 
@@ -74,6 +77,16 @@ internal enum NodeStanding
 /// <param name="IsInSync">Whether writes wait for it.</param>
 /// <param name="Lag">How many committed writes it has not acknowledged. Only the sequencer knows this.</param>
 internal readonly record struct MemberFigures(string Node, bool IsInSync, long? Lag);
+
+/// <summary>A node of the pool, as gossip describes it. Nodes of release 334899b are not in the pool.</summary>
+/// <param name="Node">Its id.</param>
+/// <param name="Address">Its address, as "host:port".</param>
+/// <param name="Zone">Its zone; empty if it has none.</param>
+/// <param name="Version">The release that it runs, such as "0.2.0".</param>
+/// <param name="IsReachable">Whether it answers the heartbeats of the pool.</param>
+/// <param name="IsSpare">Whether it waits to replace a member.</param>
+internal sealed record PoolMember(
+    string Node, string Address, string Zone, string Version, bool IsReachable, bool IsSpare);
 
 /// <summary>Counts since the start of a node's process.</summary>
 /// <param name="Count">The requests that were answered, without redirects.</param>

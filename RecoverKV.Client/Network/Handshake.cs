@@ -13,6 +13,12 @@ internal enum Role
 
     /// <summary>The same, for a <see cref="PriorityConnection"/> of a connection that is there.</summary>
     Lane = 3,
+
+    /// <summary>A node that asks who is at an address. The connection ends after the handshake.</summary>
+    Probe = 4,
+
+    /// <summary>A node of the pool: its frames are those of Akka.Remote, for the pool's actor system.</summary>
+    Pool = 5,
 }
 
 /// <summary>
@@ -39,11 +45,15 @@ internal sealed record HandshakeRequest(
 
     private const string Protocol = "recoverkv";
 
+    /// <summary>Whether the sender knows only an address, and learns from the response which node is there.</summary>
+    internal bool AsksIdentity => Role is Role.Probe or Role.Pool;
+
     internal byte[] Encode()
     {
         var writer = new WireWriter();
         writer.String(1, Protocol);
-        writer.Int(2, (int)Role);
+        // Older releases warn of a role that they do not know, but not of a client that leaves at once.
+        writer.Int(2, (int)(AsksIdentity ? Role.Client : Role));
         writer.Int(3, Oldest);
         writer.Int(4, Newest);
         writer.String(5, From);
@@ -51,6 +61,7 @@ internal sealed record HandshakeRequest(
         writer.Bytes(7, Nonce.Span);
         writer.Int(8, Port);
         writer.Bool(9, IsFront);
+        if (AsksIdentity) writer.Int(10, (int)Role);
         return writer.ToArray();
     }
 
@@ -58,7 +69,7 @@ internal sealed record HandshakeRequest(
     internal static HandshakeRequest? Decode(byte[] frame)
     {
         string protocol = "", from = "", to = "";
-        long role = 0, oldest = 0, newest = 0, port = 0;
+        long role = 0, newerRole = 0, oldest = 0, newest = 0, port = 0;
         var isFront = false;
         ReadOnlyMemory<byte> nonce = default;
         try
@@ -77,6 +88,7 @@ internal sealed record HandshakeRequest(
                     case 7: nonce = reader.Bytes(); break;
                     case 8: port = reader.Int(); break;
                     case 9: isFront = reader.Bool(); break;
+                    case 10: newerRole = reader.Int(); break;
                     default: reader.Skip(); break;
                 }
             }
@@ -86,7 +98,9 @@ internal sealed record HandshakeRequest(
             return null;
         }
 
-        return protocol == Protocol && role is >= (int)Role.Client and <= (int)Role.Lane && port is >= 0 and < 65536
+        if (role is < (int)Role.Client or > (int)Role.Lane) return null;
+        if (role == (int)Role.Client && newerRole is (int)Role.Probe or (int)Role.Pool) role = newerRole;
+        return protocol == Protocol && port is >= 0 and < 65536
             && oldest is >= 0 and <= int.MaxValue && newest is >= 0 and <= int.MaxValue
             ? new HandshakeRequest((Role)role, (int)oldest, (int)newest, from, to, nonce, (int)port, isFront)
             : null;
@@ -98,8 +112,10 @@ internal sealed record HandshakeRequest(
 /// <param name="Refusal">The reason for a refusal.</param>
 /// <param name="Nonce">Between nodes: random bytes that the other side's proof must cover.</param>
 /// <param name="Proof">Between nodes: proof that the sender knows the cluster's secret.</param>
+/// <param name="Identity">Who the sender is, if the request asks for that. The proof covers it.</param>
 internal sealed record HandshakeResponse(
-    int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default)
+    int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default,
+    ReadOnlyMemory<byte> Identity = default)
 {
     /// <summary>The refusal that a node of a release without this handshake is taken to have given.</summary>
     internal const string OlderRelease =
@@ -116,6 +132,7 @@ internal sealed record HandshakeResponse(
         writer.String(2, LogSanitizer.Clean(Refusal, 300));
         writer.Bytes(3, Nonce.Span);
         writer.Bytes(4, Proof.Span);
+        writer.Bytes(5, Identity.Span);
         return writer.ToArray();
     }
 
@@ -125,7 +142,7 @@ internal sealed record HandshakeResponse(
         if (Disassociate.SequenceEqual(frame)) return new HandshakeResponse(0, OlderRelease);
         var refusal = "";
         long version = 0;
-        ReadOnlyMemory<byte> nonce = default, proof = default;
+        ReadOnlyMemory<byte> nonce = default, proof = default, identity = default;
         try
         {
             var reader = new WireReader(frame);
@@ -137,6 +154,7 @@ internal sealed record HandshakeResponse(
                     case 2: refusal = reader.String(); break;
                     case 3: nonce = reader.Bytes(); break;
                     case 4: proof = reader.Bytes(); break;
+                    case 5: identity = reader.Bytes(); break;
                     default: reader.Skip(); break;
                 }
             }
@@ -147,7 +165,7 @@ internal sealed record HandshakeResponse(
         }
 
         return version is >= 0 and <= int.MaxValue
-            ? new HandshakeResponse((int)version, LogSanitizer.Clean(refusal, 300), nonce, proof)
+            ? new HandshakeResponse((int)version, LogSanitizer.Clean(refusal, 300), nonce, proof, identity)
             : null;
     }
 }

@@ -78,7 +78,7 @@ public static class Targets
     /// thrown.</summary>
     private static Target PeerFrame()
     {
-        var filter = new PeerFilter("n1", Member.Parse("n1@127.0.0.1:4051"), _ => { });
+        var filter = new PeerFilter("n1", new PeerDirectory([Member.Parse("n1@127.0.0.1:4051")!]), _ => { });
         return new Target("peer frame", EnvelopeOfAkka, bytes => filter.LetsPass(bytes), _ => false);
     }
 

@@ -24,13 +24,15 @@ internal static class FiguresCodec
         Write(writer, 14, figures.Writes);
         foreach (var learner in figures.Learners) Write(writer, 15, learner);
         writer.Int(16, (long)figures.Standing);
+        foreach (var member in figures.Pool) Write(writer, 17, member);
         writer.End(mark);
     }
 
     internal static NodeFigures Decode(ReadOnlyMemory<byte> encoded)
     {
         List<MemberFigures> members = [], learners = [];
-        var figures = new NodeFigures { Members = members, Learners = learners };
+        List<PoolMember> pool = [];
+        var figures = new NodeFigures { Members = members, Learners = learners, Pool = pool };
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -52,6 +54,7 @@ internal static class FiguresCodec
                 case 14: figures = figures with { Writes = DecodeTotals(reader.Bytes()) }; break;
                 case 15: ClientLimits.Add(learners, DecodeMember(reader.Bytes()), ClientLimits.Nodes); break;
                 case 16: figures = figures with { Standing = reader.NodeStanding() }; break;
+                case 17: ClientLimits.Add(pool, DecodePoolMember(reader.Bytes()), ClientLimits.Nodes); break;
                 default: reader.Skip(); break;
             }
         }
@@ -79,6 +82,39 @@ internal static class FiguresCodec
                 case 1: member = member with { Node = reader.String() }; break;
                 case 2: member = member with { IsInSync = reader.Bool() }; break;
                 case 3: member = member with { Lag = reader.Int() }; break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return member;
+    }
+
+    private static void Write(WireWriter writer, int field, PoolMember member)
+    {
+        var mark = writer.Begin(field);
+        writer.String(1, member.Node);
+        writer.String(2, member.Address);
+        writer.String(3, member.Zone);
+        writer.String(4, member.Version);
+        writer.Bool(5, member.IsReachable);
+        writer.Bool(6, member.IsSpare);
+        writer.End(mark);
+    }
+
+    private static PoolMember DecodePoolMember(ReadOnlyMemory<byte> encoded)
+    {
+        var member = new PoolMember("", "", "", "", false, false);
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: member = member with { Node = reader.String() }; break;
+                case 2: member = member with { Address = reader.String() }; break;
+                case 3: member = member with { Zone = reader.String() }; break;
+                case 4: member = member with { Version = reader.String() }; break;
+                case 5: member = member with { IsReachable = reader.Bool() }; break;
+                case 6: member = member with { IsSpare = reader.Bool() }; break;
                 default: reader.Skip(); break;
             }
         }

@@ -13,30 +13,21 @@ using RecoverKV.Host.Monitoring;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>node --config FILE [--set KEY=VALUE ...]</c></summary>
+/// <summary><c>node --config FILE</c>, or <c>node --name ID --address HOST:PORT --join HOST:PORT</c></summary>
 internal static class NodeCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var config = Arguments.NeverEmpty(new Option<string>("--config")
-        {
-            Description = "The node's configuration file (HOCON).",
-            HelpName = "FILE",
-            Required = true,
-        });
-        var settings = SettingsOption.Create();
+        var options = new NodeOptions();
         var stopWithInput = new Option<bool>("--stop-with-stdin")
         {
             Description = "Shut down when standard input is closed. Used by `up`.",
             Hidden = true,
         };
-        var command = new Command("node", "Run one node from a configuration file")
-        {
-            config, settings, stopWithInput,
-        };
-        command.SetAction((parsed, _) => RunAsync(
-            terminal, NodeConfig.Load(parsed.GetRequiredValue(config), parsed.GetValue(settings) ?? []),
-            parsed.GetValue(stopWithInput)));
+        var command = new Command("node", "Run one node, from a configuration file or to join a running cluster");
+        foreach (var option in options.All) command.Add(option);
+        command.Add(stopWithInput);
+        command.SetAction((parsed, _) => RunAsync(terminal, options.Load(parsed), parsed.GetValue(stopWithInput)));
         return command;
     }
 

@@ -85,6 +85,7 @@ public class NodeSettingsSpec
     public static TheoryData<string, string, string, Func<NodeSettings, object>> Keys => new()
     {
         { "durability", "full", "os", s => s.Durability },
+        { "spare", "off", "on", s => s.Pool.IsSpare },
         { "chaos", "off", "on", s => s.Chaos },
         { "on-partition", "consistent", "available", s => Protocol(s).ServesAlone },
         { "grpc.enabled", "off", "on", s => s.Grpc.Enabled },
@@ -161,7 +162,8 @@ public class NodeSettingsSpec
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
-            "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint"]).Order());
+            "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
+            "zone"]).Order());
 
     [Fact]
     public void History_takes_a_quarter_of_the_quota_at_most() => Assert.Equal(
@@ -289,7 +291,6 @@ public class NodeSettingsSpec
         "got 150ms")]
     [InlineData("bind.host = \"a b\"", "recoverkv.bind.host: expected", "got \"a b\"")]
     [InlineData("etcd.version = 3.6", "recoverkv.etcd.version: expected three numbers", "got \"3.6\"")]
-    [InlineData("etcd.advertise = [\"d@h:1\"]", "recoverkv.etcd.advertise: expected an id from", "got d")]
     [InlineData("etcd { enabled = on, host = \"0.0.0.0\" }", "recoverkv.etcd.tls")]
     [InlineData("http { enabled = on, host = \"0.0.0.0\" }", "recoverkv.http.tls")]
     [InlineData("otlp.endpoint = \"collector:4317\"", "recoverkv.otlp.endpoint")]
@@ -300,8 +301,6 @@ public class NodeSettingsSpec
     [InlineData("grpc.servers = a", "recoverkv.grpc.servers", "a list of \"id@host:port\"")]
     [InlineData(
         "grpc.servers = [\"a=h:1\"]", "recoverkv.grpc.servers: expected entries", "got \"a=h:1\"", "id@host:port")]
-    [InlineData(
-        "grpc.servers = [\"d@h:1\"]", "recoverkv.grpc.servers: expected an id from recoverkv.members (a, b, c), got d")]
     [InlineData(
         "grpc.servers = [\"a@h:1\", \"b@H:1\"]", "recoverkv.grpc.servers: expected unique addresses, got H:1 twice")]
     [InlineData("bind.port = 70000", "recoverkv.bind.port: expected an integer from 0 to 65535", "got \"70000\"")]

@@ -394,7 +394,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
             new Address("akka.tcp", "recoverkv"),
         })
         {
-            await AssertFailsAsync(_transport.Associate(address), "recoverkv.members");
+            await AssertFailsAsync(_transport.Associate(address), "not the address of a known node");
         }
 
         Assert.False(stranger.Pending());

@@ -36,7 +36,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
         }
         """));
 
-    public PeerFilterSpec() => _filter = new PeerFilter("b", Peer, _complaints.Add);
+    public PeerFilterSpec() => _filter = new PeerFilter("b", new PeerDirectory([Peer]), _complaints.Add);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -59,9 +59,9 @@ public sealed class PeerFilterSpec : IAsyncLifetime
         AssertDropped(AkkaFrames.Associate(Peer with { Host = "elsewhere" }), "elsewhere:4051");
         AssertDropped(
             AkkaFrames.Instruction(AkkaFrames.AssociateCommand, AkkaFrames.Message(w => w.Int(3, 1))),
-            "recoverkv.members");
+            "invalid address");
         // Who is not configured is the protocol's to refuse (R12): it is told so.
-        Assert.True(new PeerFilter("z", null, _complaints.Add).LetsPass(AkkaFrames.Associate(Peer)));
+        Assert.True(new PeerFilter("z", new PeerDirectory([]), _complaints.Add).LetsPass(AkkaFrames.Associate(Peer)));
     }
 
     [Fact]

@@ -103,7 +103,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         }
 
         var complaints = new List<string>();
-        var filter = new PeerFilter("node1", _members["node1"], complaints.Add);
+        var filter = new PeerFilter("node1", new PeerDirectory([_members["node1"]]), complaints.Add);
         Assert.All(frames, frame => Assert.True(filter.LetsPass(frame), string.Concat(complaints)));
         Assert.All(
             frames,
@@ -178,7 +178,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         using var __ = peer;
         await peer.SendAsync(AkkaFrames.Associate(_members["node2"]));
         var complaints = new HashSet<string>();
-        var filter = new PeerFilter("node1", _members["node1"], c => complaints.Add(c));
+        var filter = new PeerFilter("node1", new PeerDirectory([_members["node1"]]), c => complaints.Add(c));
         var next = peer.NextAsync();
         var wanted = new[] { AkkaFrames.Json, 2, 3, AkkaFrames.Misc, AkkaFrames.SystemMessages }
             .Select(id => $"(serializer {id},");

@@ -1,0 +1,51 @@
+using RecoverKV.Client.Connection;
+
+namespace RecoverKV.Actors.Configuration;
+
+/// <summary>How a node finds its cluster, and what it is in the pool. See hocon/reference.conf.</summary>
+internal sealed record PoolSettings
+{
+    /// <summary>Whether the node waits to be added to a running cluster, instead of forming one.</summary>
+    public required bool IsJoining { get; init; }
+
+    /// <summary>Whether a joining node waits until it is needed, instead of asking to be added.</summary>
+    public required bool IsSpare { get; init; }
+
+    /// <summary>The addresses of <c>join</c> and <c>members</c>, without this node's own.</summary>
+    public required IReadOnlyList<ContactPoint> Contacts { get; init; }
+
+    /// <summary>The node's failure domain; empty if it has none.</summary>
+    public required string Zone { get; init; }
+
+    /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
+    internal static PoolSettings Read(SettingsReader read, Member self, IReadOnlyList<Member> members)
+    {
+        var join = read.List("join", "a list of \"host:port\"").Select(text => Address("join", text)).ToList();
+        var isSpare = read.Choice("spare", SettingsReader.OnOff);
+        var others = members.Where(m => m.Node != self.Node).Select(m => new ContactPoint(m.Host, m.Port));
+        var settings = new PoolSettings
+        {
+            IsJoining = isSpare || join.Count > 0 || members.All(m => m.Node != self.Node),
+            IsSpare = isSpare,
+            Contacts = [.. join.Concat(others).Where(contact => !self.IsAt(contact.Host, contact.Port)).Distinct()],
+            Zone = ReadZone(read),
+        };
+        if (join.Count > 0 && settings.Contacts.Count == 0)
+            throw InvalidSettingsException.Expected(
+                "recoverkv.join", "this node's own address", "the address of a node of the running cluster");
+        return settings;
+    }
+
+    /// <summary>Reads "host:port".</summary>
+    internal static ContactPoint Address(string path, string text) => ContactPoint.TryParse(text)
+        ?? throw InvalidSettingsException.Expected(
+            SettingsReader.Full(path), SettingsReader.Quote(text),
+            "\"host:port\" (host: a name, an IPv4 address, or an IPv6 address in brackets)");
+
+    private static string ReadZone(SettingsReader read) =>
+        read.Text("zone") is var zone && zone.Length <= 63
+        && zone.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
+            ? zone
+            : throw InvalidSettingsException.Expected(
+                "recoverkv.zone", SettingsReader.Quote(zone), "up to 63 letters, digits, -, _ and .");
+}

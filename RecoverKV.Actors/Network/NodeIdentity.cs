@@ -1,0 +1,70 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Network;
+
+/// <summary>What a node says about itself to a peer that knows only its address (message <c>NodeIdentity</c> of
+/// recoverkv.proto).</summary>
+/// <param name="Member">Its name and the address at which the others reach it.</param>
+/// <param name="Cluster">The id of its cluster; empty while it has no view.</param>
+/// <param name="Standing">What it is in its own view.</param>
+/// <param name="IsSequencer">Whether it leads.</param>
+/// <param name="IsInPool">Whether it is a member of a pool.</param>
+internal sealed record NodeIdentity(
+    Member Member, Guid Cluster = default, NodeStanding Standing = NodeStanding.Waiting, bool IsSequencer = false,
+    bool IsInPool = false)
+{
+    /// <summary>Whether it is a member or a learner of a cluster.</summary>
+    public bool IsInCluster => Standing is NodeStanding.Member or NodeStanding.Learner;
+
+    /// <summary>The identity of a node that has accepted this view, which is null before its replica starts.</summary>
+    public static NodeIdentity Of(Member self, ClusterView? view) => view is not { Epoch: > 0 }
+        ? new NodeIdentity(self)
+        : new NodeIdentity(
+            self, view.Cluster,
+            view.Nodes.Any(n => n.Node == self.Node.Name) ? NodeStanding.Member
+            : view.Learners.Any(n => n.Node == self.Node.Name) ? NodeStanding.Learner
+            : NodeStanding.Removed,
+            view.Sequencer == self.Node.Name);
+
+    /// <summary>Null if the bytes are malformed.</summary>
+    public static NodeIdentity? Decode(ReadOnlyMemory<byte> encoded)
+    {
+        var (node, cluster, standing, isSequencer, isInPool) = ("", Guid.Empty, NodeStanding.Member, false, false);
+        try
+        {
+            var reader = new WireReader(encoded);
+            while (reader.Next() is var field and not 0)
+            {
+                switch (field)
+                {
+                    case 1: node = reader.String(); break;
+                    case 2: cluster = reader.Id(); break;
+                    case 3: standing = reader.NodeStanding(); break;
+                    case 4: isSequencer = reader.Bool(); break;
+                    case 5: isInPool = reader.Bool(); break;
+                    default: reader.Skip(); break;
+                }
+            }
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+
+        return Member.Parse(node) is { } member
+            ? new NodeIdentity(member, cluster, standing, isSequencer, isInPool)
+            : null;
+    }
+
+    public byte[] Encode()
+    {
+        var writer = new WireWriter();
+        writer.String(1, Member.ToString());
+        writer.Id(2, Cluster);
+        writer.Int(3, (long)Standing);
+        writer.Bool(4, IsSequencer);
+        writer.Bool(5, IsInPool);
+        return writer.ToArray();
+    }
+}

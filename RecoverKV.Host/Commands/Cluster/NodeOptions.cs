@@ -1,0 +1,69 @@
+using System.CommandLine;
+using System.Text.Json;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Connection;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary>The options of <c>node</c> that make up the node's settings.</summary>
+internal sealed class NodeOptions
+{
+    private readonly Option<string> _config = Text("--config", "FILE", "The node's configuration file (HOCON).");
+    private readonly Option<string> _name = Text("--name", "ID", "The ID of this node.");
+    private readonly Option<string> _address =
+        Text("--address", "HOST:PORT", "The address at which the other nodes reach this node.");
+    private readonly Option<string[]> _join = new("--join")
+    {
+        Description = "A node of the running cluster that this node joins. Can be repeated.",
+        HelpName = "HOST:PORT",
+    };
+    private readonly Option<bool> _spare = new("--spare")
+    {
+        Description = "Wait until a member must be replaced, instead of joining at once.",
+    };
+    private readonly Option<string> _zone = Text("--zone", "NAME", "The failure domain of this node, such as a rack.");
+    private readonly Option<string> _data =
+        Text("--data", "DIR", "The data directory. Without --config, the default is data/ID.");
+    private readonly Option<string[]> _settings = SettingsOption.Create();
+
+    public IEnumerable<Option> All => [_config, _name, _address, _join, _spare, _zone, _data, _settings];
+
+    /// <exception cref="UsageException">An option is missing or malformed.</exception>
+    /// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
+    public NodeSettings Load(ParseResult parsed)
+    {
+        var (name, address) = (parsed.GetValue(_name), parsed.GetValue(_address));
+        if (name is not null && !Member.IsNodeId(name))
+            throw new UsageException($"--name \"{name}\": use up to 32 letters, digits, - and _");
+        if (address is not null) CheckAddress(_address, address);
+        var join = (parsed.GetValue(_join) ?? []).SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries))
+            .ToList();
+        join.ForEach(contact => CheckAddress(_join, contact));
+
+        List<string> settings = [.. parsed.GetValue(_settings) ?? []];
+        (string, Option<string>)[] texts = [("node", _name), ("address", _address), ("zone", _zone), ("data", _data)];
+        foreach (var (key, option) in texts)
+        {
+            if (parsed.GetValue(option) is { } value) settings.Add($"recoverkv.{key}={Quote(value)}");
+        }
+
+        if (join.Count > 0) settings.Add($"recoverkv.join=[{string.Join(", ", join.Select(Quote))}]");
+        if (parsed.GetValue(_spare)) settings.Add("recoverkv.spare=on");
+        if (parsed.GetValue(_config) is { } file) return NodeConfig.Load(file, settings);
+        return name is not null && address is not null
+            ? NodeConfig.Of($"recoverkv.data = {Quote(Path.Combine("data", name))}", settings)
+            : throw new UsageException(
+                "node needs either --config FILE, or --name ID and --address HOST:PORT to join a running cluster");
+    }
+
+    private static Option<string> Text(string name, string value, string description) =>
+        Arguments.NeverEmpty(new Option<string>(name) { Description = description, HelpName = value });
+
+    private static void CheckAddress(Option option, string text)
+    {
+        if (ContactPoint.TryParse(text) is null)
+            throw new UsageException($"{option.Name} \"{text}\": expected HOST:PORT, such as 10.0.0.4:4051");
+    }
+
+    private static string Quote(string text) => JsonSerializer.Serialize(text);
+}
