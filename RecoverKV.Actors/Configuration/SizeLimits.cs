@@ -1,24 +1,21 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Client.Contracts;
+using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>
-/// The largest key and value, which must be equal on all nodes. There are two sets of defaults: a new cluster accepts
-/// what etcd does, and one that 334899b or an earlier release created keeps that release's small limits, so that it can
-/// be upgraded node by node. The data directory records which set applies.
+/// The configured largest key and value, which must be equal on all nodes until the view records them (R15). There are
+/// two sets of defaults: a new cluster accepts what etcd does, and one that 334899b or an earlier release created keeps
+/// that release's small limits, so that it can be upgraded node by node. The data directory records which set applies.
 /// </summary>
 /// <param name="Key">The largest key, in bytes.</param>
 /// <param name="Value">The largest value, in bytes.</param>
 internal sealed record SizeLimits(int Key, int Value)
 {
     /// <summary>The defaults of a new cluster, as in reference.conf.</summary>
-    public static readonly SizeLimits Default = new(64 * 1024, 1536 * 1024);
+    public static readonly SizeLimits Default = new(RequestLimits.LongestKey, 1536 * 1024);
 
     private const string KeyPath = "limits.key", ValuePath = "limits.value";
-
-    // Bytes of a write of one operation besides its key and value.
-    private const int WriteOverhead = 128;
 
     private static readonly SizeLimits SmallDefault = new(1024, 1024 * 1024);
 
@@ -27,7 +24,7 @@ internal sealed record SizeLimits(int Key, int Value)
     public static (SizeLimits New, SizeLimits Small) Read(SettingsReader read, int frameSize)
     {
         var key = read.IsSet(KeyPath) ? (int)read.Size(KeyPath, 1, Default.Key) : (int?)null;
-        var maxValue = MaxValue(frameSize, key ?? SmallDefault.Key);
+        var maxValue = RequestLimits.LongestValue(frameSize, key ?? SmallDefault.Key);
         if (maxValue < 1)
             throw InvalidSettingsException.Expected(
                 SettingsReader.Full(KeyPath), SettingsReader.ShowSize(key ?? SmallDefault.Key),
@@ -38,7 +35,7 @@ internal sealed record SizeLimits(int Key, int Value)
             : (int?)null;
         var small = new SizeLimits(key ?? SmallDefault.Key, value ?? SmallDefault.Value);
         var large = new SizeLimits(key ?? Default.Key, value ?? Default.Value);
-        if (large.Value <= MaxValue(frameSize, large.Key)) return (large, small);
+        if (large.Value <= RequestLimits.LongestValue(frameSize, large.Key)) return (large, small);
         // Raising the value limit must not lower the key limit unnoticed.
         if (value > Default.Value)
             read.Warn(ValuePath, "with this value, keys are limited to 1KiB; set limits.key, or raise frame-size");
@@ -51,7 +48,7 @@ internal sealed record SizeLimits(int Key, int Value)
     {
         MaxKeyBytes = Key,
         MaxValueBytes = Value,
-        MaxRequestBytes = Math.Max(options.FrameSize / 2, Key + Value + WriteOverhead),
+        MaxRequestBytes = RequestLimits.LongestWrite(options.FrameSize, Key, Value),
         Agreed =
         [
             new Setting("recoverkv.members", $"[{string.Join(", ", members)}]"),
@@ -60,7 +57,4 @@ internal sealed record SizeLimits(int Key, int Value)
             new Setting(SettingsReader.Full(ValuePath), SettingsReader.ShowSize(Value)),
         ],
     };
-
-    // A response holds a key, its value and the previous value.
-    private static int MaxValue(int frameSize, int key) => (frameSize - ClientLimits.FrameOverhead - key) / 2;
 }

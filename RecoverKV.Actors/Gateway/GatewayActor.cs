@@ -131,6 +131,9 @@ internal sealed class GatewayActor : UntypedActor
             case LeaseRequest leases:
                 Sender.Tell(new LeaseReply(leases.Id, ReadStatus.NotAlive, []));
                 break;
+            case MembershipRequest request:
+                Sender.Tell(new MembershipReply(request.Id, MembershipStatus.NotSequencer, OutOfService));
+                break;
             case NodeStatusRequest request:
                 var self = _settings.Self;
                 Sender.Tell(new NodeStatus(

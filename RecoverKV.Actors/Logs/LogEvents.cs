@@ -36,6 +36,10 @@ internal static class LogEvents
     public static readonly LogEventType JoinDelayed = new(2200, nameof(JoinDelayed), Warning);
     public static readonly LogEventType JoinAccepted = new(2201, nameof(JoinAccepted), Information);
 
+    // Membership
+    public static readonly LogEventType MembershipChanged = new(2100, nameof(MembershipChanged), Information);
+    public static readonly LogEventType NodeRemoved = new(2101, nameof(NodeRemoved), Warning);
+
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);
     public static readonly LogEventType StateTransferAbandoned = new(3001, nameof(StateTransferAbandoned), Information);

@@ -55,6 +55,9 @@ public abstract record Effect
     /// <summary>An effect of a <see cref="Sequencer"/>: pass a message to this node's replica.</summary>
     internal sealed record ToReplica(SequencerOutput Message) : Effect;
 
+    /// <summary>R11, R15: reach the nodes at the addresses of a roster that this replica may not accept.</summary>
+    internal sealed record UseAddresses(Roster Roster) : Effect;
+
     /// <summary>Answer a write.</summary>
     public sealed record AnswerWrite(ICaller Caller, WriteAnswer Answer) : Effect;
 

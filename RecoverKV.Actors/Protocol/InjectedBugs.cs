@@ -167,4 +167,17 @@ internal enum InjectedBugs : long
     /// <summary>R13: a request about leases does not wait for writes that the sequencer may have committed without the
     /// replica knowing yet.</summary>
     LeaseAnswerBeforeCommit = 1L << 50,
+
+    /// <summary>R15: a change of the members, and an election in a joint view, need only a majority of the new
+    /// members.</summary>
+    OneMajorityOnly = 1L << 51,
+
+    /// <summary>R15: the promises and heartbeat acknowledgements of learners count towards a majority.</summary>
+    LearnerVotes = 1L << 52,
+
+    /// <summary>R15: the read lease of a member that has been removed is not waited out.</summary>
+    RemovedLeaseIgnored = 1L << 53,
+
+    /// <summary>R15: a replica that replays its journal keeps the members of the oldest view in it.</summary>
+    OldViewReplayed = 1L << 54,
 }

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
@@ -16,6 +17,13 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>This node's replica.</summary>
     public MemberId Self { get; } = options.Self;
 
+    /// <summary>R15: all nodes, this one included unless it was removed. They are the configured ones until a view has
+    /// a roster.</summary>
+    public NodeId[] Nodes { get; private set; } = options.Nodes;
+
+    /// <summary>R15: the limits of requests, likewise.</summary>
+    public RequestLimits Limits { get; private set; } = options.RequestLimits;
+
     /// <summary>The local monotonic clock at the current input.</summary>
     public TimeSpan Now { get; set; }
 
@@ -27,6 +35,21 @@ internal sealed class ProtocolContext(ProtocolOptions options)
 
     /// <summary>Whether a spec has injected this bug.</summary>
     public bool HasBug(InjectedBugs bug) => (Bugs & bug) != 0;
+
+    /// <summary>Takes the nodes and the limits from the view that is accepted or led.</summary>
+    public void Follow(View view) => (Nodes, Limits) = view.Roster is { } roster
+        ? ([.. roster.Nodes.Where(node => !node.IsUnnamed).Select(node => node.Node)], roster.Limits(Options))
+        : (Options.Nodes, Options.RequestLimits);
+
+    /// <summary>Whether a replica counts towards a majority of the members of a view.</summary>
+    public bool Votes(View view, MemberId replica) =>
+        view.HasMember(replica)
+        || (HasBug(InjectedBugs.LearnerVotes) && view.Learners.Any(learner => learner.Node == replica.Node));
+
+    /// <summary>R15: whether these replicas include a majority of the previous members, if the view is
+    /// joint.</summary>
+    public bool HasPreviousMajority(View view, Func<MemberId, bool> replicas) =>
+        View.IsMajority(view.Roster?.Previous ?? [], replicas) || HasBug(InjectedBugs.OneMajorityOnly);
 
     /// <summary>Adds an effect.</summary>
     public void Emit(Effect effect) => Effects.Add(effect);
@@ -43,10 +66,10 @@ internal sealed class ProtocolContext(ProtocolOptions options)
         else Emit(new Effect.Send(to, message));
     }
 
-    /// <summary>Sends a message to every configured node but this one.</summary>
+    /// <summary>Sends a message to every node but this one.</summary>
     public void SendToOthers(PeerMessage message)
     {
-        foreach (var node in Options.Nodes)
+        foreach (var node in Nodes)
             if (node != Self.Node) Send(node, message);
     }
 
@@ -70,10 +93,9 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     /// <summary>Tells a client that this node is not the sequencer, unless a write is invalid anyway.</summary>
     public void RedirectWrites(ICaller caller, IReadOnlyList<WriteRequest> requests)
     {
-        var limits = Options.RequestLimits;
         foreach (var request in requests.Items())
         {
-            var invalid = limits.Check(request);
+            var invalid = Limits.Check(request);
             Refuse(caller, request, invalid is null ? WriteStatus.NotSequencer : WriteStatus.Invalid, invalid);
         }
     }

@@ -6,6 +6,9 @@ namespace RecoverKV.Actors.Protocol;
 /// clock.</summary>
 public sealed record ProtocolOptions
 {
+    private static readonly string[] RecordedSettings =
+        ["recoverkv.members", "recoverkv.limits.key", "recoverkv.limits.value"];
+
     /// <summary>This replica.</summary>
     public required MemberId Self { get; init; }
 
@@ -29,6 +32,11 @@ public sealed record ProtocolOptions
 
     /// <summary>R12: the settings that must be equal on all nodes.</summary>
     public IReadOnlyList<Setting> Agreed { get; init; } = [];
+
+    /// <summary>R12: those of them that still must be equal once the view has a roster. The first one only makes the
+    /// fingerprint differ from any of <see cref="Agreed"/>.</summary>
+    internal IReadOnlyList<Setting> AgreedWithRoster =>
+        [new("membership", "recorded"), .. Agreed.Where(setting => !RecordedSettings.Contains(setting.Name))];
 
     /// <summary>The largest message, in bytes.</summary>
     public int FrameSize { get; init; } = 4 * 1024 * 1024;

@@ -61,6 +61,16 @@ public sealed partial class ReplicaCore
     /// some nodes accepted may be abandoned, and the next election then creates a different id.</summary>
     public Guid FoundedCluster => _parts.Follower.HasBeenLed || Committed > Uid.Zero ? Cluster : Guid.Empty;
 
+    /// <summary>R15: what this node is in the accepted view.</summary>
+    internal NodeStanding Standing =>
+        !_parts.Log.HasView ? (Options.IsJoining ? NodeStanding.Waiting : NodeStanding.Member)
+        : _parts.Log.IsRemoved ? NodeStanding.Removed
+        : View.Learners.Any(learner => learner.Node == _context.Self.Node) ? NodeStanding.Learner
+        : NodeStanding.Member;
+
+    /// <summary>R15: the limits of requests in the accepted view.</summary>
+    internal RequestLimits Limits => _context.Limits;
+
     /// <summary>The applied state.</summary>
     internal KeyValueState State { get; }
 
@@ -129,13 +139,16 @@ public sealed partial class ReplicaCore
     {
         var (service, diagnostics) = (_parts.Service, _parts.Diagnostics);
         return service.Mismatch
+            ?? MembershipText.Reason(Options, View)
             ?? _parts.Identity.RecentRejection(now)
             ?? service.DataLoss
             ?? (service.DiskTrouble is { } trouble ? $"its disk is not accepting writes: {trouble}" : null)
             ?? diagnostics.Disagreement
+            ?? (Standing == NodeStanding.Waiting ? "this node is waiting to be added to a cluster" : null)
             ?? (KnownSequencer(now) is null ? diagnostics.WhyNoSequencer(now, _parts.Voter.RefusesFirstView) : null)
             ?? _parts.Transfer.Describe(now)
-            ?? (_parts.Log.HasView ? SpaceReason() : FirstStartReason());
+            ?? (_parts.Log.HasView ? SpaceReason() : FirstStartReason())
+            ?? (Standing == NodeStanding.Learner ? "this learner becomes a member when it has caught up" : null);
     }
 
     private string? SpaceReason() => IsSequencer

@@ -144,6 +144,7 @@ public sealed partial class ReplicaCore
         Settle();
         _parts.Upkeep.Tick();
         _parts.Election.Tick();
+        _parts.Relay.Tick();
         _parts.Departure.Tick();
         _parts.Reads.RefuseWaitingWithoutLease();
         _parts.Watches.Tick();
@@ -269,6 +270,16 @@ public sealed partial class ReplicaCore
         if (!Begin(now) || !_parts.Leadership.IsLeading) return;
         _parts.Leadership.HandOver(to);
         Settle();
+    }
+
+    /// <summary>R15: answers a request whose names and address are well formed, and begins the change that it
+    /// needs.</summary>
+    internal MembershipVerdict ChangeMembership(TimeSpan now, MembershipRequest request)
+    {
+        if (!Begin(now)) return new MembershipVerdict(MembershipStatus.NotSequencer);
+        var verdict = _parts.Membership.Handle(request);
+        Settle();
+        return verdict;
     }
 
     /// <summary>R4: the host's reply to <see cref="Effect.ApplyMore"/>.</summary>

@@ -53,6 +53,8 @@ internal sealed class ReplicaParts : IReplicaControl
             Gaps);
         Election = new Election(context, Service, Log, timer, Diagnostics, Leadership, Voter);
         Departure = new Departure(context, Service, Log, Reads, Leadership, Election);
+        Membership = new MembershipService(context, Service, Log, Lease, Leadership, Upkeep, Election);
+        Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
             context, Service, Journal, Log, Quota, Ticks, timer, Isolation, Lease, integrity, Leadership, Applier,
             Acknowledger, Gaps, Recovery, Election);
@@ -84,6 +86,10 @@ internal sealed class ReplicaParts : IReplicaControl
     public Voter Voter { get; }
     public Election Election { get; }
     public Departure Departure { get; }
+    public MembershipService Membership { get; }
+
+    public ViewRelay Relay { get; }
+
     public Follower Follower { get; }
 
     void IReplicaControl.StepDown() => Election.StepDown();

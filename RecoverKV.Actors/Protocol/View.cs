@@ -17,7 +17,7 @@ public sealed record View
     /// <summary>The one node that numbers writes in this epoch.</summary>
     public required NodeId Sequencer { get; init; }
 
-    /// <summary>The replicas that vote; in the order of the configuration. Empty before the first view.</summary>
+    /// <summary>The replicas that vote, in the order that ranks them. Empty before the first view.</summary>
     public required MemberId[] Members { get; init; }
 
     /// <summary>The members that hold every committed write and must acknowledge each new one.</summary>
@@ -46,6 +46,17 @@ public sealed record View
     /// whole.</summary>
     public Epoch TrimmedAt { get; init; }
 
+    /// <summary>R15: all nodes with their addresses, and the limits; null until the first membership change.</summary>
+    internal Roster? Roster { get; init; }
+
+    /// <summary>R15: whether an election needs a majority of the previous members too.</summary>
+    internal bool IsJoint => Roster is { Previous.Length: > 0 };
+
+    /// <summary>R15: the nodes that receive the log, but do not vote and are not waited for.</summary>
+    internal IEnumerable<RosterNode> Learners => Roster is { } roster
+        ? roster.Nodes.Where(node => !HasMember(node.Node) && !roster.Previous.Any(m => m.Node == node.Node))
+        : [];
+
     /// <summary>The state before the first view: no member is recorded and no uid assigned.</summary>
     public static readonly View None = new()
     {
@@ -63,12 +74,27 @@ public sealed record View
     /// <summary>Whether this replica, with this disk, votes.</summary>
     public bool HasMember(MemberId member) => Array.IndexOf(Members, member) >= 0;
 
+    /// <summary>Whether any incarnation of this node votes.</summary>
+    internal bool HasMember(NodeId node)
+    {
+        foreach (var member in Members)
+            if (member.Node == node) return true;
+        return false;
+    }
+
+    /// <summary>R15: whether the node belongs to the cluster in any role.</summary>
+    internal bool Lists(NodeId node) => Roster is { } roster ? roster.Find(node) is not null : HasMember(node);
+
+    /// <summary>Whether these replicas include a majority of the members; true if there are none.</summary>
+    internal static bool IsMajority(MemberId[] members, Func<MemberId, bool> replicas) =>
+        members.Length == 0 || members.Count(replicas) > members.Length / 2;
+
     /// <summary>Whether this replica, with this disk, must acknowledge writes.</summary>
     public bool IsInSync(MemberId member) => HasMember(member) && Array.IndexOf(InSync, member.Node) >= 0;
 
     /// <summary>Whether two views of one epoch belong to different histories.</summary>
     internal bool DiffersFrom(View other) => Sequencer != other.Sequencer || FirstUid != other.FirstUid
-        || !InSync.SequenceEqual(other.InSync) || !Members.SequenceEqual(other.Members);
+        || !InSync.SequenceEqual(other.InSync) || !Members.SequenceEqual(other.Members) || Roster != other.Roster;
 
     /// <summary>R11: whether another view cannot belong to the same history. An epoch has one view, and every later
     /// view contains what was committed. This fails only if a majority of the disks went back to older

@@ -18,6 +18,7 @@ internal sealed class NodeReport(
     ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context, NodeMetrics metrics)
 {
     private View _counted = core.View;
+    private (View? View, NodeAddress[] Members, NodeAddress[] Learners) _listed = (null, [], []);
 
     /// <summary>The latest report of this node's sequencer.</summary>
     public MemberLags? Lags { get; set; }
@@ -32,18 +33,27 @@ internal sealed class NodeReport(
         _counted = view;
     }
 
+    /// <summary>A node of a roster with its address taken apart; null if that is malformed.</summary>
+    public static Member? MemberOf(RosterNode node) => Member.Parse($"{node.Node}@{node.Address}");
+
     /// <summary>The accepted view, and what clients must keep to.</summary>
     public ClusterView View(TimeSpan now, long id)
     {
-        var view = core.View;
-        var nodes = settings.Members
-            .Select(m => new NodeAddress(m.Node.Name, m.Host, m.Port, view.InSync.Contains(m.Node))).ToArray();
+        var (view, limits) = (core.View, core.Limits);
+        if (!ReferenceEquals(view, _listed.View))
+        {
+            _listed = view.Roster is { } roster
+                ? (view, Addresses(roster.Nodes.Where(node => view.HasMember(node.Node))), Addresses(view.Learners))
+                : (view, [.. settings.Members.Select(AddressOf)], []);
+        }
+
         return new ClusterView(
-            id, view.Epoch.Value, core.KnownSequencer(now)?.Name, nodes,
-            core.Options.MaxKeyBytes, core.Options.MaxValueBytes, core.FoundedCluster, core.Options.MaxRequestBytes,
-            settings.FrameSize)
+            id, view.Epoch.Value, core.KnownSequencer(now)?.Name, _listed.Members, limits.Key, limits.Value,
+            core.FoundedCluster, limits.Request, settings.FrameSize)
         {
             CommonVersion = core.CommonVersion,
+            Learners = _listed.Learners,
+            MembershipVersion = view.Roster?.Version ?? 0,
         };
     }
 
@@ -71,8 +81,14 @@ internal sealed class NodeReport(
         Watches = core.WatchCount,
         Leases = core.State.Leases.Count,
         Connections = metrics.Connections,
+<<<<<<< HEAD
         Pool = context?.Pool ?? [],
         Members = [.. core.View.Members.Select(m => new MemberFigures(m.Node.Name, core.View.IsInSync(m), LagOf(m)))],
+=======
+        Members = [.. core.View.Members.Select(member => FiguresOf(member.Node))],
+        Learners = [.. core.View.Learners.Select(learner => FiguresOf(learner.Node))],
+        Standing = core.Standing,
+>>>>>>> 6688e35 (wip)
         CheckpointAge = checkpoints.SavedAt is { } at ? Times.Max(DateTime.UtcNow - at, TimeSpan.Zero) : null,
         CheckpointUid = core.Checkpoints.SavedUid.Value,
         TransferProgress = core.TransferShare,
@@ -80,8 +96,21 @@ internal sealed class NodeReport(
         Writes = metrics.Totals(RequestKind.Write),
     };
 
-    private long? LagOf(MemberId member) =>
-        core.IsSequencer && Lags is not null && Lags.Writes.TryGetValue(member.Node, out var lag) ? lag : null;
+    private MemberFigures FiguresOf(NodeId node) => new(
+        node.Name, core.View.InSync.Contains(node),
+        core.IsSequencer && Lags is not null && Lags.Writes.TryGetValue(node, out var lag) ? lag : null);
+
+    private NodeAddress[] Addresses(IEnumerable<RosterNode> nodes) =>
+        [.. nodes.Select(AddressOf).OfType<NodeAddress>()];
+
+    // The only member may have been restarted at another address than the recorded one.
+    private NodeAddress? AddressOf(RosterNode node) =>
+        (node.Node == settings.Self.Node && core.View.Members.Length == 1 ? settings.Self : MemberOf(node)) is { } at
+            ? AddressOf(at) with { Replaces = node.Replaces?.Name, ReservedId = node.ReservedId }
+            : null;
+
+    private NodeAddress AddressOf(Member member) =>
+        new(member.Node.Name, member.Host, member.Port, core.View.InSync.Contains(member.Node));
 
     private string? Reason(TimeSpan now, string? trouble)
     {

@@ -1,32 +1,22 @@
 using Akka.Actor;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Replica;
 
 /// <summary>
-/// The other replicas, at their configured addresses: elections and appends never wait for Akka.Cluster to see a node.
-/// Links can be cut for tests. Used by one actor.
+/// The other replicas, at the addresses in the node's <see cref="PeerDirectory"/>: elections and appends never wait for
+/// Akka.Cluster to see a node. Links can be cut for tests. Used by one actor.
 /// </summary>
-internal sealed class PeerLinks
+internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings settings)
 {
-    private readonly Dictionary<NodeId, IActorRef> _peers = [];
+    private readonly PeerDirectory _directory = ListenerContext.Of(system)?.Peers ?? new(settings.Members);
+    private readonly Dictionary<NodeId, IActorRef> _resolved = [];
+    private int _version;
 
     /// <summary>For tests: the only nodes that can be reached; null means all.</summary>
     public sealed record Restriction(IReadOnlyCollection<NodeId>? Reachable);
-
-    /// <summary>Resolves the peers.</summary>
-    public PeerLinks(ExtendedActorSystem system, NodeSettings settings)
-    {
-        // All nodes speak the same protocol, which Akka's settings (TLS, adapters) make part of the address.
-        var protocol = system.Provider.DefaultAddress.Protocol;
-        foreach (var member in settings.Members)
-        {
-            if (member.Node == settings.Self.Node) continue;
-            var address = Address.Parse(member.Address).WithProtocol(protocol);
-            _peers.Add(member.Node, system.Provider.ResolveActorRef(address + ReplicaActor.Path));
-        }
-    }
 
     /// <summary>The restriction in effect.</summary>
     public Restriction Restricted { get; private set; } = new(Reachable: null);
@@ -34,13 +24,27 @@ internal sealed class PeerLinks
     /// <summary>Replaces the restriction.</summary>
     public void Restrict(Restriction restriction) => Restricted = restriction;
 
-    /// <summary>Whether messages pass between this node and the other one.</summary>
-    public bool IsOpen(NodeId peer) => _peers.ContainsKey(peer) && Restricted.Reachable?.Contains(peer) != false;
+    /// <summary>Whether the link to a node is not cut.</summary>
+    public bool IsOpen(NodeId peer) => Restricted.Reachable?.Contains(peer) != false;
 
-    /// <summary>Whether a message that claims to be from a node is let in. One of a node that is not configured is the
-    /// core's to refuse (R12).</summary>
-    public bool LetsIn(NodeId from) => IsOpen(from) || !_peers.ContainsKey(from);
+    /// <summary>R15: takes the addresses of the nodes from a roster.</summary>
+    public void Follow(Roster roster) => _directory.UseRecorded(
+        [.. roster.Nodes.Where(node => !node.IsUnnamed).Select(NodeReport.MemberOf).OfType<Member>()]);
 
-    /// <summary>The replica of a node.</summary>
-    public IActorRef this[NodeId peer] => _peers[peer];
+    /// <summary>The replica of a node; null if the link is cut or the address is not known.</summary>
+    public IActorRef? To(NodeId peer)
+    {
+        if (!IsOpen(peer)) return null;
+        if (_directory.Version is var version && version != _version)
+        {
+            _version = version;
+            _resolved.Clear();
+        }
+
+        if (_resolved.TryGetValue(peer, out var replica)) return replica;
+        if (_directory.Find(peer.Name) is not { } member || member.IsWhere(settings.Self)) return null;
+        // All nodes speak the same protocol, which Akka's settings (TLS, adapters) make part of the address.
+        var address = Address.Parse(member.Address).WithProtocol(system.Provider.DefaultAddress.Protocol);
+        return _resolved[peer] = system.Provider.ResolveActorRef(address + ReplicaActor.Path);
+    }
 }

@@ -190,9 +190,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core.HealFrom(Now, peers);
         }
 
+        Follow(_core.View);
         CarryOut();
         _room.Tick(Now, isIdle: false);
-        _owner.ViewChanged(ViewFor(0));
         _gateway.Tell(new Ready(Self));
     }
 
@@ -244,7 +244,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 Context.Stop(Self);
                 return;
             case PeerEnvelope envelope:
-                if (_links.LetsIn(envelope.Header.From.Node)) _core.Receive(Now, envelope.Header, envelope.Message);
+                if (_links.IsOpen(envelope.Header.From.Node)) _core.Receive(Now, envelope.Header, envelope.Message);
                 break;
             case SequencerOutput output:
                 _core.Receive(Now, output);
@@ -284,6 +284,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case MoveSequencer move:
                 _core.MoveSequencer(Now, new NodeId(move.To));
+                break;
+            case MembershipRequest request:
+                Sender.Tell(MembershipRequests.Answer(request, _core, Now, ViewFor(0)), _gateway);
                 break;
             case LeaseRequest leases:
                 _core.Ask(Now, Caller, leases);
@@ -390,9 +393,13 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 case Effect.Journal journal:
                     _facts.Add(journal.Fact);
                     _report.Count(journal.Fact);
+                    if (journal.Fact is ViewAccepted accepted) Follow(accepted.View);
                     break;
                 case Effect.Send send:
                     Tell(send.To, send.Message);
+                    break;
+                case Effect.UseAddresses addresses:
+                    _links.Follow(addresses.Roster);
                     break;
                 case Effect.ToSequencer local:
                     _sequencer.Tell(local.Message);
@@ -484,9 +491,13 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
     }
 
-    private void Tell(NodeId to, PeerMessage message)
+    private void Tell(NodeId to, PeerMessage message) =>
+        _links.To(to)?.Tell(new PeerEnvelope(_core.HeaderTo(to, message), message), Self);
+
+    private void Follow(View view)
     {
-        if (_links.IsOpen(to)) _links[to].Tell(new PeerEnvelope(_core.HeaderTo(to, message), message), Self);
+        if (view.Roster is { } roster) _links.Follow(roster);
+        _owner.ViewChanged(ViewFor(0));
     }
 
     // Facts are numbered as the journal numbers them.
@@ -499,7 +510,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void SetPartition(PartitionNode partition)
     {
         NodeId[]? reachable = partition.Cut ? [.. partition.Reachable.Select(n => new NodeId(n)).Distinct()] : null;
-        var unknown = reachable?.FirstOrDefault(n => !_settings.Members.Any(m => m.Node == n));
+        var unknown = reachable?.FirstOrDefault(n => !_core.View.Lists(n) && !_options.Nodes.Contains(n));
         if (unknown is { Name: not null } node)
         {
             Sender.Tell(new AdminReply(partition.Id, false, $"{node} is not a node of this cluster"), _gateway);

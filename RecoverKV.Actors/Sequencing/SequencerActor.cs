@@ -108,8 +108,8 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 case Effect.AnswerWrite write:
                     _callers.Answer(write.Caller, write.Answer);
                     break;
-                case Effect.Send(var to, var message) when _links.IsOpen(to):
-                    _links[to].Tell(new PeerEnvelope(_sequencer.HeaderTo(to, message), message), _replica);
+                case Effect.Send(var to, var message):
+                    _links.To(to)?.Tell(new PeerEnvelope(_sequencer.HeaderTo(to, message), message), _replica);
                     break;
                 case Effect.ToReplica(var message):
                     if (message is SequencerOutput.Resigned) _view = _view with { Sequencer = null };

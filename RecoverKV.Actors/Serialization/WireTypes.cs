@@ -180,6 +180,7 @@ internal static class WireTypes
         writer.Int(8, view.Lease.Ticks);
         writer.Int(9, view.FrameSize);
         writer.Int(10, view.TrimmedAt.Value);
+        if (view.Roster is { } roster) RosterCodec.Write(writer, 11, roster);
     }
 
     public static View ReadView(ReadOnlyMemory<byte> encoded)
@@ -192,6 +193,7 @@ internal static class WireTypes
         // Room for exactly so many: a list that grows takes several times as much, of two bytes each.
         var history = new List<Tenure>(Count(encoded, 6));
         var cluster = Guid.Empty;
+        ReadOnlyMemory<byte>? roster = null;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -210,6 +212,7 @@ internal static class WireTypes
                 case 8: lease = reader.Int(); break;
                 case 9: frameSize = reader.Int32(); break;
                 case 10: trimmedAt = reader.Int(); break;
+                case 11: roster = reader.Bytes(); break;
                 default: reader.Skip(); break;
             }
         }
@@ -226,6 +229,7 @@ internal static class WireTypes
             Lease = new TimeSpan(lease),
             FrameSize = frameSize,
             TrimmedAt = new Epoch(trimmedAt),
+            Roster = roster is { } bytes ? RosterCodec.Read(bytes) : null,
         };
     }
 

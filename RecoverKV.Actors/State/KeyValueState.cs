@@ -23,7 +23,6 @@ public sealed partial class KeyValueState
     private readonly LeaseTable _leases;
     private readonly KeySpace _keys;
     private readonly DirtyKeys _expected;
-    private readonly RequestLimits _limits;
     private readonly Func<Key, int> _storedLength;
 
     /// <summary>An empty state.</summary>
@@ -38,12 +37,15 @@ public sealed partial class KeyValueState
     internal KeyValueState(SessionLimits sessions, RequestLimits? requests = null, int mostGone = 1 << 20)
     {
         Sessions = new SessionTable(sessions, mostGone);
-        _limits = requests ?? RequestLimits.None;
+        Limits = requests ?? RequestLimits.None;
         _storedLength = key => Find(key)?.Value.Length ?? 0;
         _leases = new LeaseTable(mostGone);
         _keys = new KeySpace(_leases, mostGone);
         _expected = new DirtyKeys(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
     }
+
+    /// <summary>The limits that the <c>Check</c> methods use. Applying a request never depends on them.</summary>
+    internal RequestLimits Limits { get; set; }
 
     /// <summary>The uid of the last applied request.</summary>
     public Uid Applied { get; private set; }
@@ -97,16 +99,16 @@ public sealed partial class KeyValueState
         _keys.Find(key, AppliedPoint) is { } record ? new Version(record.Value, record.Fields.Uid) : null;
 
     /// <summary>What is wrong with a write, in one line; null if nothing is.</summary>
-    public string? Check(WriteRequest request) => _limits.Check(request);
+    public string? Check(WriteRequest request) => Limits.Check(request);
 
     /// <summary>What is wrong with a read, in one line; null if nothing is.</summary>
-    public string? Check(Read read) => _limits.Check(read);
+    public string? Check(Read read) => Limits.Check(read);
 
     /// <summary>What is wrong with a scan, in one line; null if nothing is.</summary>
-    public string? Check(ScanRequest request) => _limits.Check(request);
+    public string? Check(ScanRequest request) => Limits.Check(request);
 
     /// <summary>What is wrong with a watch, in one line; null if nothing is.</summary>
-    public string? Check(WatchRequest request) => _limits.Check(request);
+    public string? Check(WatchRequest request) => Limits.Check(request);
 
     /// <summary>R5: the request is on this replica's disk, and may already be committed elsewhere.</summary>
     public void Expect(Uid uid, WriteRequest request) => _expected.Add(uid, request);

@@ -5,8 +5,10 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Handover">The epoch of the view whose sequencer handed over; zero if none did.</param>
 /// <param name="JoinDelay">How many extra resend intervals to wait for a wanted node's promise.</param>
 /// <param name="SlowPredecessor">The node that handed over because it was slow, if any.</param>
+/// <param name="Change">R15: the change of the membership that the view should make, if any.</param>
 internal sealed record ElectionPurpose(
-    NodeId[]? Wanted = null, Epoch Handover = default, double JoinDelay = 0, NodeId? SlowPredecessor = null);
+    NodeId[]? Wanted = null, Epoch Handover = default, double JoinDelay = 0, NodeId? SlowPredecessor = null,
+    MembershipChange? Change = null);
 
 /// <summary>
 /// R2: one attempt to create a view, from the request for promises until the view is active. It has three phases:
@@ -28,6 +30,7 @@ internal sealed class Campaign(
     private Synchronize? _synchronize;
     private TimeSpan _synchronizingSince;
     private MemberId[] _members = [];
+    private Roster? _roster;
     private MemberId[] _targets = [];
 
     // Set when enough targets have the donor's log.
@@ -57,13 +60,14 @@ internal sealed class Campaign(
     /// <summary>Why the campaign cannot succeed; null while it can.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Whether the view is active: every in-sync member has accepted it on disk. If an incarnation is
-    /// replaced, majorities of the old and the new members need not intersect. A majority of the old members must
+    /// <summary>Whether the view is active: every in-sync member has accepted it on disk. If the members
+    /// change, majorities of the old and the new members need not intersect. A majority of the old members must
     /// therefore accept it too, so that they cannot hold a later election among themselves.</summary>
     public bool HasSucceeded =>
         _view is { } view && log.View.Epoch == Epoch
         && view.Members.Where(view.IsInSync).All(_accepted.Contains)
-        && (Base!.Members.Length == 0 || Base.Members.Count(_accepted.Contains) >= Base.Majority);
+        && (View.IsMajority(view.IsJoint ? view.Roster!.Previous : Base!.Members, _accepted.Contains)
+            || (view.IsJoint && context.HasBug(InjectedBugs.OneMajorityOnly)));
 
     /// <summary>The nodes that have responded in the current phase.</summary>
     public IEnumerable<NodeId> Responsive =>
@@ -123,7 +127,8 @@ internal sealed class Campaign(
             return;
         }
 
-        foreach (var node in _options.Nodes.Except(Responsive))
+        // A node that the view removes is told too, as long as this replica still knows it.
+        foreach (var node in context.Nodes.Except(Responsive))
             context.Send(node, _view is null ? new RequestPromise(Epoch, Purpose.Handover) : new InstallView(_view));
     }
 
@@ -141,17 +146,39 @@ internal sealed class Campaign(
         }
 
         FindLostData(newest);
-        var voters = _promises.Keys.Where(member => newest.HasMember(member) && !_lostData.Contains(member)).ToArray();
+        var voters = _promises.Keys.Where(member => CanVote(member) && context.Votes(newest, member)).ToArray();
         if (!IsMajority(voters.Length, newest.Majority)) return;
+        var wasActive = leadership.WasActive(newest, Purpose);
+        if (!wasActive && !context.HasPreviousMajority(newest, CanVote)) return;
         if (!newest.HasMember(context.Self)) Failure = $"it is not a member of {newest}";
         var donors = voters.Where(newest.IsInSync).ToArray();
         if (Failure is not null || ExpectsMorePromises(newest) || donors.Length == 0) return;
         // The others can repair these members, so they may start over.
         foreach (var member in _lostData) context.Send(member.Node, new TailLost(Epoch, member, Committed));
-        _members = [.. newest.Members.Select(CurrentIncarnation)];
+        ChooseMembers(newest, wasActive);
         var donor = donors.MaxBy(member => _promises[member].Contiguous);
         BeginSynchronizing(new Synchronize(Epoch, newest, _promises[donor].Contiguous, donor.Node));
     }
+
+    // R15: the members change only on top of a view that has been active, so at most two sets of members can hold an
+    // election at any time. A view that may not have been active passes on both of its sets.
+    private void ChooseMembers(View newest, bool wasActive)
+    {
+        (_members, _roster) = (newest.Members, newest.Roster);
+        if (_roster is not null && !wasActive) return;
+        _roster = _roster?.Settled(_members);
+        if (Purpose.Change is { } change && wasActive && change.BasedOn == newest.Epoch
+            && View.IsMajority(change.Members, CanVote) && change.Members.Except(_members).All(CanVote))
+        {
+            (_members, _roster) = (change.Members, change.Roster with { BasedOn = newest.Epoch });
+        }
+
+        _members = [.. _members.Select(CurrentIncarnation)];
+        if (_roster is not null && !_members.SequenceEqual(newest.Members))
+            _roster = _roster with { Previous = newest.Members, BasedOn = newest.Epoch };
+    }
+
+    private bool CanVote(MemberId member) => _promises.ContainsKey(member) && !_lostData.Contains(member);
 
     // R11: an in-sync member has everything that is committed. One that does not may have lost promises and views too,
     // so it is neither donor, voter nor target.
@@ -164,14 +191,15 @@ internal sealed class Campaign(
             if (newest.IsInSync(member) && promise.Contiguous < committed) _lostData.Add(member);
     }
 
-    // A wanted member's promise may arrive a little later than those of the majority. After a handover, the promise
-    // of each in-sync member saves waiting out its read lease (R8).
+    // A wanted member's promise may arrive a little later than those of the majority. After a handover, or if a
+    // member is being removed, the promise of each in-sync member saves waiting out its read lease (R8).
     private bool ExpectsMorePromises(View newest)
     {
         var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
         var wait = Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
         var expected = Purpose.Handover > Epoch.Zero ? newest.InSync
-            : Purpose.Wanted ?? _options.Nodes.Where(node => node != newest.Sequencer);
+            : Purpose is { Change: not null, Wanted: { } wanted } ? wanted.Union(newest.InSync)
+            : Purpose.Wanted ?? newest.Members.Select(member => member.Node).Where(node => node != newest.Sequencer);
         return context.Now - _startedAt < wait && !expected.All(HasPromised);
     }
 
@@ -183,7 +211,7 @@ internal sealed class Campaign(
     private void BeginSynchronizing(Synchronize synchronize)
     {
         (_synchronize, _synchronizingSince) = (synchronize, context.Now);
-        var promised = _members.Where(member => _promises.ContainsKey(member) && !_lostData.Contains(member)).ToArray();
+        var promised = _members.Where(CanVote).ToArray();
         var wanted = promised
             .Where(member => member == context.Self || Purpose.Wanted?.Contains(member.Node) != false).ToArray();
         _targets = IsMajority(wanted.Length, Majority) ? wanted : promised;
@@ -195,6 +223,8 @@ internal sealed class Campaign(
         var (from, last) = (_synchronize!.Base, _synchronize.Target);
         var ready = _targets.Where(member => _synchronized.TryGetValue(member, out var uid) && uid == last).ToArray();
         if (!IsMajority(ready.Length, Majority) || !ready.Contains(context.Self)) return;
+        // R15: a learner becomes a member only together with being in-sync.
+        if (from.Members.Length > 0 && !_members.All(m => from.HasMember(m.Node) || ready.Contains(m))) return;
         // The other targets get a moment, so that a single view admits them all.
         if (ready.Length < _targets.Length && context.Now - _synchronizingSince < _options.ResendInterval) return;
         var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));
@@ -212,6 +242,7 @@ internal sealed class Campaign(
             Cluster = from.Cluster != Guid.Empty ? from.Cluster : _options.NewCluster,
             Lease = hasWaited ? _options.Lease : Times.Max(_options.Lease, log.LeaseTimeOf(from)),
             FrameSize = Math.Max(from.FrameSize, _options.FrameSize),
+            Roster = _roster,
         };
         _progressAt = context.Now;
         SendRequests();

@@ -24,7 +24,7 @@ internal sealed class Departure(
     public void Tick()
     {
         if (!service.IsLeaving || _hasLeft) return;
-        if (context.Options.Nodes.Length == 1 || !log.IsInSync || service.DataLoss is not null
+        if (log.View.Members.Length == 1 || !log.IsInSync || service.DataLoss is not null
             || context.Now - _begunAt > 2 * log.LeaseTime)
         {
             election.StepDown();

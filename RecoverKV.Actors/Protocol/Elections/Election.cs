@@ -27,6 +27,9 @@ internal sealed class Election(
     /// <summary>Whether a campaign is in progress.</summary>
     public bool IsCampaigning => _campaign is not null;
 
+    /// <summary>When this node's latest tenure began.</summary>
+    public TimeSpan ElectedAt { get; private set; }
+
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
 
     /// <summary>Time has passed.</summary>
@@ -56,7 +59,7 @@ internal sealed class Election(
         if (_canvass is not null || _campaign is not null || service.IsLeaving) return;
         _canvass = new Canvassing(NextEpoch, purpose, context.Now);
         var question = new Canvass(_canvass.Epoch, purpose.Handover, log.View.Epoch);
-        foreach (var node in _options.Nodes) context.Send(node, question);
+        foreach (var node in context.Nodes) context.Send(node, question);
     }
 
     /// <summary>The sequencer of another node is alive, so no election is needed unless it has handed over.</summary>
@@ -109,7 +112,7 @@ internal sealed class Election(
         canvass.Responded.Add(from);
         if (!message.Would) return;
         canvass.WouldPromise.Add(from);
-        if (!IsEnough(canvass.WouldPromise)) return;
+        if (!IsEnough(canvass.WouldPromise, canvass.Purpose)) return;
         _canvass = null;
         // This replica may have promised to another candidate meanwhile.
         if (canvass.Epoch > log.Promised.Epoch) BeginCampaign(canvass.Epoch, canvass.Purpose);
@@ -148,11 +151,15 @@ internal sealed class Election(
         ReviewCampaign();
     }
 
-    private bool IsEnough(HashSet<MemberId> voters)
+    private bool IsEnough(HashSet<MemberId> voters, ElectionPurpose purpose)
     {
         if (!voters.Contains(context.Self)) return false;
         if (!log.HasView) return voters.DistinctBy(member => member.Node).Count() == _options.Nodes.Length;
-        return voters.Count(log.View.HasMember) >= log.View.Majority
+        var view = log.View;
+        // R15: writes are not held up for a change that its own members cannot carry.
+        if (!View.IsMajority(purpose.Change?.Members ?? [], voters.Contains)) return false;
+        if (!leadership.WasActive(view, purpose) && !context.HasPreviousMajority(view, voters.Contains)) return false;
+        return voters.Count(voter => context.Votes(view, voter)) >= view.Majority
             || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && leadership.HasSequencer);
     }
 
@@ -174,6 +181,7 @@ internal sealed class Election(
         else if (campaign.HasSucceeded)
         {
             _campaign = null;
+            if (!campaign.ContinuesTenure) ElectedAt = context.Now;
             leadership.Lead(campaign, ForeignLeasesEndAt(campaign));
         }
     }
@@ -195,9 +203,12 @@ internal sealed class Election(
         diagnostics.NoteFailedCampaign(campaign);
         if (context.Now - leadership.LastView?.QuorumAt <= 2 * log.LeaseTime)
         {
-            // One member's trouble does not end the tenure. Try again without those that did not respond.
-            NodeId[] wanted = [.. (campaign.Purpose.Wanted ?? _options.Nodes).Intersect(campaign.Responsive)];
-            BeginCampaign(NextEpoch, campaign.Purpose with { Wanted = wanted, JoinDelay = 0 });
+            // One member's trouble does not end the tenure. Try again without those that did not respond, and without
+            // a change of the membership, which will be asked for again.
+            var purpose = campaign.Purpose;
+            var meant = purpose.Change is null ? purpose.Wanted : purpose.Wanted?.Union(log.View.InSync);
+            NodeId[] wanted = [.. (meant ?? context.Nodes).Intersect(campaign.Responsive)];
+            BeginCampaign(NextEpoch, purpose with { Wanted = wanted, JoinDelay = 0, Change = null });
             return;
         }
 

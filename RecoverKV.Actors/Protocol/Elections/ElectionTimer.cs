@@ -31,11 +31,11 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
     /// <summary>This replica is bound for another lease time.</summary>
     public void HeartbeatAcknowledged() => LastHeartbeat = context.Now;
 
-    /// <summary>Starts the wait again. The nodes that follow the sequencer in the configuration go first, so that
+    /// <summary>Starts the wait again. The nodes that follow the sequencer in the list of members go first, so that
     /// candidates rarely collide.</summary>
     public void Reset()
     {
-        var nodes = _options.Nodes;
+        var nodes = log.View.Roster is null ? _options.Nodes : [.. log.View.Members.Select(member => member.Node)];
         var distance = Array.IndexOf(nodes, context.Self.Node) - Array.IndexOf(nodes, log.View.Sequencer) - 1;
         var rank = (distance + 2 * nodes.Length) % nodes.Length;
         // Before the first view, only a campaign in progress is worth waiting for.

@@ -9,8 +9,10 @@ internal sealed class Voter(
     ElectionTimer timer, Diagnostics diagnostics, ReadService reads, Leadership leadership, Applier applier,
     Synchronization synchronization, GapRepair gaps)
 {
-    /// <summary>R11: whether this replica lost its data, and must therefore not help to create a first view.</summary>
-    public bool RefusesFirstView => !log.HasView && (context.Options.IsSuccessor || log.Cluster != Guid.Empty);
+    /// <summary>Whether this replica must not help to create a first view, because it lost its data (R11) or joins a
+    /// cluster (R15).</summary>
+    public bool RefusesFirstView =>
+        !log.HasView && (context.Options.IsSuccessor || context.Options.IsJoining || log.Cluster != Guid.Empty);
 
     /// <summary>Says whether this replica would promise the epoch.</summary>
     /// <param name="from">The potential candidate.</param>
@@ -20,6 +22,8 @@ internal sealed class Voter(
     {
         // R11: in a cluster that has a view, a candidate without one has lost its data.
         var isEligible = message.View > Epoch.Zero || (!log.HasView && !RefusesFirstView);
+        // R15: one that does not know the current members cannot win, and would only hold up those that can.
+        if (message.View < log.View.Roster?.BasedOn) isEligible = false;
         var would = isEligible && service.DiskTrouble is null
             && MayPromise(from, cluster, message.Epoch, message.Handover);
         context.Send(from.Node, new CanvassReply(message.Epoch, would, log.Promised.Epoch));
@@ -35,7 +39,7 @@ internal sealed class Voter(
         if (epoch != log.Promised.Epoch)
         {
             if (!MayPromise(from, cluster, epoch, message.Handover)) return;
-            LeaveEpoch(from);
+            LeaveEpoch(isForSelf: from == context.Self);
             log.Promise(epoch, from.Node);
             timer.Reset();
         }
@@ -73,7 +77,8 @@ internal sealed class Voter(
         gaps.Continue();
     }
 
-    /// <summary>Accepts a view from its sequencer, and responds once it is on disk.</summary>
+    /// <summary>Accepts a view from its sequencer or a <see cref="ViewRelay"/>, and responds once it is on
+    /// disk.</summary>
     public void OnInstallView(MemberId from, View view)
     {
         if (from.Node == view.Sequencer && log.Contradicts(view))
@@ -83,7 +88,8 @@ internal sealed class Voter(
         }
         else if (view.Epoch > log.View.Epoch)
         {
-            if (from.Node == view.Sequencer && MayAccept(view)) Accept(from, view);
+            var isRelayed = view.Roster is not null && view.Sequencer != context.Self.Node && !log.Contradicts(view);
+            if ((from.Node == view.Sequencer || isRelayed) && MayAccept(view)) Accept(view);
         }
         else if (view.Epoch == log.View.Epoch && from.Node == log.View.Sequencer)
         {
@@ -117,6 +123,9 @@ internal sealed class Voter(
     // A view that has this replica in-sync relies on its promise and its log, which were on disk at that time.
     private bool MayAccept(View view)
     {
+        // R15: the removal of an earlier node with this name does not concern one that has yet to join.
+        if (view.Roster is not null && !log.HasView && !view.Lists(context.Self.Node)) return false;
+        if (view.Roster is null && context.Options.IsJoining && view.Members.Length > 1) return false;
         if (!view.IsInSync(context.Self)) return true;
         if (view.Epoch == log.Promised.Epoch && log.Promised.Candidate != view.Sequencer) return false;
         if (view.Epoch == log.Promised.Epoch && log.Contiguous >= view.FirstUid.Previous) return true;
@@ -124,9 +133,10 @@ internal sealed class Voter(
         return false;
     }
 
-    private void Accept(MemberId sequencer, View view)
+    private void Accept(View view)
     {
-        LeaveEpoch(sequencer);
+        var before = log.View;
+        LeaveEpoch(isForSelf: view.Sequencer == context.Self.Node);
         gaps.ForgetFetches();
         log.Accept(view);
         applier.ApplyCommitted();
@@ -134,12 +144,13 @@ internal sealed class Voter(
         timer.HeartbeatAcknowledged();
         timer.Reset();
         context.Log(LogEvents.ViewAccepted, $"{context.Self} accepted {view}{(log.IsInSync ? "" : ", not in-sync")}");
+        MembershipText.LogChange(context, before, view);
         ConfirmView();
     }
 
-    private void LeaveEpoch(MemberId nextLeader)
+    private void LeaveEpoch(bool isForSelf)
     {
-        if (nextLeader != context.Self) control.StepDown();
+        if (!isForSelf) control.StepDown();
         reads.EndLease();
         synchronization.End();
     }

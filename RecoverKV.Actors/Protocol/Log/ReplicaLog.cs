@@ -34,7 +34,8 @@ internal sealed class ReplicaLog
         (_context, _journal, _machine, Base) = (context, journal, machine, from);
         Entries = new EntryLog(from, context.Options.PieceBytes) { IsReplaying = true };
         _divergent = new DivergentEntries(context, Entries, from.RightTo);
-        (Promised, View) = (from.Promised, from.View);
+        Promised = from.Promised;
+        Follow(from.View);
         (Committed, _committedInView) = (Uid.Max(from.Committed, from.Applied), from.ToldByView);
         Applicable = machine.Applied;
     }
@@ -49,7 +50,7 @@ internal sealed class ReplicaLog
     public Promised Promised { get; private set; }
 
     /// <summary>R2: the accepted view.</summary>
-    public View View { get; private set; }
+    public View View { get; private set; } = View.None;
 
     /// <summary>R4: the highest uid that is known to be committed.</summary>
     public Uid Committed { get; private set; }
@@ -86,6 +87,9 @@ internal sealed class ReplicaLog
 
     /// <summary>Whether this replica is in-sync in the view.</summary>
     public bool IsInSync => View.IsInSync(_context.Self);
+
+    /// <summary>R15: whether the view no longer lists this node.</summary>
+    public bool IsRemoved => View.Roster is not null && !View.Lists(_context.Self.Node);
 
     /// <summary>R12: the cluster id; empty while none is known.</summary>
     public Guid Cluster => View.Cluster != Guid.Empty ? View.Cluster : _context.Options.Cluster;
@@ -200,7 +204,7 @@ internal sealed class ReplicaLog
                 break;
             case ViewAccepted accepted:
                 if (isCovered) DropCovered(accepted.Dropped);
-                else Evolve(accepted);
+                else Evolve(_context.HasBug(InjectedBugs.OldViewReplayed) ? WithOldMembers(accepted) : accepted);
                 break;
             case OrphansDropped orphans:
                 if (isCovered) DropCovered(orphans.Dropped);
@@ -231,9 +235,21 @@ internal sealed class ReplicaLog
         for (var uid = batch.First; uid <= batch.Last && uid <= Base.Applied; uid = uid.Next) Entries.Applied(uid);
     }
 
+    private ViewAccepted WithOldMembers(ViewAccepted accepted) => HasView && accepted.View.Roster is not null
+        ? accepted with { View = accepted.View with { Members = View.Members, Roster = View.Roster } }
+        : accepted;
+
+    private void Follow(View view)
+    {
+        View = view;
+        _context.Follow(view);
+        // A state that was created with limits of its own keeps them until a view records others.
+        if (view.Roster is not null) _machine.Queries.UseLimits(_context.Limits);
+    }
+
     private void Evolve(ViewAccepted accepted)
     {
-        View = accepted.View;
+        Follow(accepted.View);
         Promised = new Promised(View.Epoch, View.Sequencer);
         LearnCommitted(accepted.Committed);
         _committedInView = Committed;

@@ -19,7 +19,7 @@ public readonly record struct Header(
 
     /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
     /// that older builds can read it whenever possible.</summary>
-    internal const int NewestVersion = UnboundedVersion;
+    internal const int NewestVersion = MembershipVersion;
 
     /// <summary>The version that adds commands, counters, and states with key history.</summary>
     internal const int CommandsVersion = 3;
@@ -30,12 +30,17 @@ public readonly record struct Header(
     /// <summary>The version that adds unbounded transactions.</summary>
     internal const int UnboundedVersion = 5;
 
+    /// <summary>The version that adds views with a roster. All messages of a cluster that has one bear it.</summary>
+    internal const int MembershipVersion = 6;
+
     /// <summary>The version of the form that a message needs.</summary>
     public static int VersionOf(PeerMessage message) => message switch
     {
         Append m => m.Batch.Version,
         Entries { Batches.Length: > 0 } m => m.Batches.Max(batch => batch.Version),
         StatePage { Chunk: { } chunk } => chunk.Totals.LeaseClock > 0 ? LeaseClockVersion : CommandsVersion,
+        InstallView { View.Roster: not null } or Promise { View.Roster: not null }
+            or Synchronize { Base.Roster: not null } => MembershipVersion,
         _ => OldestVersion,
     };
 

@@ -45,7 +45,8 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 _leadership.OnStatus(status);
                 break;
             case SequencerOutput.ChangeView change:
-                parts.Election.Canvass(new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay));
+                parts.Election.Canvass(
+                    new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay, Change: change.Membership));
                 break;
             case SequencerOutput.ProposalDropped dropped: parts.Upkeep.OnProposalDropped(dropped.Number); break;
             case SequencerOutput.DigestAgreed agreed: parts.Follower.CheckDigest(agreed.Mark); break;
@@ -67,6 +68,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Entries m: parts.Gaps.OnEntries(from.Node, m); return;
             case Compacted m: parts.Gaps.OnCompacted(from.Node, m); return;
             case StatePage m: parts.Transfer.OnStatePage(from.Node, m); return;
+            case ViewWanted m: parts.Relay.OnViewWanted(from, m); break;
         }
 
         if (message.Epoch < _log.Promised.Epoch && !context.HasBug(InjectedBugs.NoEpochGate))

@@ -82,11 +82,16 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
         return true;
     }
 
+    private bool Is(Roster roster) =>
+        Is(roster.Version) && Is(roster.BasedOn) && roster.MaxKeyBytes is > 0 and <= RequestLimits.LongestKey
+        && roster.MaxValueBytes is > 0 and <= ClientLimits.FrameBytesMost;
+
     // Who is where in it is for the rules to judge.
     private bool Is(View view)
     {
         if (!Is(view.Epoch) || !Is(view.FirstUid) || !Is(view.TrimmedAt)) return false;
         if (view.Lease < TimeSpan.Zero || !Is(view.Lease) || view.FrameSize < 0) return false;
+        if (view.Roster is { } roster && !Is(roster)) return false;
         for (var i = 0; i < view.History.Length; i++)
         {
             if (!Is(view.History[i].Epoch) || !Is(view.History[i].FirstUid)) return false;

@@ -17,9 +17,13 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
 
     private readonly ProtocolOptions _options = context.Options;
     private readonly MemberId _self = context.Self;
-    private readonly ulong _settings = Fingerprint(context.Options.Agreed);
+    private readonly ulong _configured = Fingerprint(context.Options.Agreed);
+    private readonly ulong _recorded = Fingerprint(context.Options.AgreedWithRoster);
 
-    // Bounded by the configured nodes, because all other senders share one entry.
+    // A node of this cluster has shown that it has a roster, which this replica's view may lack.
+    private bool _hasSeenRoster;
+
+    // Bounded by the nodes of the cluster, because all other senders share one entry.
     private readonly Dictionary<NodeId, RejectedPeer> _rejected = [];
     private readonly HashSet<NodeId> _sentMalformed = [];
     private readonly HashSet<NodeId> _heardBeforeFirstView = [];
@@ -37,6 +41,11 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
     public NodeId[] Unheard =>
         [.. _options.Nodes.Where(node => node != _self.Node && !_heardBeforeFirstView.Contains(node))];
 
+    // R15: with a roster, the members and the limits in the configuration no longer matter.
+    private bool UsesRoster => log.View.Roster is not null || _options.IsJoining || _hasSeenRoster;
+
+    private IReadOnlyList<Setting> Agreed => UsesRoster ? _options.AgreedWithRoster : _options.Agreed;
+
     /// <summary>The fingerprint of the settings that must be equal on all nodes.</summary>
     public static ulong Fingerprint(IReadOnlyList<Setting> settings) =>
         XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(string.Concat(settings.Select(s => $"{s.Name}={s.Value}\n"))));
@@ -46,8 +55,9 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         cluster == Guid.Empty ? "a cluster without an id" : $"cluster {cluster.ToString("N")[..8]}";
 
     /// <summary>The header of a message to a node.</summary>
-    public Header HeaderTo(NodeId to, int version = Header.OldestVersion) =>
-        new(_self, to, log.Cluster, _settings, version);
+    public Header HeaderTo(NodeId to, int version = Header.OldestVersion) => UsesRoster
+        ? new(_self, to, log.Cluster, _recorded, Math.Max(version, Header.MembershipVersion))
+        : new(_self, to, log.Cluster, _configured, version);
 
     /// <summary>Why a peer was recently rejected; null if none was.</summary>
     public string? RecentRejection(TimeSpan now) =>
@@ -59,12 +69,11 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         if (!log.HasView) return;
         var (view, cluster) = (log.View, Describe(log.Cluster));
         var nodes = view.Members.Select(member => member.Node).ToArray();
-        if (!nodes.ToHashSet().SetEquals(_options.Nodes))
+        if (view.Roster is null && !nodes.ToHashSet().SetEquals(_options.Nodes))
         {
             service.Mismatch = $"the data of {_self.Node} belongs to {cluster} with the nodes "
                 + $"{string.Join(", ", nodes)}, but recoverkv.members lists {string.Join(", ", _options.Nodes)}. "
-                + "Membership is fixed when a cluster is created. Correct recoverkv.members. To change the nodes, "
-                + "restore a backup into a new cluster";
+                + "Correct recoverkv.members. To change the nodes, use `recoverkv member`";
         }
         else if (view.FrameSize > _options.FrameSize)
         {
@@ -80,6 +89,7 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
     public bool Accepts(Header header, PeerMessage message)
     {
         var reason = ReasonToReject(header, message);
+        _hasSeenRoster |= reason is null && HasRoster(header);
         if (message is Hello hello)
         {
             if (header.IsReadable && header.To == _self.Node) reason ??= Difference(header, hello);
@@ -120,12 +130,15 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         if (header.To != _self.Node)
         {
             return $"{header.From} sent a message for {header.To} to this node, {_self.Node}; check the addresses in "
-                + "recoverkv.members on both nodes";
+                + (UsesRoster ? "`recoverkv member list`" : "recoverkv.members on both nodes");
         }
 
         if (header.From.Node == _self.Node)
             return $"another node, {header.From}, has the same id as this one; check recoverkv.node";
-        if (!_options.Nodes.Contains(header.From.Node)) return $"{header.From} is not in recoverkv.members";
+        // R15: a node that this replica does not know may have been added since its view, or removed before it.
+        var mayBeUnknown = HasRoster(header) || (UsesRoster && header.Cluster != Guid.Empty);
+        if (!mayBeUnknown && !context.Nodes.Contains(header.From.Node))
+            return $"{header.From} is not {(UsesRoster ? "a node of this cluster" : "in recoverkv.members")}";
         if (header.Cluster != log.Cluster && !BelongsToCluster(header, message)
             && !context.HasBug(InjectedBugs.AnyClusterTrusted))
         {
@@ -134,8 +147,14 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
                 + "both nodes";
         }
 
-        return header.Settings == _settings || message is Hello ? null : "";
+        return HasSameSettings(header) || message is Hello ? null : "";
     }
+
+    private bool HasRoster(Header header) => header.Settings == _recorded && header.Cluster != Guid.Empty;
+
+    // A node that joins cannot work with a view that has no roster, because it knows no addresses.
+    private bool HasSameSettings(Header header) =>
+        header.Settings == _recorded || (header.Settings == _configured && !_options.IsJoining);
 
     // An incarnation is as unique as a cluster id, so a member is recognized whatever id it sends. A cluster that was
     // created without an id gets one with its next view.
@@ -158,9 +177,14 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
 
     private string? Difference(Header header, Hello hello)
     {
-        foreach (var (name, value) in _options.Agreed)
+        if (HasSameSettings(header)) return null;
+        // If only one side has a roster, the settings that both list are compared.
+        var marker = _options.AgreedWithRoster[0];
+        var isPartial = UsesRoster || hello.Settings.Contains(marker);
+        foreach (var (name, value) in Agreed)
         {
             var other = hello.Settings.FirstOrDefault(setting => setting.Name == name).Value;
+            if (other is null && isPartial) continue;
             if (other != value)
             {
                 return $"{header.From} has {name} = {other ?? "(none)"}, but {_self} has {value}; this setting must be "
@@ -168,14 +192,14 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
             }
         }
 
-        return header.Settings == _settings ? null : $"the settings of {header.From} differ from those of {_self}";
+        return isPartial ? null : $"the settings of {header.From} differ from those of {_self}";
     }
 
     private void Reject(Header header, string reason)
     {
         var now = context.Now;
-        var isConfigured = header.From.Node != _self.Node && _options.Nodes.Contains(header.From.Node);
-        var node = isConfigured ? header.From.Node : NodeId.None;
+        var isKnown = header.From.Node != _self.Node && context.Nodes.Contains(header.From.Node);
+        var node = isKnown ? header.From.Node : NodeId.None;
         if (!_rejected.TryGetValue(node, out var peer)) _rejected.Add(node, peer = new RejectedPeer());
         var text = reason.Length > 0 ? reason : peer.Header == header ? peer.Reason : null;
         var interval = text != peer.Reason ? MinInterval : ReminderInterval;
@@ -186,9 +210,10 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
             context.Log(LogEvents.PeerMismatch, text);
         }
 
-        // Only configured nodes get a reply, at their configured addresses.
-        if (!isConfigured || now - peer.RepliedAt < MinInterval) return;
+        // Only nodes of the cluster get a reply. With a roster, this replica may not know all of them, so a node whose
+        // settings differ gets one in any case.
+        if (!(isKnown || (UsesRoster && reason.Length == 0)) || now - peer.RepliedAt < MinInterval) return;
         peer.RepliedAt = now;
-        context.Send(node, new Hello([.. _options.Agreed]));
+        context.Send(header.From.Node, new Hello([.. Agreed]));
     }
 }

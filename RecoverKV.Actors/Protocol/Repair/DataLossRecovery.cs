@@ -17,6 +17,9 @@ internal sealed class DataLossRecovery(
     private readonly HashSet<NodeId> _confirmed = [];
     private (Epoch Epoch, TimeSpan At) _asked;
 
+    // R15: the newest view that was shown. Its members may have been added since the accepted one.
+    private View _shown = View.None;
+
     /// <summary>Begins withdrawn if the journal that was replayed is too short.</summary>
     /// <param name="loss">What the host knows to be lost; null if nothing.</param>
     /// <param name="lastEvent">The number of the last event in the journal.</param>
@@ -75,10 +78,14 @@ internal sealed class DataLossRecovery(
                 || context.Now - _asked.At >= context.Options.ResendInterval:
                 if (message.Epoch > _asked.Epoch) _confirmed.Clear();
                 _asked = (message.Epoch, context.Now);
-                context.SendToOthers(new ViewWanted(message.Epoch));
+                foreach (var node in context.Nodes.Union([from.Node, .. _shown.InSync]))
+                    if (node != context.Self.Node) context.Send(node, new ViewWanted(message.Epoch));
                 break;
             case InstallView { View: var view }
                 when view.Epoch == _asked.Epoch && view.IsInSync(from) && !view.IsInSync(context.Self):
+                if (view.Epoch > _shown.Epoch && view.Roster is { } roster)
+                    context.Emit(new Effect.UseAddresses(roster));
+                _shown = view;
                 _confirmed.Add(from.Node);
                 if (_confirmed.Count >= view.Majority) StartOver(service.DataLoss!);
                 break;

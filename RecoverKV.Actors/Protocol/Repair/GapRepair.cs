@@ -82,9 +82,9 @@ internal sealed class GapRepair(
     private (Uid Target, View View, NodeId[] Peers)? Goal()
     {
         if (synchronization.Goal is { } goal) return (goal.Target, goal.Base, [goal.Donor]);
-        if (!log.IsViewCurrent || !log.HasView) return null;
+        if (!log.IsViewCurrent || !log.HasView || log.IsRemoved) return null;
         return FetchesTooMuch
-            ? (Uid.Max(log.Committed, log.Entries.Held.Highest + 3), log.View, context.Options.Nodes)
+            ? (Uid.Max(log.Committed, log.Entries.Held.Highest + 3), log.View, context.Nodes)
             : (log.Committed, log.View, isolation.Peers);
     }
 }

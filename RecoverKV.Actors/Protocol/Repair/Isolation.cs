@@ -24,5 +24,6 @@ internal sealed class Isolation(ProtocolContext context, ReplicaLog log)
 
     /// <summary>Whether several attempts to reach a peer have failed.</summary>
     public bool IsIsolated(TimeSpan now) =>
-        now - _reachedAt > Attempts * (IsCutOff ? context.Options.ResendInterval : context.Options.FetchTimeout);
+        !log.IsRemoved
+        && now - _reachedAt > Attempts * (IsCutOff ? context.Options.ResendInterval : context.Options.FetchTimeout);
 }

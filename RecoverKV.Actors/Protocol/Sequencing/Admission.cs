@@ -19,7 +19,6 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="queue">Where admitted writes go.</param>
 internal sealed class Admission(ProtocolContext context, WriteQueue queue)
 {
-    private readonly RequestLimits _limits = context.Options.RequestLimits;
     private readonly Queue<(ICaller Caller, List<WriteRequest> Requests)> _lookups = new();
 
     /// <summary>What admission depends on.</summary>
@@ -39,7 +38,8 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         List<WriteRequest>? unknown = null;
         foreach (var request in requests.Items())
         {
-            if (_limits.Check(request) is { } invalid) context.Refuse(caller, request, WriteStatus.Invalid, invalid);
+            if (context.Limits.Check(request) is { } invalid)
+                context.Refuse(caller, request, WriteStatus.Invalid, invalid);
             else if (unknown is not null || !TryAdmit(caller, request, conditions)) (unknown ??= []).Add(request);
         }
 

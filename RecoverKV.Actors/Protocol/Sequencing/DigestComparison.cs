@@ -50,7 +50,7 @@ internal sealed class DigestComparison(ProtocolContext context, View view)
         }
 
         var slice = reported.Values.Any(other => other.Slice != mark.Slice) ? round.Slice : null;
-        var nodes = context.Options.Nodes.Where(node => reported.Keys.Any(member => member.Node == node));
+        var nodes = context.Nodes.Where(node => reported.Keys.Any(member => member.Node == node));
         context.TellReplica(new SequencerOutput.DigestsDiffer(
             view.Epoch,
             $"{IntegrityCheck.Describe(round.At, slice)} differs among {string.Join(", ", nodes)}, and no majority "

@@ -58,6 +58,7 @@ internal sealed class FollowerSet
     /// <summary>R12: an in-sync member that has not reported at least this version; null if there is none.</summary>
     public NodeId? OlderThan(int version)
     {
+        if (_view.Roster is not null && version <= Header.MembershipVersion) return null;
         foreach (var follower in InSync)
             if (follower != Own && follower.Version < version) return follower.Member.Node;
         return null;

@@ -39,6 +39,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, SlowFollowerDetector
         var changes = false;
         foreach (var follower in view.Followers.All)
         {
+            if (!view.View.HasMember(follower.Member.Node)) continue;
             var isFit = follower.IsInSync ? !IsSilent(view, follower) : HasCaughtUp(view, follower, replica);
             if (isFit && follower != view.Followers.Own
                 && (follower.IsInSync ? slow.IsSlow(follower) : slow.IsOnProbation(follower)))
@@ -58,11 +59,17 @@ internal sealed class InSyncPolicy(ProtocolContext context, SlowFollowerDetector
         }
 
         if (!changes || !IsMajority(view, wanted.Count)) return false;
-        // The wait grows with the pause between attempts, so the share of time without service does not.
-        var joinDelay = wanted.Max(node => _failedJoins.GetValueOrDefault(node).Pause / FirstJoinPause);
-        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], joinDelay));
+        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(JoinDelay)));
         return true;
     }
+
+    /// <summary>How many extra resend intervals a campaign should wait for a node. The wait grows with the pause
+    /// between attempts, so the share of time without service does not.</summary>
+    public double JoinDelay(NodeId node) => _failedJoins.GetValueOrDefault(node).Pause / FirstJoinPause;
+
+    /// <summary>Whether a replica that is not in-sync has caught up and keeps pace.</summary>
+    public bool MayJoin(LedView view, FollowerProgress follower, ReplicaStatus replica) =>
+        HasCaughtUp(view, follower, replica) && !slow.IsOnProbation(follower);
 
     /// <summary>Asks the most advanced in-sync member to lead, and returns whether there is one. A view that is not
     /// open is not handed over, because only this sequencer knows which read leases it waits for.</summary>

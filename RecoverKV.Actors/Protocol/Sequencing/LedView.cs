@@ -47,6 +47,10 @@ internal sealed class LedView
     /// <summary>R11: the digests that the replicas report.</summary>
     public DigestComparison Digests { get; }
 
+    /// <summary>R15: the commit point when the latest heartbeat round began. A replica that has it has no
+    /// lag.</summary>
+    public Uid CommittedAtLastRound { get; private set; }
+
     /// <summary>Which disks keep writes from being committed, in words; null if none do.</summary>
     public string? StalledDisks { get; set; }
 
@@ -69,8 +73,9 @@ internal sealed class LedView
     public void SendHeartbeats()
     {
         var round = Grants.BeginRound();
+        CommittedAtLastRound = Batches.Committed;
         var slice = Digests.BeginRound(round, Batches.Committed);
-        foreach (var node in _context.Options.Nodes)
+        foreach (var node in _context.Nodes)
         {
             var (run, clock) = Grants.EchoFor(node);
             var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice);
@@ -79,8 +84,9 @@ internal sealed class LedView
     }
 
     /// <summary>R8: when the last read lease of this view or an earlier one has expired.</summary>
-    /// <param name="promised">The members that have promised a higher epoch, and so hold none.</param>
-    public TimeSpan LeasesEndAt(MemberId[] promised) => Followers.InSync
-        .Where(follower => !follower.HasLeft && !promised.Contains(follower.Member))
+    /// <param name="next">The next view, with the members that have promised it and so hold none.</param>
+    public TimeSpan LeasesEndAt(SequencerInput.Lead next) => Followers.InSync
+        .Where(follower => !follower.HasLeft && !next.Promised.Contains(follower.Member))
+        .Where(follower => next.View.HasMember(follower.Member) || !_context.HasBug(InjectedBugs.RemovedLeaseIgnored))
         .Aggregate(OpensAt, (latest, follower) => Times.Max(latest, follower.GrantedAt + LeaseTime));
 }

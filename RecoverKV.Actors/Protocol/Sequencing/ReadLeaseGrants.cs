@@ -41,7 +41,7 @@ internal sealed class ReadLeaseGrants(ProtocolContext context, View view, Follow
     public void Acknowledged(FollowerProgress follower, HeartbeatAck ack)
     {
         if (follower != followers.Own) follower.AddReading(context.Now, ack.Run, ack.Clock);
-        if (!view.HasMember(follower.Member) || !_openRounds.TryGetValue(ack.Round, out var round)) return;
+        if (!context.Votes(view, follower.Member) || !_openRounds.TryGetValue(ack.Round, out var round)) return;
         if (!round.Acknowledged.Add(follower.Member) || !IsQuorum(round.Acknowledged)) return;
         QuorumAt = context.Now;
         foreach (var member in followers.All)

@@ -21,6 +21,7 @@ internal sealed class Sequencer
     private readonly WriteQueue _queue;
     private readonly Admission _admission;
     private readonly InSyncPolicy _policy;
+    private readonly PromotionPolicy _promotions;
     private readonly SlowFollowerDetector _slow;
 
     // The latest view, and the same one unless the sequencer is suspended or has resigned.
@@ -38,6 +39,7 @@ internal sealed class Sequencer
         _admission = new Admission(_context, _queue);
         _slow = new SlowFollowerDetector(_context);
         _policy = new InSyncPolicy(_context, _slow);
+        _promotions = new PromotionPolicy(_context, _policy);
     }
 
     /// <summary>What the host must carry out, in order, and then clear: messages to other nodes and to this node's
@@ -54,10 +56,11 @@ internal sealed class Sequencer
     public (Uid Committed, Dictionary<MemberId, Uid> Contiguous)? Progress =>
         _active is { } view ? (view.Batches.Committed, view.Followers.Progress()) : null;
 
-    /// <summary>Whether there is nothing to do but to send heartbeats: all nodes are in-sync and have every
-    /// write.</summary>
+    /// <summary>Whether there is nothing to do but to send heartbeats: all members are in-sync and have every
+    /// write, and no learner responds.</summary>
     public bool IsSettled =>
-        _active is { IsOpen: true } view && view.Followers.InSync.Length == _context.Options.Nodes.Length
+        _active is { IsOpen: true } view && view.Followers.InSync.Length == view.View.Members.Length
+        && view.Followers.All.Length == view.Followers.InSync.Length && !view.View.IsJoint
         && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_slow.HasProbations
         && !_replica.IsLeaving;
 
@@ -70,7 +73,7 @@ internal sealed class Sequencer
 
     /// <summary>R12: the header of a message to another node.</summary>
     public Header HeaderTo(NodeId to, PeerMessage message) =>
-        _header with { To = to, Version = Header.VersionOf(message) };
+        _header with { To = to, Version = Math.Max(_header.Version, Header.VersionOf(message)) };
 
     /// <summary>R3, R9: writes of one client, in the order of its calls. Each one is answered unless the sequencer
     /// fails.</summary>
@@ -151,14 +154,16 @@ internal sealed class Sequencer
         RefuseIfBlocked(view);
         view.Batches.Resend();
         if (_replica.IsLeaving || _policy.TryChangeView(view, _replica)) return;
+        if (_promotions.TryAdvance(view, _replica)) return;
         if (_slow.ShouldHandOver(view, _replica) && _policy.TryHandOver(view, isSlow: true)) _slow.HandedOver();
     }
 
     private void Lead(SequencerInput.Lead lead)
     {
         var previous = _latest;
+        _context.Follow(lead.View);
         var committed = Uid.Max(lead.Committed, previous?.Batches.Committed ?? Uid.Zero);
-        var opensAt = Times.Max(Times.Max(_context.Now, lead.NotBefore), previous?.LeasesEndAt(lead.Promised));
+        var opensAt = Times.Max(Times.Max(_context.Now, lead.NotBefore), previous?.LeasesEndAt(lead));
         var view = _active = _latest = new LedView(_context, _queue, lead, committed, opensAt);
         (_header, _replica) = (lead.Header, lead.Status);
         ReportStatus(view);
@@ -174,6 +179,8 @@ internal sealed class Sequencer
 
     private void Receive(LedView view, MemberId from, PeerMessage message)
     {
+        // R15: a removed node has the view too, but gets no more entries.
+        if (view.Followers.Find(from) is null && !view.View.Lists(from.Node)) return;
         switch (message)
         {
             case Appended appended:

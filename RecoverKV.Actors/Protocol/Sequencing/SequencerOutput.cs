@@ -38,7 +38,9 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <param name="Epoch">The epoch of the current view.</param>
     /// <param name="Wanted">The nodes that should be in-sync.</param>
     /// <param name="JoinDelay">How many extra resend intervals to wait for a node that was too late before.</param>
-    public sealed record ChangeView(Epoch Epoch, NodeId[] Wanted, double JoinDelay) : SequencerOutput(Epoch);
+    /// <param name="Membership">R15: the promotion or removal that the view should make, if any.</param>
+    public sealed record ChangeView(Epoch Epoch, NodeId[] Wanted, double JoinDelay, MembershipChange? Membership = null)
+        : SequencerOutput(Epoch);
 
     /// <summary>R13: the proposed request with this number will not be logged.</summary>
     public sealed record ProposalDropped(Epoch Epoch, long Number) : SequencerOutput(Epoch);

@@ -73,10 +73,12 @@ internal sealed class SlowFollowerDetector(ProtocolContext context)
     /// which the member can do harm.</summary>
     public void NoteDropped(LedView previous, View next)
     {
+        foreach (var node in _probations.Keys)
+            if (!next.Lists(node)) _probations.Remove(node);
         foreach (var follower in previous.Followers.InSync)
         {
             var node = follower.Member.Node;
-            if (follower.HasLeft || next.InSync.Contains(node)) continue;
+            if (follower.HasLeft || next.InSync.Contains(node) || !next.HasMember(node)) continue;
             var length = BeginProbation(node, follower.Run, IsSlow(follower));
             if (IsSlow(follower))
             {

@@ -21,7 +21,12 @@ internal sealed class Upkeep(
     /// <summary>R12: the peer protocol version that all nodes are known to support; 0 if one has not reported any.
     /// Nodes that are not in-sync count too, because an older one could not catch up with a log that has newer
     /// commands.</summary>
-    public int CommonVersion => context.Options.Nodes.Min(node => _versions.GetValueOrDefault(node));
+    public int CommonVersion => context.Nodes.Min(VersionOf);
+
+    /// <summary>R12: the peer protocol version that a node is known to support; 0 if none is known. No node can take
+    /// part in a cluster that has a roster without knowing rosters.</summary>
+    public int VersionOf(NodeId node) =>
+        Math.Max(_versions.GetValueOrDefault(node), log.View.Roster is null ? 0 : Header.MembershipVersion);
 
     private bool IsCaughtUp => machine.Applied >= log.View.FirstUid.Previous;
 

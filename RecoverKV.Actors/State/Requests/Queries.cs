@@ -13,6 +13,9 @@ internal sealed class Queries(KeyValueState state, int answerBytes)
 
     private const int ScanPageBytes = 1024 * 1024;
 
+    /// <summary>R15: the cluster has other limits from now on.</summary>
+    public void UseLimits(RequestLimits limits) => state.Limits = limits;
+
     /// <summary>What is wrong with a read, in one line; null if nothing is.</summary>
     public string? Check(Read read) => state.Check(read);
 

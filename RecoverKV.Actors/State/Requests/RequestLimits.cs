@@ -15,8 +15,22 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
     /// <summary>As etcd's.</summary>
     public const int TransactionDefault = 128;
 
+    /// <summary>The highest limit of keys that a cluster can have.</summary>
+    public const int LongestKey = 64 * 1024;
+
+    // Bytes of a write of one operation besides its key and value.
+    private const int WriteOverhead = 128;
+
     /// <summary>No limits but those of the types, for specs.</summary>
     public static readonly RequestLimits None = new(int.MaxValue, int.MaxValue, int.MaxValue);
+
+    /// <summary>The highest limit of values that a frame size allows. A response holds a key, its value and the
+    /// previous value.</summary>
+    public static int LongestValue(int frameSize, int key) => (frameSize - ClientLimits.FrameOverhead - key) / 2;
+
+    /// <summary>The limit of a whole write that follows from the other limits.</summary>
+    public static int LongestWrite(int frameSize, int key, int value) =>
+        Math.Max(frameSize / 2, key + value + WriteOverhead);
 
     /// <summary>What is wrong with the write, in one line; null if nothing is.</summary>
     public string? Check(WriteRequest request)

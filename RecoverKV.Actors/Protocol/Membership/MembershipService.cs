@@ -1,0 +1,105 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>The answer to a <see cref="MembershipRequest"/>.</summary>
+/// <param name="Status">The outcome.</param>
+/// <param name="Reason">Why the request is refused or has to wait.</param>
+internal readonly record struct MembershipVerdict(MembershipStatus Status, string? Reason = null);
+
+/// <summary>R15: answers membership requests while this node leads, and starts the view change that one needs. It keeps
+/// nothing about a request: the caller repeats it until its result holds in an active view. Not thread-safe.</summary>
+internal sealed class MembershipService(
+    ProtocolContext context, ServiceState service, ReplicaLog log, ReadLease lease, Leadership leadership,
+    Upkeep upkeep, Election election)
+{
+    private static readonly MembershipVerdict Done = new(MembershipStatus.Done);
+
+    private Roster Roster => log.View.Roster ?? Roster.Configured(context.Options);
+
+    /// <summary>Answers a request whose names and address are well formed.</summary>
+    public MembershipVerdict Handle(MembershipRequest request)
+    {
+        if (!leadership.HasSequencer || service.IsLeaving) return new(MembershipStatus.NotSequencer);
+        // With a read lease, no newer view can be active.
+        if (!leadership.IsLeading || !lease.IsValid) return Wait("the sequencer is waiting for a majority");
+        if (request.Action == MembershipAction.List) return Done;
+        if (log.View.IsJoint) return Wait("another membership change is in progress");
+        var verdict = request.Action == MembershipAction.MoveSequencer
+            ? MoveSequencer(new NodeId(request.Node))
+            : Change(request);
+        // A new sequencer has yet to hear from the others, and to admit its predecessor again.
+        return verdict.Status is MembershipStatus.Unsafe or MembershipStatus.NeedsUpgrade
+            && context.Now - election.ElectedAt < context.Options.SilenceLimit
+            ? verdict with { Status = MembershipStatus.Pending }
+            : verdict;
+    }
+
+    private MembershipVerdict Change(MembershipRequest request)
+    {
+        var (view, roster) = (log.View, Roster);
+        var (change, refusal) = new RosterEditor(view, roster, context.Options).Apply(request);
+        if (change is null && refusal is null) return Done;
+        if (request.Version != roster.Version)
+        {
+            return new(
+                MembershipStatus.Conflict,
+                "another change of the membership came first; check the members, and repeat the request if it is "
+                + "still needed");
+        }
+
+        if (change is null) return refusal!.Value;
+        if (view.Roster is null && OlderNode(request) is { } older)
+        {
+            return new(
+                MembershipStatus.NeedsUpgrade,
+                $"{older} runs an older release that cannot change members or limits; upgrade all nodes first");
+        }
+
+        if (!change.Members.Contains(context.Self))
+            return HandOver(view.InSync.First(node => node != context.Self.Node));
+        NodeId[] inSync = [.. change.Members.Where(view.IsInSync).Select(member => member.Node)];
+        change = change with { Roster = WithOwnAddress(change.Roster) with { Version = roster.Version + 1 } };
+        election.Canvass(new ElectionPurpose(inSync, Change: change));
+        return Wait("the members have not accepted the change yet");
+    }
+
+    private MembershipVerdict MoveSequencer(NodeId to)
+    {
+        if (to == context.Self.Node) return Done;
+        if (Roster.Find(to) is null) return RosterEditor.Unknown(to, Roster);
+        return log.View.InSync.Contains(to)
+            ? HandOver(to)
+            : new(MembershipStatus.Unsafe, $"{to} is not in-sync, so it cannot be the sequencer");
+    }
+
+    private MembershipVerdict HandOver(NodeId to)
+    {
+        leadership.HandOver(to);
+        return Wait($"{to} has not taken over as the sequencer yet");
+    }
+
+    // A node that has not been heard from does not prevent a change, or a dead one could never be replaced. If it
+    // returns with an older release, it is told to upgrade.
+    private NodeId? OlderNode(MembershipRequest request)
+    {
+        var leaves = request.Action == MembershipAction.Remove ? request.Node : request.Replaces;
+        foreach (var node in context.Nodes)
+        {
+            var version = upkeep.VersionOf(node);
+            var matters = log.View.InSync.Contains(node) || (version > 0 && node.Name != leaves);
+            if (matters && version < Header.MembershipVersion) return node;
+        }
+
+        return null;
+    }
+
+    // The only member may have been restarted at another address, and new nodes must reach it there.
+    private Roster WithOwnAddress(Roster roster) =>
+        log.View.Members.Length == 1 && roster.Find(context.Self.Node) is { } own
+        && context.Options.Addresses.TryGetValue(own.Node, out var address)
+            ? roster.With(own with { Address = address }, own)
+            : roster;
+
+    private static MembershipVerdict Wait(string reason) => new(MembershipStatus.Pending, reason);
+}

@@ -1,0 +1,103 @@
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R15: a node in a <see cref="Roster"/>. It is a learner unless the view lists it as a member.</summary>
+/// <param name="Node">Its name.</param>
+/// <param name="Address">Where it is reached, as "host:port".</param>
+/// <param name="Replaces">The member that is removed once this node is in-sync; null if there is none.</param>
+/// <param name="ReservedId">See <see cref="NodeAddress.ReservedId"/>.</param>
+internal sealed record RosterNode(NodeId Node, string Address, NodeId? Replaces = null, long ReservedId = 0)
+{
+    /// <summary>Whether this is a reserved address from which no node has joined yet.</summary>
+    public bool IsUnnamed => ReservedId != 0 && Node.Name == NodeAddress.PlaceholderName(ReservedId);
+
+    /// <summary>Whether it has this address.</summary>
+    public bool IsAt(string address) => Address.Equals(address, StringComparison.OrdinalIgnoreCase);
+}
+
+/// <summary>
+/// R15: what a view records in place of the configuration, from the first membership change on. Immutable.
+/// </summary>
+internal sealed record Roster
+{
+    /// <summary>Counts the changes that were requested. Those that the sequencer makes by itself do not
+    /// count.</summary>
+    public required long Version { get; init; }
+
+    /// <summary>The epoch of the active view on which the latest change was based. Its in-sync members know all nodes
+    /// that can vote now.</summary>
+    public required Epoch BasedOn { get; init; }
+
+    /// <summary>The members, the previous members and the learners.</summary>
+    public required RosterNode[] Nodes { get; init; }
+
+    /// <summary>The members before the latest change, until a view with the new ones is known to have been active.
+    /// While there are any, the view is <i>joint</i>: an election needs a majority of them too.</summary>
+    public MemberId[] Previous { get; init; } = [];
+
+    /// <summary>The longest key, in bytes.</summary>
+    public required int MaxKeyBytes { get; init; }
+
+    /// <summary>The longest value, in bytes.</summary>
+    public required int MaxValueBytes { get; init; }
+
+    /// <summary>What the configuration says, for a cluster whose view has no roster yet.</summary>
+    public static Roster Configured(ProtocolOptions options) => new()
+    {
+        Version = 0,
+        BasedOn = Epoch.Zero,
+        Nodes = [.. options.Nodes.Select(node => new RosterNode(node, options.Addresses.GetValueOrDefault(node, "")))],
+        MaxKeyBytes = options.MaxKeyBytes,
+        MaxValueBytes = options.MaxValueBytes,
+    };
+
+    /// <summary>The node with this name; null if there is none.</summary>
+    public RosterNode? Find(NodeId node) => Array.Find(Nodes, other => other.Node == node);
+
+    /// <summary>This roster with a node in place of another one, or at the end if that is null.</summary>
+    public Roster With(RosterNode node, RosterNode? inPlaceOf = null) => this with
+    {
+        Nodes = inPlaceOf is null ? [.. Nodes, node] : [.. Nodes.Select(other => other == inPlaceOf ? node : other)],
+    };
+
+    /// <summary>This roster without the nodes that match, and without any mention of them.</summary>
+    public Roster Without(Predicate<NodeId> isGone) => this with
+    {
+        Nodes =
+        [
+            .. Nodes.Where(node => !isGone(node.Node))
+                .Select(node => node.Replaces is { } old && isGone(old) ? node with { Replaces = null } : node),
+        ],
+    };
+
+    /// <summary>This roster once a view with these members has been active: the previous members are gone.</summary>
+    public Roster Settled(MemberId[] members) =>
+        Without(node => Previous.Any(m => m.Node == node) && !members.Any(m => m.Node == node)) with { Previous = [] };
+
+    /// <summary>The limits of requests under this roster.</summary>
+    public RequestLimits Limits(ProtocolOptions options) => options.RequestLimits with
+    {
+        Key = MaxKeyBytes,
+        Value = MaxValueBytes,
+        Request = RequestLimits.LongestWrite(options.FrameSize, MaxKeyBytes, MaxValueBytes),
+    };
+
+    /// <inheritdoc/>
+    public bool Equals(Roster? other) =>
+        other is not null
+        && (Version, BasedOn, MaxKeyBytes, MaxValueBytes)
+            == (other.Version, other.BasedOn, other.MaxKeyBytes, other.MaxValueBytes)
+        && Nodes.SequenceEqual(other.Nodes) && Previous.SequenceEqual(other.Previous);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Version, BasedOn);
+}
+
+/// <summary>R15: the roster and the members that the next view should have. A member that is being removed stays in
+/// the roster until the change has settled.</summary>
+/// <param name="BasedOn">The epoch of the active view that it was derived from. It applies to no other.</param>
+/// <param name="Roster">The roster.</param>
+/// <param name="Members">The members.</param>
+internal sealed record MembershipChange(Epoch BasedOn, Roster Roster, MemberId[] Members);
