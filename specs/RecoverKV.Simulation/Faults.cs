@@ -72,4 +72,8 @@ public enum Faults
 
     /// <summary>An operator moves the sequencer to another node, and the old one keeps running.</summary>
     Handover = 2097152,
+
+    /// <summary>Operators add, remove and replace nodes, and crashes and partitions hit the steps of each
+    /// change.</summary>
+    Membership = 4194304,
 }

@@ -42,6 +42,7 @@ internal static class RunReport
         Row("Retries", Number(total.Retries));
         Row("Uids committed", Number(total.Committed));
         Row("Views", Number(total.Views));
+        Row("Changes of the members", Number(total.MemberChanges));
         Row("Messages lost", Number(total.MessagesLost));
         Row("Restarts with a new incarnation", Number(total.StartedOver));
         Row("Checkpoints", Number(total.Checkpoints));

@@ -10,7 +10,16 @@ public sealed record Scenario
 {
     public required ulong Seed { get; init; }
 
+    /// <summary>The nodes that the cluster begins with.</summary>
     public required int Nodes { get; init; }
+
+    public bool ChangesMembers => Faults.HasFlag(Faults.Membership);
+
+    /// <summary>Those nodes, and the ones that wait to be added.</summary>
+    public int Machines => ChangesMembers ? Math.Max(Nodes + 2, 5) : Nodes;
+
+    /// <summary>The chance that a fault hits a promise or a view during a membership change.</summary>
+    public double FaultsPerStep => new Prng(Seed ^ 0x3E3B).OneOf(0, 0.02, 0.05, 0.15);
 
     public required int Clients { get; init; }
 
@@ -104,9 +113,11 @@ public sealed record Scenario
     // themselves.
     private static Faults DrawFaults(Prng random, ulong seed)
     {
-        var kinds = Enum.GetValues<Faults>().Where(f => f is not (Faults.None or Faults.Handover)).ToList();
+        var kinds = Enum.GetValues<Faults>().Where(f => f is not (Faults.None or Faults.Handover or Faults.Membership))
+            .ToList();
         var drawn = random.Sample(kinds, random.OneOf(1, 2, 3, 4, 6, kinds.Count)).Aggregate((a, b) => a | b);
-        if (seed % 16 == 14) return drawn | Faults.Handover;
+        if (seed % 16 == 14) drawn |= Faults.Handover;
+        if (seed % 16 is 3 or 14) return (drawn & ~Faults.OtherFolder) | Faults.Membership;
         return new Prng(seed ^ 0x15C7).Below(16) switch
         {
             0 => Faults.SlowNode,

@@ -18,6 +18,9 @@ public sealed class Statistics
 
     public long Committed { get; set; }
 
+    /// <summary>Active views whose members differ from those of the view before.</summary>
+    public long MemberChanges { get; set; }
+
     /// <summary>Faults that were injected, by kind.</summary>
     public Dictionary<Faults, long> Faults { get; } = [];
 
@@ -48,6 +51,7 @@ public sealed class Statistics
         Unknown += other.Unknown;
         Retries += other.Retries;
         Committed += other.Committed;
+        MemberChanges += other.MemberChanges;
         foreach (var (kind, count) in other.Faults) CountFault(kind, count);
         Views += other.Views;
         MessagesLost += other.MessagesLost;

@@ -11,13 +11,19 @@ internal sealed class DiskFaults(SimulatedCluster cluster, Prng random)
     /// <summary>Nodes whose disk lost data that has not been replaced yet.</summary>
     private readonly HashSet<SimulatedNode> _lost = [];
 
+    /// <summary>Whether a member has lost data and is not in-sync again.</summary>
+    public bool HasLostData => _lost.Any(n => n.Disk.LostFacts || !cluster.ActiveView.IsInSync(n.Member));
+
     public bool TryDo(Faults kind, SimulatedNode node)
     {
         if (cluster.Nodes.Any(n => n.IsForeign)) return false;
         var view = CurrentView();
         if (view is null) return false; // members are recorded by the first view
+        // R15: which disks make a majority is only certain while no view is being formed.
+        if (cluster.Scenario.ChangesMembers
+            && (view.IsJoint || view.Epoch < cluster.HighestPromise || !view.HasMember(node.Id))) return false;
         _lost.RemoveWhere(n => !n.Disk.LostFacts && view.IsInSync(n.Member));
-        if (!_lost.Contains(node) && (_lost.Count + 1) * 2 >= cluster.Nodes.Length) return false;
+        if (!_lost.Contains(node) && (_lost.Count + 1) * 2 >= view.Members.Length) return false;
         if (kind == Faults.WipedDisk) node.Wipe();
         else if (!(kind == Faults.LostLog ? TryLoseLog(node) : TryTruncate(node))) return false;
         _lost.Add(node);
@@ -52,7 +58,7 @@ internal sealed class DiskFaults(SimulatedCluster cluster, Prng random)
     {
         var entries = node.Disk.Facts.Skip(node.Disk.FirstFact - 1).Reverse()
             .TakeWhile(f => f is EntriesAppended).Count();
-        var known = cluster.Nodes.Where(n => n != node).Min(n => n.Disk.Image.Committed);
+        var known = cluster.Members.Where(n => n != node).Min(n => n.Disk.Image.Committed);
         return [.. Enumerable.Range(1, Math.Min(entries, 20))
             .Where(c => node.Disk.ImageOf(node.Disk.Facts.Count - c).Contiguous
                 < Math.Min(known, node.Disk.Image.Contiguous))];

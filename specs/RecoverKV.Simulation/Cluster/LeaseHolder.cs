@@ -117,7 +117,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, RawClient client, Pr
     private void Ask(LeaseQuestion question)
     {
         var ask = new LeaseAsk(this, _grant, new LeaseRequest(++_asks, question, [Lease]), cluster.Scheduler.Now);
-        var node = random.Chance(0.8) ? Client.Sequencer : random.Pick(cluster.Nodes);
+        var node = random.Chance(0.8) ? Client.Sequencer : cluster.AnyNode(random);
         cluster.Trace.Add(cluster.Scheduler.Now, "lease", Client.Name, node.Id.Name, $"{question} {Lease}");
         cluster.Network.Send(() => RawClient.InputOfStore(node, core =>
         {

@@ -179,8 +179,11 @@ internal sealed partial class LibraryClient
         var view = core.View;
         return new ClusterView(
             id, view.Epoch.Value, core.KnownSequencer(node.Clock)?.Name,
-            [.. _cluster.Nodes.Select(
+            [.. _cluster.Nodes.Where(IsListed).Select(
                 n => new NodeAddress(n.Id.Name, n.Id.Name, n.Index + 1, view.InSync.Contains(n.Id)))],
             options.MaxKeyBytes, options.MaxValueBytes, node.Store, options.MaxRequestBytes, options.FrameSize);
+
+        bool IsListed(SimulatedNode other) =>
+            view.Roster is null ? core.Options.Nodes.Contains(other.Id) : view.HasMember(other.Id);
     }
 }

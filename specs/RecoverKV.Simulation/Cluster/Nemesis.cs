@@ -5,11 +5,12 @@ using RecoverKV.Simulation.Properties;
 namespace RecoverKV.Simulation.Cluster;
 
 /// <summary>Does harm at random times; every fault ends by itself, and all of them at the end.</summary>
-internal sealed class Nemesis
+internal sealed partial class Nemesis
 {
     private readonly SimulatedCluster _cluster;
     private readonly Prng _random;
     private readonly DiskFaults _disks;
+    private readonly MembershipOperator _operator;
     private readonly Faults[] _kinds;
     private bool _stopped;
     private TimeSpan _slowUntil;
@@ -18,6 +19,7 @@ internal sealed class Nemesis
     {
         (_cluster, _random) = (cluster, random);
         _disks = new DiskFaults(cluster, random.Fork());
+        _operator = new MembershipOperator(cluster, new Prng(cluster.Scenario.Seed ^ 0x09E2));
         _kinds = [.. Enum.GetValues<Faults>().Where(f => f != Faults.None && cluster.Scenario.Faults.HasFlag(f))];
     }
 
@@ -30,6 +32,7 @@ internal sealed class Nemesis
     public void Stop()
     {
         _stopped = true;
+        _operator.Stop();
         _cluster.Trace.Add(_cluster.Scheduler.Now, "peace", "");
         _cluster.Network.MendAll();
         _cluster.Network.Loss = 0;
@@ -45,7 +48,7 @@ internal sealed class Nemesis
     private void Act()
     {
         if (_stopped) return;
-        Do(_random.Pick(_kinds));
+        Do(_cluster.Scenario.ChangesMembers && _random.Chance(0.5) ? Faults.Membership : _random.Pick(_kinds));
         _cluster.Scheduler.After(_random.Exponential(_cluster.Scenario.MeanBetweenFaults), Act);
     }
 
@@ -83,7 +86,7 @@ internal sealed class Nemesis
                 break;
             case Faults.WipedDisk or Faults.LostTail or Faults.LostLog:
                 if (kind == Faults.WipedDisk && _random.Chance(0.5)) return; // rarer
-                if (!_disks.TryDo(kind, node)) return;
+                if (_operator.IsRemoving || !_disks.TryDo(kind, node)) return;
                 Count(kind);
                 Later(10, 1500, node.Start);
                 // What breaks a disk seldom leaves the neighbours alone, who would tell at once what it lost.
@@ -132,6 +135,9 @@ internal sealed class Nemesis
             case Faults.Handover when Leader() is { } from:
                 Count(kind, "move to", node.Id.Name);
                 from.Input(core => core.MoveSequencer(from.Clock, node.Id));
+                break;
+            case Faults.Membership:
+                ChangeMembership();
                 break;
             case Faults.MailboxStall when Leader()?.Sequencer is { } sequencer:
                 StallMailboxes(sequencer);
@@ -208,7 +214,7 @@ internal sealed class Nemesis
     private SimulatedNode Target()
     {
         var leader = Leader();
-        return leader is not null && _random.Chance(0.4) ? leader : _random.Pick(_cluster.Nodes);
+        return leader is not null && _random.Chance(0.4) ? leader : _cluster.AnyNode(_random);
     }
 
     private SimulatedNode? Leader(SimulatedNode? other = null) =>

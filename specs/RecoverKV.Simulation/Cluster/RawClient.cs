@@ -135,7 +135,7 @@ internal sealed partial class RawClient(SimulatedCluster cluster, int number, Pr
     private void Ask(ClientOperation operation)
     {
         _open.Add(operation);
-        SendRead(operation, random.Pick(cluster.Nodes));
+        SendRead(operation, cluster.AnyNode(random));
     }
 
     private KeyRange DrawRange()
@@ -162,7 +162,7 @@ internal sealed partial class RawClient(SimulatedCluster cluster, int number, Pr
 
     private void SendWrites(List<ClientOperation> operations)
     {
-        if (operations[0].Attempts % 3 == 2) _sequencer = random.Pick(cluster.Nodes);
+        if (operations[0].Attempts % 3 == 2) _sequencer = cluster.AnyNode(random);
         var node = _sequencer;
         var attempts = operations.Select(o => new Attempt(o, node) { Request = o.Request }).ToArray();
         foreach (var operation in operations)
@@ -227,7 +227,7 @@ internal sealed partial class RawClient(SimulatedCluster cluster, int number, Pr
 
         cluster.Statistics.Retries++;
         if (operation.Request is not null) SendWrites([operation]);
-        else SendRead(operation, random.Pick(cluster.Nodes));
+        else SendRead(operation, cluster.AnyNode(random));
     }
 
     public override void Answer(SimulatedNode node, ReplicaCore core, Attempt attempt, WriteAnswer answer)
@@ -309,7 +309,7 @@ internal sealed partial class RawClient(SimulatedCluster cluster, int number, Pr
         else
         {
             operation.Scan = operation.Scan with { Id = _nextRead++, Cursor = reply.Next };
-            SendRead(operation, random.Chance(0.7) ? attempt.Node : random.Pick(cluster.Nodes));
+            SendRead(operation, random.Chance(0.7) ? attempt.Node : cluster.AnyNode(random));
         }
     }
 

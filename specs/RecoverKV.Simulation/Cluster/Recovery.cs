@@ -1,9 +1,10 @@
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Simulation.Cluster;
 
-/// <summary>Liveness: when faults have ended, within a bounded time every node is in-sync and answers reads, and every
-/// client has its answers.</summary>
+/// <summary>Liveness: when faults have ended, within a bounded time every member is in-sync and answers reads, every
+/// membership change is complete, removed nodes know it, and every client has its answers.</summary>
 internal static class Recovery
 {
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(20);
@@ -24,9 +25,32 @@ internal static class Recovery
         }
     }
 
+    private static string? Unfinished(SimulatedCluster cluster)
+    {
+        if (cluster.ActiveView is not { Roster: { } roster } view) return null;
+        if (view.IsJoint) return $"{view} stays joint";
+        foreach (var node in cluster.Nodes)
+        {
+            if (node.Core is not { } core) return $"{node.Id} is down";
+            if (roster.Find(node.Id) is { } listed)
+            {
+                if (view.HasMember(node.Id) ? listed.Replaces is not null : core.Space.Lacks == Lack.None)
+                    return $"{node.Id} stays a learner, or does not replace {listed.Replaces}, in {view}";
+            }
+            // A node accepts no view below its promise, and none at all while it distrusts its disk.
+            else if (core.View.HasMember(node.Id) && core.PromisedEpoch <= view.Epoch && !node.Disk.LostFacts)
+            {
+                return $"{node.Id} does not know that it was removed: it has {core.View}";
+            }
+        }
+
+        return null;
+    }
+
     private static string? Missing(SimulatedCluster cluster)
     {
-        foreach (var node in cluster.Nodes)
+        if (Unfinished(cluster) is { } change) return change;
+        foreach (var node in cluster.Members)
         {
             if (node.Core is not { } core) return $"{node.Id} is down";
             var mode = core.Mode(node.Clock);

@@ -19,9 +19,10 @@ internal sealed class SimulatedCluster
         Committed = new CommittedLog(scenario.Options.Sessions);
         var random = new Prng(scenario.Seed ^ 0x5EED);
         Network = new SimulatedNetwork(Scheduler, random.Fork(), scenario);
-        NodeIds = [.. Enumerable.Range(1, scenario.Nodes).Select(i => new NodeId($"n{i}"))];
+        NodeIds = [.. Enumerable.Range(1, scenario.Machines).Select(i => new NodeId($"n{i}"))];
+        FirstNodes = NodeIds[..scenario.Nodes];
         Properties = AllProperties.Of(this);
-        Nodes = [.. Enumerable.Range(0, scenario.Nodes).Select(i => new SimulatedNode(this, i, random.Fork()))];
+        Nodes = [.. Enumerable.Range(0, scenario.Machines).Select(i => new SimulatedNode(this, i, random.Fork()))];
         Clients = [.. Enumerable.Range(1, scenario.Clients).Select(NewClient(random))];
         _nemesis = new Nemesis(this, random.Fork());
     }
@@ -38,7 +39,22 @@ internal sealed class SimulatedCluster
 
     public NodeId[] NodeIds { get; }
 
+    /// <summary>The nodes that the cluster begins with.</summary>
+    public NodeId[] FirstNodes { get; }
+
+    /// <summary>All machines, whether they are members or not.</summary>
     public SimulatedNode[] Nodes { get; }
+
+    /// <summary>The newest view that has been active.</summary>
+    public View ActiveView { get; private set; } = View.None;
+
+    /// <summary>The highest epoch that any node has promised.</summary>
+    public Epoch HighestPromise { get; private set; }
+
+    /// <summary>The members of the active view.</summary>
+    public SimulatedNode[] Members => ActiveView.Roster is null
+        ? Nodes[..Scenario.Nodes]
+        : [.. Nodes.Where(node => ActiveView.HasMember(node.Id))];
 
     public SimulatedClient[] Clients { get; }
 
@@ -66,9 +82,24 @@ internal sealed class SimulatedCluster
         Statistics.MessagesLost = Network.Lost;
     }
 
+    public SimulatedNode? Find(NodeId node) => Array.Find(Nodes, other => other.Id == node);
+
+    /// <summary>The node that a client tries next: mostly a member, but it may know no better than any other.</summary>
+    public SimulatedNode AnyNode(Prng random) =>
+        random.Pick(Scenario.ChangesMembers && random.Chance(0.8) ? Members : Nodes);
+
+    /// <summary>A replica of this cluster has taken an input.</summary>
+    public void Observe(SimulatedNode node, ReplicaCore core, Effect[] effects)
+    {
+        if (core.IsSequencer && core.View.Epoch > ActiveView.Epoch) ActiveView = core.View;
+        HighestPromise = Epoch.Max(HighestPromise, core.PromisedEpoch);
+        foreach (var effect in effects)
+            if (effect is Effect.Journal { Fact: var fact }) _nemesis.OnFact(node, fact);
+    }
+
     public void Deliver(SimulatedNode from, Header header, PeerMessage message)
     {
-        var receiver = Nodes[Array.IndexOf(NodeIds, header.To)];
+        if (Find(header.To) is not { } receiver) return;
         if (receiver == from) throw new ViolationException("Messages go to others", $"{from.Id}: {message}");
         if (Scenario.Padding > 0) CheckSize(new PeerEnvelope(header, message));
         Network.Send(from.Index, receiver.Index, () =>

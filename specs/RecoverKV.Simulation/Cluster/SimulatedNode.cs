@@ -20,6 +20,9 @@ internal sealed class SimulatedNode
     private int _life;
     private Guid _store;
     private bool _isSuccessor;
+
+    // Whether its configuration has `join` in place of `members`.
+    private bool _joins;
     private (SimulatedDisk Disk, MemberId Member, Guid Store)? _own;
 
     public SimulatedNode(SimulatedCluster cluster, int index, Prng random)
@@ -27,6 +30,7 @@ internal sealed class SimulatedNode
         (_cluster, Index, _random) = (cluster, index, random);
         Id = new NodeId($"n{index + 1}");
         Member = new MemberId(Id, random.Guid());
+        _joins = index >= cluster.Scenario.Nodes;
         _rate = random.Between(0.955, 1.045);
         Disk = NewDisk();
     }
@@ -92,6 +96,8 @@ internal sealed class SimulatedNode
     /// <summary>The machine's monotonic clock; it may be another one after a restart.</summary>
     public TimeSpan Clock => _clockOffset + _cluster.Scheduler.Now * _rate;
 
+    public static string AddressOf(NodeId node) => $"{node}:1";
+
     public void Start()
     {
         if (IsUp) return;
@@ -99,10 +105,13 @@ internal sealed class SimulatedNode
         var life = ++_life;
         _pausedUntil = TimeSpan.Zero;
         _cluster.Trace.Add(_cluster.Scheduler.Now, "start", Id.Name, "", Member.ToString());
+        var configured = _joins ? [Id] : _cluster.FirstNodes;
         var options = _cluster.Scenario.Options with
         {
             Self = Member,
-            Nodes = _cluster.NodeIds,
+            Nodes = configured,
+            IsJoining = _joins,
+            Addresses = _cluster.Scenario.ChangesMembers ? configured.ToDictionary(node => node, AddressOf) : [],
             Run = (long)(_random.Next() >> 1) | 1,
             Seed = _random.Next(),
             Lease = _cluster.Scenario.Options.Lease
@@ -166,6 +175,8 @@ internal sealed class SimulatedNode
         Disk.Wipe();
         Member = new MemberId(Id, _random.Guid());
         (_store, _isSuccessor) = (Guid.Empty, false);
+        // A node that is configured as a cluster of its own would start a new one.
+        if (_cluster.ActiveView.Roster is not null) _joins |= _cluster.Scenario.Nodes == 1 || _random.Chance(0.5);
     }
 
     /// <summary>Its folder is exchanged for one of another store, with these facts; null gives its own back. The node
@@ -277,6 +288,7 @@ internal sealed class SimulatedNode
             Appended.Apply(fact);
         }
 
+        if (!IsForeign) _cluster.Observe(this, core, effects);
         if (!IsForeign) foreach (var property in _cluster.Properties) property.AfterStep(this, core);
         _cluster.Trace.Mix((ulong)core.Applied.Value);
         foreach (var effect in effects) CarryOut(core, effect);
@@ -302,6 +314,9 @@ internal sealed class SimulatedNode
                 break;
             case Effect.ToSequencer:
                 // An earlier effect has ended the process.
+                break;
+            case Effect.UseAddresses:
+                // The simulated network delivers by name.
                 break;
             case Effect.ApplyMore:
                 After(() => Input(next => next.ApplyMore(Clock)));

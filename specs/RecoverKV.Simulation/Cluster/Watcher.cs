@@ -53,7 +53,7 @@ internal sealed class Watcher(SimulatedCluster cluster, RawClient client, Prng r
 
     private void Connect()
     {
-        _connection = new WatchConnection(cluster, random.Pick(cluster.Nodes), random.Fork(), Told, GoElsewhere);
+        _connection = new WatchConnection(cluster, cluster.AnyNode(random), random.Fork(), Told, GoElsewhere);
         _heardAt = cluster.Scheduler.Now;
         foreach (var watch in _watches) Ask(watch);
     }

@@ -22,7 +22,7 @@ internal static class Words
         ViewAccepted f => $"ViewAccepted {Of(f.View)} dropped [{string.Join(' ', f.Dropped)}] committed {f.Committed}",
         EntriesAppended f => $"EntriesAppended {Of(f.Batch)} committed {f.Committed}",
         OrphansDropped f => $"OrphansDropped [{string.Join(' ', f.Dropped)}]",
-        View v => $"{v} members {string.Join(' ', v.Members)} history "
+        View v => $"{v} members {string.Join(' ', v.Members)}{Of(v.Roster)} history "
             + string.Join(' ', v.History.Select(t => $"e{t.Epoch}@{t.FirstUid}")),
         Batch b => $"{b.First}..{b.Last}/e{b.Epoch} ({string.Join(' ', b.Requests.Select(Of))})",
         WriteRequest r => r.Session == 0
@@ -50,4 +50,8 @@ internal static class Words
 
     private static string Versions(IEnumerable<Client.Contracts.Version?> versions) =>
         $"[{string.Join(' ', versions.Select(v => v is null ? "-" : $"{Values.Show(v.Value)}@{v.Uid}"))}]";
+
+    private static string Of(Roster? roster) => roster is null
+        ? ""
+        : $" nodes {string.Join(' ', roster.Nodes.Select(n => n.Node))} previous {string.Join(' ', roster.Previous)}";
 }

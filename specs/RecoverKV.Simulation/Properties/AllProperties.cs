@@ -15,6 +15,7 @@ internal static class AllProperties
             new StoresStayApart(cluster),
             new OneActiveSequencer(cluster),
             new InSyncIsAMajority(cluster),
+            new MembersChangeJointly(cluster),
             new CommittedIsNeverDropped(cluster),
             new InSyncHoldsCommitted(cluster),
             new LeasesEndBeforeOthersCommit(cluster),

@@ -3,7 +3,7 @@ using RecoverKV.Simulation.Cluster;
 
 namespace RecoverKV.Simulation.Properties;
 
-/// <summary>Every view is well-formed: one member per configured node, in-sync members are a majority of them, and
+/// <summary>Every view is well-formed: one member per listed node, in-sync members are a majority of them, and
 /// the history ascends and ends with the view itself (View.cs).</summary>
 internal sealed class InSyncIsAMajority(SimulatedCluster cluster) : Property(cluster)
 {
@@ -13,7 +13,8 @@ internal sealed class InSyncIsAMajority(SimulatedCluster cluster) : Property(clu
     {
         if (fact is not ViewAccepted { View: var view }) return;
         var members = view.Members.Select(m => m.Node).ToArray();
-        Hold(members.ToHashSet().SetEquals(Cluster.NodeIds) && members.Length == Cluster.NodeIds.Length,
+        var isListed = view.Roster is null ? members.ToHashSet().SetEquals(Cluster.FirstNodes) : members.All(view.Lists);
+        Hold(isListed && members.Distinct().Count() == members.Length,
             $"the members of {view} are {string.Join(' ', view.Members)}");
         Hold(view.InSync.Distinct().Count() == view.InSync.Length && view.InSync.All(members.Contains)
             && view.InSync.Length * 2 > members.Length, $"{view}");

@@ -29,7 +29,7 @@ internal sealed class OneViewPerEpoch(SimulatedCluster cluster) : Property(clust
         var first = _views[view.Epoch];
         var same = first.Sequencer == view.Sequencer && first.FirstUid == view.FirstUid
             && first.Members.SequenceEqual(view.Members) && first.InSync.ToHashSet().SetEquals(view.InSync)
-            && first.History.SequenceEqual(view.History);
+            && first.History.SequenceEqual(view.History) && first.Roster == view.Roster;
         Hold(same, $"{first} and, at {node.Id}, {view}");
     }
 }

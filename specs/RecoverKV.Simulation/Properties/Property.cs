@@ -63,6 +63,9 @@ internal abstract class Property(SimulatedCluster cluster)
     /// <summary>A core says that its disk lost facts.</summary>
     public virtual void OnStartOver(SimulatedNode node, string reason) { }
 
+    /// <summary>A core gives its final answer to a membership request.</summary>
+    public virtual void OnMembershipAnswer(SimulatedNode node, MembershipRequest request, MembershipVerdict verdict) { }
+
     /// <summary>All is well again.</summary>
     public virtual void AtEnd() { }
 

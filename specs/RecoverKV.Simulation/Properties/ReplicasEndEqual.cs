@@ -12,7 +12,8 @@ internal sealed class ReplicasEndEqual(SimulatedCluster cluster) : Property(clus
     public override void AtEnd()
     {
         var expected = Cluster.Committed.State.Keys;
-        foreach (var node in Cluster.Nodes)
+        var members = Cluster.Members;
+        foreach (var node in members)
         {
             var core = node.Core!;
             Hold(core.KeyCount == expected.Count, $"{node.Id} has {core.KeyCount} keys of {expected.Count}");
@@ -20,8 +21,8 @@ internal sealed class ReplicasEndEqual(SimulatedCluster cluster) : Property(clus
                     == (Cluster.Committed.SessionCount, Cluster.Committed.SessionBytes),
                 $"{node.Id} has {core.State.Sessions.Count} sessions with {core.State.Sessions.Bytes} bytes of "
                 + $"answers, the log {Cluster.Committed.SessionCount} with {Cluster.Committed.SessionBytes}");
-            Hold(core.Digest == Cluster.Nodes[0].Core!.Digest,
-                $"{node.Id} has another digest than {Cluster.Nodes[0].Id}");
+            Hold(core.Digest == members[0].Core!.Digest,
+                $"{node.Id} has another digest than {members[0].Id}");
             if (expected.IsEmpty) continue;
             var operation = new ClientOperation(Cluster.Clients[0], Cluster.Scheduler.Now, Cluster.Scheduler.Steps);
             core.Read(
