@@ -81,14 +81,10 @@ internal sealed class NodeReport(
         Watches = core.WatchCount,
         Leases = core.State.Leases.Count,
         Connections = metrics.Connections,
-<<<<<<< HEAD
         Pool = context?.Pool ?? [],
-        Members = [.. core.View.Members.Select(m => new MemberFigures(m.Node.Name, core.View.IsInSync(m), LagOf(m)))],
-=======
         Members = [.. core.View.Members.Select(member => FiguresOf(member.Node))],
         Learners = [.. core.View.Learners.Select(learner => FiguresOf(learner.Node))],
         Standing = core.Standing,
->>>>>>> 6688e35 (wip)
         CheckpointAge = checkpoints.SavedAt is { } at ? Times.Max(DateTime.UtcNow - at, TimeSpan.Zero) : null,
         CheckpointUid = core.Checkpoints.SavedUid.Value,
         TransferProgress = core.TransferShare,
