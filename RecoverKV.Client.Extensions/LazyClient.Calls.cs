@@ -96,4 +96,42 @@ internal sealed partial class LazyClient
 
     public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         CallAsync(client => client.GetStatusAsync(cancellationToken), cancellationToken);
+
+    public Task<ClusterMembership> ListMembersAsync(
+        ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.ListMembersAsync(consistency, cancellationToken), cancellationToken);
+
+    public Task<ClusterMembership> AddMemberAsync(
+        string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        CallAsync(
+            client => client.AddMemberAsync(name, address, expectedVersion, cancellationToken), cancellationToken);
+
+    public Task<ClusterMembership> RemoveMemberAsync(
+        string name, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.RemoveMemberAsync(name, expectedVersion, cancellationToken), cancellationToken);
+
+    public Task<ClusterMembership> ReplaceMemberAsync(
+        string oldName, string newName, string address, long? expectedVersion = null,
+        CancellationToken cancellationToken = default) =>
+        CallAsync(
+            client => client.ReplaceMemberAsync(oldName, newName, address, expectedVersion, cancellationToken),
+            cancellationToken);
+
+    public Task<ClusterMembership> UpdateMemberAsync(
+        string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        CallAsync(
+            client => client.UpdateMemberAsync(name, address, expectedVersion, cancellationToken), cancellationToken);
+
+    public Task MoveSequencerAsync(string name, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.MoveSequencerAsync(name, cancellationToken), cancellationToken);
+
+    public Task<ClusterLimits> GetLimitsAsync(CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.GetLimitsAsync(cancellationToken), cancellationToken);
+
+    public Task<ClusterMembership> RaiseLimitsAsync(
+        int? maxKeyBytes = null, int? maxValueBytes = null, long? expectedVersion = null,
+        CancellationToken cancellationToken = default) =>
+        CallAsync(
+            client => client.RaiseLimitsAsync(maxKeyBytes, maxValueBytes, expectedVersion, cancellationToken),
+            cancellationToken);
 }

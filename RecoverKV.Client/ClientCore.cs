@@ -37,6 +37,7 @@ internal sealed class ClientCore
         Leases = new LeaseKeeper(Map, PendingRequests, send, clock);
         Watches = new WatchKeeper(Map, send, clock, random, loop);
         Map.Changed = Writes.Reroute;
+        Map.Removed = Lost;
     }
 
     internal ClusterMap Map { get; }
@@ -110,7 +111,8 @@ internal sealed class ClientCore
         }
     }
 
-    /// <summary>The connection to a node broke: what was sent before may be lost, and its answers too.</summary>
+    /// <summary>The connection to a node broke, or the node was removed: what was sent before may be lost, and its
+    /// answers too.</summary>
     internal void Lost(NodeRoute route)
     {
         route.Lost();

@@ -102,6 +102,38 @@ public interface IRecoverKvClient
     /// <inheritdoc cref="RecoverKvClient.GetStatusAsync(CancellationToken)"/>
     Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default);
 
+    /// <inheritdoc cref="RecoverKvClient.ListMembersAsync"/>
+    Task<ClusterMembership> ListMembersAsync(
+        ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RecoverKvClient.AddMemberAsync"/>
+    Task<ClusterMembership> AddMemberAsync(
+        string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RecoverKvClient.RemoveMemberAsync"/>
+    Task<ClusterMembership> RemoveMemberAsync(
+        string name, long? expectedVersion = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RecoverKvClient.ReplaceMemberAsync"/>
+    Task<ClusterMembership> ReplaceMemberAsync(
+        string oldName, string newName, string address, long? expectedVersion = null,
+        CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RecoverKvClient.UpdateMemberAsync"/>
+    Task<ClusterMembership> UpdateMemberAsync(
+        string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RecoverKvClient.MoveSequencerAsync"/>
+    Task MoveSequencerAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RecoverKvClient.GetLimitsAsync"/>
+    Task<ClusterLimits> GetLimitsAsync(CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RecoverKvClient.RaiseLimitsAsync"/>
+    Task<ClusterMembership> RaiseLimitsAsync(
+        int? maxKeyBytes = null, int? maxValueBytes = null, long? expectedVersion = null,
+        CancellationToken cancellationToken = default);
+
     // Shorter forms of the members above.
 
     /// <inheritdoc cref="RecoverKvClient.GetAsync(Key, CancellationToken)"/>

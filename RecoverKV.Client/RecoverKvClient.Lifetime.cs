@@ -17,19 +17,21 @@ public sealed partial class RecoverKvClient
     private readonly ClientTelemetry _telemetry;
     private readonly ClusterEvents _events;
     private readonly TaskCompletionSource _found = new();
+    private readonly ContactPoint[] _contacts;
     private int _disposed;
 
-    private RecoverKvClient(RecoverKvClientOptions options, ContactPoint first)
+    private RecoverKvClient(RecoverKvClientOptions options, ContactPoint[] contacts)
     {
-        _options = options;
+        (_options, _contacts) = (options, contacts);
         var idleSweep = TimeSpan.FromMilliseconds(options.IsFront ? Timing.FrontIdleSweep : Timing.IdleSweep);
         _sweeps = new SweepTimer(Loop, idleSweep, Sweep, IsIdle);
         _poolQueue = new PoolQueue(Loop, _sweeps.Wake);
-        _telemetry = new ClientTelemetry(first, _poolQueue.Add);
+        _telemetry = new ClientTelemetry(contacts[0], _poolQueue.Add);
         _events = new ClusterEvents(_telemetry, options.Listener);
         _connections = new NodeConnections(Loop, options.Tls, Received, Lost, StillComing);
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
+        _core.Map.AskContacts = AskContacts;
         _connections.IsFront = options.IsFront;
         if (options.LocalNode is { } node) _connections.UseLocal(node);
         _sweeps.Wake();
@@ -72,11 +74,11 @@ public sealed partial class RecoverKvClient
         ContactPoint[] points, RecoverKvClientOptions options, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var client = new RecoverKvClient(options, points[0]);
+        var client = new RecoverKvClient(options, points);
         using var timer = client.Loop.CancelAfter(end, options.ConnectTimeout);
         try
         {
-            await client.FindAsync(points, end.Token).ConfigureAwait(false);
+            await client.FindAsync(end.Token).ConfigureAwait(false);
             return client;
         }
         catch (OperationCanceledException e)
@@ -91,23 +93,24 @@ public sealed partial class RecoverKvClient
         }
     }
 
-    /// <summary>Asks these nodes for a view until one answers that names who leads. If nobody leads as far as that one
+    /// <summary>Asks the contact points for a view until one names who leads. If nobody leads as far as that one
     /// knows, the others get a moment: it may be a stranger to them (R12).</summary>
-    private async Task FindAsync(ContactPoint[] points, CancellationToken cancellation)
+    private async Task FindAsync(CancellationToken cancellation)
     {
         await Loop.YieldAsync().ConfigureAwait(false);
         for (var round = 0; !_found.Task.IsCompleted; round++)
         {
             if (Map.Table is not null && round > 1) break;
-            foreach (var point in points) _connections.Send(point, new ClusterViewRequest(0));
+            foreach (var point in _contacts) _connections.Send(point, new ClusterViewRequest(0));
             await Loop.WaitAsync(_found.Task, TimeSpan.FromMilliseconds(Timing.ConnectRetry), cancellation)
                 .ConfigureAwait(false);
         }
 
         Map.Choosing = false;
-        Map.Reachability = new Reachability(points, _connections.Failure);
         // From now on nodes go by their configured addresses.
-        _connections.Keep([.. Map.Table!.All.Select(n => n.Where)]);
+        ContactPoint[] configured = [.. Map.Table!.All.Select(n => n.Where)];
+        Map.Reachability = new Reachability([.. _contacts.Except(configured)], _connections.Failure);
+        _connections.Keep(configured);
     }
 
     /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>
@@ -116,8 +119,19 @@ public sealed partial class RecoverKvClient
         var route = Map.Find(from);
         _core.Received(message, route);
         _events.Received(route, Map.Table);
-        if (message is ClusterView && Map.Table is { Sequencer: not null } or { Nodes.Length: 1 })
-            _found.TrySetResult();
+        if (message is ClusterView && Map.Table is { } table && EndsSearch(table)) _found.TrySetResult();
+    }
+
+    // A node that waits to be added knows no cluster, but another contact point may.
+    private bool EndsSearch(RouteTable table) =>
+        table.IsWaiting ? _contacts.Length == 1 : table is { Sequencer: not null } or { Nodes.Length: 1 };
+
+    // The learners are asked too, because they may be the members by now.
+    private void AskContacts()
+    {
+        var table = Map.Table!;
+        foreach (var point in _contacts.Concat(table.All.Select(n => n.Where)).Except(table.Nodes.Select(n => n.Where)))
+            _connections.Send(point, new ClusterViewRequest(0));
     }
 
     private void Lost(ContactPoint node)
@@ -146,7 +160,7 @@ public sealed partial class RecoverKvClient
         try
         {
             _poolQueue.Sweep();
-            _connections.Sweep(_clock());
+            _connections.Sweep(_clock(), node => Map.Choosing || Map.Find(node) is not null);
             _core.Sweep();
         }
 #pragma warning disable CA1031 // An exception on the loop would end the application's process;

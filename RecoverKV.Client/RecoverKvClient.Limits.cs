@@ -9,6 +9,13 @@ public sealed partial class RecoverKvClient
     internal int MaxKeyAndValueBytes =>
         (int)Math.Min((long)View.MaxKeyBytes + View.MaxValueBytes, ClientLimits.FrameBytesMost);
 
+    /// <summary>Passes on the refusal of a request, and asks for a view in case the limits have been raised.</summary>
+    private InvalidRequestException Refuse(InvalidRequestException broken)
+    {
+        Map.WantView();
+        return broken;
+    }
+
     /// <summary>Whether all nodes are known to support a version of the peer protocol. It takes up to a second to
     /// return false.</summary>
     internal Task<bool> AllNodesSupportAsync(int version, CancellationToken cancellation) => ClientCall.Run(async () =>

@@ -52,7 +52,7 @@ public sealed partial class RecoverKvClient
         ArgumentOutOfRangeException.ThrowIfGreaterThan(
             (int)consistency, (int)ReadConsistency.Stale, nameof(consistency));
         return Limits.Broken(query, View) is { } broken
-            ? Task.FromException<RangeResult>(broken)
+            ? Task.FromException<RangeResult>(Refuse(broken))
             : ClientCall.Run(() => RangeRead.ReadAsync(NewPages(), query, consistency, maxBytes, cancellationToken));
     }
 

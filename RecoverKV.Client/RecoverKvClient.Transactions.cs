@@ -131,7 +131,7 @@ public sealed partial class RecoverKvClient
         var broken = CommandLimits.Broken(command, View, out var bytes);
         if (!_options.WritesReservedKeys) broken ??= ReservedPrefix.Broken(command);
         return broken is not null
-            ? Task.FromException<WriteResult>(broken)
+            ? Task.FromException<WriteResult>(Refuse(broken))
             : ForCaller(_core.Writes.Submit([], false, bytes, deadline, cancellation, command, null, callerNumber));
     }
 

@@ -261,7 +261,7 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
         if (!_options.WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
             return Task.FromException<WriteResult>(reserved);
         return Limits.Broken(operations, View, out var bytes) is { } broken
-            ? Task.FromException<WriteResult>(broken)
+            ? Task.FromException<WriteResult>(Refuse(broken))
             : ForCaller(_core.Writes.Submit(
                 operations, returnPrevious, bytes, Deadline, cancellationToken, null, fillPrevious, callerNumber));
     }
@@ -432,7 +432,7 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     private Task<T> ReadAsync<T>(
         Key[] keys, ReadConsistency consistency, Func<ReadAnswer, T> result, CancellationToken cancellation)
     {
-        if (Limits.Broken(keys, consistency, View) is { } broken) return Task.FromException<T>(broken);
+        if (Limits.Broken(keys, consistency, View) is { } broken) return Task.FromException<T>(Refuse(broken));
         var read = new PendingRead<T>(keys, consistency, Deadline, result);
         read.CancelWith(cancellation);
         if (_core.Reads.Submit(read)) return read.Task;

@@ -30,6 +30,14 @@ internal static class Timing
     /// <summary>The same for the client of a node's front, which would otherwise keep an idle node awake.</summary>
     internal const int FrontIdleSweep = 10_000;
 
+    /// <summary>If the known nodes have not named a reachable sequencer for this long, the client also asks its contact
+    /// points, and does so again every <see cref="Connect"/>.</summary>
+    internal const int ContactFallback = 500;
+
+    /// <summary>A connection to an address that is not in the view is closed when it has been unused for this long.
+    /// It is shorter than <see cref="Connect"/>, so that the name of a contact point is resolved again.</summary>
+    internal const int UnusedConnection = 1500;
+
     /// <summary>A silent node is probed this often.</summary>
     internal const int Probe = 200;
 

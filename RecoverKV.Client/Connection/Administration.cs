@@ -29,9 +29,33 @@ internal sealed class Administration(
     /// <summary>A part of a backup is asked for so many times within the deadline.</summary>
     private const int BackupTries = 3;
 
+    /// <summary>The status of the members and learners. If one of them reports other nodes than the client knows, the
+    /// client fetches the newer view and asks again.</summary>
     internal async Task<ClusterStatus> StatusAsync(CancellationToken cancellation)
     {
         var table = map.Table!;
+        var status = await StatusAsync(table, cancellation).ConfigureAwait(false);
+        if (status.Nodes.MaxBy(node => node.Epoch) is { } newest && HasNewerNodes(newest, table))
+        {
+            for (var end = clock() + Timing.ReadRetry; map.Table!.View.Epoch < newest.Epoch && clock() < end;)
+            {
+                map.WantView();
+                await requests.Loop.DelayAsync(Timing.Sweep, cancellation).ConfigureAwait(false);
+            }
+        }
+
+        return map.Table!.All.SequenceEqual(table.All)
+            ? status
+            : await StatusAsync(map.Table, cancellation).ConfigureAwait(false);
+    }
+
+    private static bool HasNewerNodes(NodeStatus status, RouteTable table) =>
+        status.Epoch > table.View.Epoch && status.Figures is { } figures
+        && !figures.Members.Concat(figures.Learners).Select(n => n.Node).ToHashSet()
+            .SetEquals(table.All.Select(n => n.Node));
+
+    private async Task<ClusterStatus> StatusAsync(RouteTable table, CancellationToken cancellation)
+    {
         using var needed = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // Asked at the same time as the nodes, so that the call takes no longer when their responses are needed.
         var atContacts = Task.WhenAll(map.Reachability.OtherAddresses(table).Select(async contact => (
@@ -178,7 +202,8 @@ internal sealed class Administration(
         throw NoResponse(node);
     }
 
-    private Task<NodeStatus?> AskStatusAsync(NodeRoute node, CancellationToken cancellation) =>
+    /// <summary>The status of one node; null if it does not respond.</summary>
+    internal Task<NodeStatus?> AskStatusAsync(NodeRoute node, CancellationToken cancellation) =>
         AskStatusAsync(node, deadline < StatusTimeout ? deadline : StatusTimeout, cancellation);
 
     // A broken connection does not mean that the node is DEAD, so the request is repeated on the next one.

@@ -16,6 +16,9 @@ internal sealed class ClusterMap
     private volatile bool _wanted;
     private volatile string? _replaced;
     private long _nextPoll;
+
+    // When to ask the contact points; 0 once a node has named a sequencer that responds.
+    private long _askContactsAt;
     private int _turn;
 
     internal ClusterMap(Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random)
@@ -31,12 +34,20 @@ internal sealed class ClusterMap
     /// <summary>Called after a new table; not under a lock.</summary>
     internal Action<RouteTable> Changed { get; set; } = static _ => { };
 
+    /// <summary>Called after a new table for each member that it no longer has; not under a lock.</summary>
+    internal Action<NodeRoute> Removed { get; set; } = static _ => { };
+
+    /// <summary>Asks the contact points for their views, because all known members may have been replaced.</summary>
+    internal Action AskContacts { get; set; } = static () => { };
+
     /// <summary>Called when a call needs a newer view. The caller may hold a lock.</summary>
     internal Action NeedsSweep { get; set; } = static () => { };
 
-    /// <summary>Whether the sequencer is known and every node responds, so that a new call is sent at once.</summary>
+    /// <summary>Whether the sequencer is known and every node responds, so that a new call is sent at once. A spare may
+    /// wait for months, so its clients are idle too.</summary>
     internal bool IsIdle =>
-        !_wanted && _table is { Sequencer: not null } table && !Array.Exists(table.Nodes, node => node.IsProbed);
+        !_wanted && _table is { } table && (table.Sequencer is not null || table.IsWaiting)
+        && !Array.Exists(table.Nodes, node => node.IsProbed);
 
     /// <summary>R12: says that most nodes are of another store than this client found, so that no call of it can be
     /// done any more; null: they are not, as far as is known.</summary>
@@ -46,7 +57,9 @@ internal sealed class ClusterMap
     internal Reachability Reachability { get; set; } = Reachability.Unknown;
 
     /// <summary>Appends to the reason for a timeout the nodes that the client cannot connect to, and why.</summary>
-    internal string Explain(string reason) => Reachability.Explain(reason, _table?.Nodes ?? []);
+    internal string Explain(string reason) => _table is { IsWaiting: true, Nodes: [{ IsThere: true } node] }
+        ? $"{reason} Node {node.Node} has not joined a cluster yet."
+        : Reachability.Explain(reason, _table?.Nodes ?? []);
 
     /// <summary>Whether the client is still looking for the cluster: of two stores it then takes the one that is
     /// led.</summary>
@@ -61,6 +74,8 @@ internal sealed class ClusterMap
     {
         if (view is null || !RouteTable.IsUsable(view)) return;
         RouteTable table;
+        NodeRoute[] removed;
+        var namesSequencer = view.Sequencer is not null;
         lock (_gate)
         {
             var known = _table;
@@ -79,7 +94,9 @@ internal sealed class ClusterMap
             _table = table = new RouteTable(
                 view, [.. view.Nodes.Select(n => Route(n, known))], [.. view.Learners.Select(n => Route(n, known))]);
             // What still waits for a node that is gone must look for another.
-            foreach (var gone in known?.Nodes.Except(table.Nodes) ?? []) gone.Suspect();
+            removed = [.. known?.Nodes.Except(table.Nodes) ?? []];
+            foreach (var gone in removed) gone.Suspect();
+            if (namesSequencer && table.Sequencer is { IsThere: true }) Volatile.Write(ref _askContactsAt, 0);
             foreach (var node in known?.Nodes ?? [])
             {
                 if (known!.RoleOf(node) != table.RoleOf(node)) node.ViewChanged(_clock());
@@ -89,6 +106,7 @@ internal sealed class ClusterMap
         }
 
         Changed(table);
+        foreach (var gone in removed) Removed(gone);
     }
 
     /// <summary>The node at this address, if views name it.</summary>
@@ -102,6 +120,12 @@ internal sealed class ClusterMap
     /// <exception cref="InvalidRequestException">There is none.</exception>
     internal NodeRoute Named(string node) => Find(node) ?? throw new InvalidRequestException(
         $"Unknown node '{node}'; the nodes are {string.Join(", ", _table?.All.Select(n => n.Node) ?? [])}.");
+
+    /// <summary>The member with this id.</summary>
+    /// <exception cref="InvalidRequestException">There is none.</exception>
+    internal NodeRoute NamedMember(string node) => Named(node) is var route && _table!.Nodes.Contains(route)
+        ? route
+        : throw new InvalidRequestException($"Node '{node}' is a learner; it serves reads once it has caught up.");
 
     /// <summary>Asks for a view soon. Callers repeat this for as long as what they know does not serve them.</summary>
     internal void WantView()
@@ -153,9 +177,16 @@ internal sealed class ClusterMap
             Ask(node, now);
         }
 
+        if (Volatile.Read(ref _askContactsAt) is > 0 and var due && now >= due)
+        {
+            Volatile.Write(ref _askContactsAt, now + Timing.Connect);
+            AskContacts();
+        }
+
         if (now < _nextPoll) return;
         if (!_wanted && now < _nextPoll + Timing.IdlePoll) return;
         _nextPoll = now + Timing.Poll + _random.Next(Timing.Poll + 1);
+        Interlocked.CompareExchange(ref _askContactsAt, now + Timing.ContactFallback, 0);
         // Two of them: one may be dead, or on the wrong side of a partition.
         var nodes = table.Nodes;
         var first = _random.Next(nodes.Length);

@@ -2,10 +2,30 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client.Connection;
 
-/// <summary>Sends membership requests to the sequencer and repeats them until the reply is final.</summary>
+/// <summary>Sends membership requests to the sequencer and repeats them until the reply is final. An instance serves
+/// one call, whose requests share a deadline.</summary>
 internal sealed class MembershipRequests(
     ClusterMap map, PendingRequests requests, Func<long> clock, TimeSpan deadline)
 {
+    private readonly long _end = clock() + (long)deadline.TotalMilliseconds;
+
+    /// <summary>The view of the sequencer.</summary>
+    internal async Task<ClusterView> ListAsync(CancellationToken cancellation)
+    {
+        var reply = await SendAsync(new(0, MembershipAction.List), cancellation).ConfigureAwait(false);
+        // Under a sequencer of an older release the nodes are the configured ones, which every view lists.
+        return reply.Status == MembershipStatus.NeedsUpgrade ? map.Table!.View : ViewOf(reply);
+    }
+
+    /// <summary>Makes a change against a version, by default the current one, and returns the view after it.</summary>
+    /// <exception cref="MembershipException">The cluster refused it.</exception>
+    internal async Task<ClusterView> ChangeAsync(
+        MembershipRequest request, long? expectedVersion, CancellationToken cancellation)
+    {
+        var version = expectedVersion ?? (await ListAsync(cancellation).ConfigureAwait(false)).MembershipVersion;
+        return ViewOf(await SendAsync(request with { Version = version }, cancellation).ConfigureAwait(false));
+    }
+
     /// <summary>Returns a reply that is neither <see cref="MembershipStatus.Pending"/> nor
     /// <see cref="MembershipStatus.NotSequencer"/>. The request's id is chosen here, and so is its cluster if it has
     /// none.</summary>
@@ -13,10 +33,9 @@ internal sealed class MembershipRequests(
     /// <exception cref="OutcomeUnknownException">The deadline passed, and the change may still take effect.</exception>
     internal async Task<MembershipReply> SendAsync(MembershipRequest request, CancellationToken cancellation)
     {
-        var end = clock() + (long)deadline.TotalMilliseconds;
         var attempts = new Attempts(map, requests, clock, Timing.WriteRetry);
         var (reason, mayHaveBegun) = ("the cluster has no sequencer (leader)", false);
-        while (clock() < end)
+        while (clock() < _end)
         {
             requests.ThrowIfClosed();
             if (map.Replaced is { } why) throw new NotDoneException($"The request failed: {why}");
@@ -27,7 +46,7 @@ internal sealed class MembershipRequests(
             }
 
             if (request.Cluster == Guid.Empty) request = request with { Cluster = table.View.Cluster };
-            var reply = await AskAsync(attempts, node, request, end, cancellation).ConfigureAwait(false);
+            var reply = await AskAsync(attempts, node, request, cancellation).ConfigureAwait(false);
             if (reply is { Status: not (MembershipStatus.Pending or MembershipStatus.NotSequencer) }) return reply;
             mayHaveBegun |= reply is not { Status: MembershipStatus.NotSequencer };
             reason = reply switch
@@ -45,12 +64,15 @@ internal sealed class MembershipRequests(
             : new NotDoneException(map.Explain($"The request timed out: {reason}."));
     }
 
-    private static async Task<MembershipReply?> AskAsync(
-        Attempts attempts, NodeRoute node, MembershipRequest request, long end, CancellationToken cancellation)
+    private ClusterView ViewOf(MembershipReply reply) =>
+        reply.Status == MembershipStatus.Done ? reply.View ?? map.Table!.View : throw MembershipException.Of(reply);
+
+    private async Task<MembershipReply?> AskAsync(
+        Attempts attempts, NodeRoute node, MembershipRequest request, CancellationToken cancellation)
     {
         try
         {
-            return await attempts.AskAsync<MembershipReply>(node, id => request with { Id = id }, end, cancellation)
+            return await attempts.AskAsync<MembershipReply>(node, id => request with { Id = id }, _end, cancellation)
                 .ConfigureAwait(false);
         }
         catch (NotDoneException e) when (e.IsUnsupported)

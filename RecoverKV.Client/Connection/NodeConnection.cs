@@ -23,6 +23,7 @@ internal sealed class NodeConnection : ILinkListener
     // When something was sent that nothing has come after.
     private long _askedAt;
     private long _heardAt;
+    private long _sentAt = NodeConnections.Now;
     private bool _connecting;
     private bool _closed;
 
@@ -33,20 +34,22 @@ internal sealed class NodeConnection : ILinkListener
     /// <summary>Why the last attempt to connect failed; null if it did not.</summary>
     internal string? Failure { get; private set; }
 
-    internal void Send(IClientMessage message)
+    /// <summary>Returns false if the connection has been closed for good.</summary>
+    internal bool TrySend(IClientMessage message)
     {
         FrameLink? link;
         lock (_gate)
         {
-            if (_closed) return;
-            link = _link;
+            if (_closed) return false;
+            (link, _sentAt) = (_link, NodeConnections.Now);
             if (link is null) _waiting.Add(message);
             // To the end of a watch nothing is said.
-            else if (_askedAt == 0 && message is not CancelWatch) _askedAt = NodeConnections.Now;
+            else if (_askedAt == 0 && message is not CancelWatch) _askedAt = _sentAt;
         }
 
         if (link is not null) Write(link, message);
         else ConnectIfDue();
+        return true;
     }
 
     /// <summary>
@@ -64,6 +67,19 @@ internal sealed class NodeConnection : ILinkListener
         }
 
         link.Close();
+    }
+
+    /// <summary>Closes the connection for good if nothing has been sent on it for a while.</summary>
+    internal bool CloseIfUnused(long now)
+    {
+        lock (_gate)
+        {
+            if (_connecting || now - _sentAt < Timing.UnusedConnection) return false;
+            _closed = true;
+        }
+
+        Close();
+        return true;
     }
 
     internal void Close()

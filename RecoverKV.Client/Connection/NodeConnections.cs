@@ -47,17 +47,26 @@ internal sealed class NodeConnections(
         if (_local is var (address, trySend) && node == address && message is not (WatchRequest or CancelWatch)
             && trySend(message))
             return;
-        var connection = _connections.GetOrAdd(node, static (node, owner) => new NodeConnection(owner, node), this);
-        // A connection that is added after Close would keep the loop running.
-        if (!_closed) connection.Send(message);
+        while (true)
+        {
+            var connection = _connections.GetOrAdd(node, static (node, owner) => new NodeConnection(owner, node), this);
+            // A connection that is added after Close would keep the loop running.
+            if (_closed || connection.TrySend(message)) return;
+            _connections.TryRemove(KeyValuePair.Create(node, connection));
+        }
     }
 
     /// <summary>Why this node could not be reached last; null if it could, or was not tried.</summary>
     internal string? Failure(ContactPoint node) => _connections.TryGetValue(node, out var found) ? found.Failure : null;
 
-    internal void Sweep(long now)
+    /// <summary>Sweeps the connections, and closes unused ones that lead to none of the cluster's nodes.</summary>
+    internal void Sweep(long now, Func<ContactPoint, bool> isInCluster)
     {
-        foreach (var connection in _connections.Values) connection.Sweep(now);
+        foreach (var (node, connection) in _connections)
+        {
+            if (isInCluster(node) || !connection.CloseIfUnused(now)) connection.Sweep(now);
+            else _connections.TryRemove(KeyValuePair.Create(node, connection));
+        }
     }
 
     /// <summary>Closes those that go elsewhere.</summary>

@@ -3,7 +3,8 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Client.Connection;
 
 /// <summary>Explains why this client cannot reach nodes at their configured addresses. Thread-safe.</summary>
-/// <param name="contacts">The contact points that the client was given.</param>
+/// <param name="contacts">The contact points that were no node's configured address when the client
+/// connected.</param>
 /// <param name="lastFailure">Why the last attempt to connect to an address failed; null if it did not.</param>
 internal sealed class Reachability(IReadOnlyList<ContactPoint> contacts, Func<ContactPoint, string?> lastFailure)
 {

@@ -34,6 +34,10 @@ internal sealed class RouteTable
 
     internal NodeRoute[] InSync { get; }
 
+    /// <summary>Whether this is the view of a node that waits to be added to a cluster, which lists only that
+    /// node.</summary>
+    internal bool IsWaiting => View.Epoch == 0 && Nodes.Length == 1;
+
     /// <summary>What this view says about a node.</summary>
     internal (long Epoch, bool IsSequencer, bool IsInSync) RoleOf(NodeRoute node) =>
         (View.Epoch, node == Sequencer, InSync.Contains(node));
@@ -46,7 +50,7 @@ internal sealed class RouteTable
     internal static bool IsUsable(ClusterView view) =>
         view is { Epoch: >= 0, MaxKeyBytes: > 0, MaxValueBytes: >= 0, Nodes.Count: > 0 }
         && view is { FrameBytes: 0 } or { FrameBytes: >= ClientLimits.FrameBytesLeast, MaxWriteBytes: > 0 }
-        && AreUsable([.. view.Nodes, .. view.Learners]);
+        && AreUsable([.. view.AllNodes]);
 
     private static bool AreUsable(NodeAddress[] nodes) =>
         nodes.All(n => n.Node.Length > 0 && n.Port is > 0 and < 65536)

@@ -40,6 +40,9 @@ internal sealed record NodeFigures
     /// <summary>The pool as the node sees it, ordered by name; empty while the node is in no pool.</summary>
     public IReadOnlyList<PoolMember> Pool { get; init; } = [];
 
+    /// <summary>The URLs at which the node serves etcd's API.</summary>
+    public IReadOnlyList<string> EtcdUrls { get; init; } = [];
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 

@@ -32,7 +32,8 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
                     $"The scan failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
                     + map.Explain("in time."));
             var store = map.Table!.View.Cluster;
-            var node = _node ??= Pick(request.Consistency);
+            if (_node is null || !map.Table.Nodes.Contains(_node)) _node = Pick(request.Consistency);
+            var node = _node;
             var page = await attempts.AskAsync<ScanReply>(
                 node, id => request with { Id = id, Cluster = store }, end, cancellation).ConfigureAwait(false);
             switch (page?.Status)
@@ -64,7 +65,7 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
     }
 
     private NodeRoute Pick(ReadConsistency consistency, NodeRoute? last = null) =>
-        only is null ? map.PickReader(consistency, last) : map.Named(only);
+        only is null ? map.PickReader(consistency, last) : map.NamedMember(only);
 
     // An older build leaves out what it does not know of a request.
     private void Check(ScanReply page, ScanRequest request)

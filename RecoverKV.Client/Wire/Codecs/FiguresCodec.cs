@@ -22,6 +22,7 @@ internal static class FiguresCodec
         if (figures.TransferProgress is { } progress) writer.AlwaysInt(12, (long)(progress * Million));
         Write(writer, 13, figures.Reads);
         Write(writer, 14, figures.Writes);
+        foreach (var url in figures.EtcdUrls) writer.String(20, url);
         foreach (var learner in figures.Learners) Write(writer, 15, learner);
         writer.Int(16, (long)figures.Standing);
         foreach (var member in figures.Pool) Write(writer, 17, member);
@@ -30,6 +31,7 @@ internal static class FiguresCodec
 
     internal static NodeFigures Decode(ReadOnlyMemory<byte> encoded)
     {
+        List<string> etcdUrls = [];
         List<MemberFigures> members = [], learners = [];
         List<PoolMember> pool = [];
         var figures = new NodeFigures { Members = members, Learners = learners, Pool = pool };
@@ -52,6 +54,7 @@ internal static class FiguresCodec
                 case 12: figures = figures with { TransferProgress = reader.Int32() / Million }; break;
                 case 13: figures = figures with { Reads = DecodeTotals(reader.Bytes()) }; break;
                 case 14: figures = figures with { Writes = DecodeTotals(reader.Bytes()) }; break;
+                case 20: ClientLimits.Add(etcdUrls, reader.String(), ClientLimits.Nodes); break;
                 case 15: ClientLimits.Add(learners, DecodeMember(reader.Bytes()), ClientLimits.Nodes); break;
                 case 16: figures = figures with { Standing = reader.NodeStanding() }; break;
                 case 17: ClientLimits.Add(pool, DecodePoolMember(reader.Bytes()), ClientLimits.Nodes); break;
@@ -59,7 +62,7 @@ internal static class FiguresCodec
             }
         }
 
-        return figures;
+        return figures with { EtcdUrls = etcdUrls };
     }
 
     private static void Write(WireWriter writer, int field, MemberFigures member)

@@ -25,6 +25,9 @@ public sealed record NodeAddress(string Node, string Host, int Port, bool InSync
     /// <summary>The member whose place this learner will take; null if there is none.</summary>
     internal string? Replaces { get; init; }
 
+    /// <summary>Its address as "host:port".</summary>
+    internal string Endpoint => FormattableString.Invariant($"{Host}:{Port}");
+
     /// <summary>Whether this is a reserved address from which no node has joined yet.</summary>
     internal bool IsUnnamed => ReservedId != 0 && Node == PlaceholderName(ReservedId);
 
@@ -60,6 +63,9 @@ public sealed record ClusterView(
 
     /// <summary>Counts the membership changes that were requested; 0 while the configuration lists the nodes.</summary>
     internal long MembershipVersion { get; init; }
+
+    /// <summary>The members, then the learners.</summary>
+    internal IEnumerable<NodeAddress> AllNodes => Nodes.Concat(Learners);
 }
 
 /// <summary>Asks a node for its <see cref="NodeStatus"/>.</summary>

@@ -54,9 +54,21 @@ internal sealed class FakeCluster : IAsyncDisposable
     internal IEnumerable<(string Node, WriteRequest Request)> Requests => Log
         .Where(l => l.Message is WriteBatch).SelectMany(l => ((WriteBatch)l.Message).Requests.Select(r => (l.Node, r)));
 
+    /// <summary>The members; null for all nodes.</summary>
+    internal string[]? Members { get; set; }
+
+    internal string[] Learners { get; set; } = [];
+
+    internal int MaxValueBytes { get; set; } = 1024 * 1024;
+
     internal ClusterView View(long id = 0) => new(
-        id, Epoch, Sequencer, [.. _nodes.Select(n => new NodeAddress(n.Id, "127.0.0.1", n.Port, true))],
-        1024, 1024 * 1024, Store);
+        id, Epoch, Sequencer, [.. _nodes.Where(n => Members?.Contains(n.Id) ?? true).Select(n => Address(n, true))],
+        1024, MaxValueBytes, Store)
+    {
+        Learners = [.. _nodes.Where(n => Learners.Contains(n.Id)).Select(n => Address(n, false))],
+    };
+
+    private static NodeAddress Address(FakeNode node, bool isInSync) => new(node.Id, "127.0.0.1", node.Port, isInSync);
 
     internal Task<RecoverKvClient> ConnectAsync(double deadlineSeconds = 10) => RecoverKvClient.ConnectAsync(
         ContactPoints, new RecoverKvClientOptions { Deadline = TimeSpan.FromSeconds(deadlineSeconds) });
@@ -141,6 +153,7 @@ internal sealed class FakeNode
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ConcurrentBag<FrameLink> _links = [];
     private volatile bool _stopped;
+    private int _ended;
 
     internal FakeNode(FakeCluster cluster, string id)
     {
@@ -157,6 +170,9 @@ internal sealed class FakeNode
 
     /// <summary>How many connections it has taken.</summary>
     internal int Connections => _links.Count;
+
+    /// <summary>How many of them have not ended.</summary>
+    internal int OpenConnections => Connections - Volatile.Read(ref _ended);
 
     /// <summary>Sends a frame to whoever is connected.</summary>
     internal void Send(byte[] frame)
@@ -251,7 +267,11 @@ internal sealed class FakeNode
         {
         }
 
-        public void Ended() => node._cluster.Watch(this, null, Reply);
+        public void Ended()
+        {
+            Interlocked.Increment(ref node._ended);
+            node._cluster.Watch(this, null, Reply);
+        }
 
         private void Reply(IClientMessage answer)
         {
