@@ -27,6 +27,7 @@ internal static class Failures
     public static int CodeOf(Exception failure) => failure switch
     {
         UsageException or InvalidRequestException or InvalidSettingsException => ExitCode.Usage,
+        MembershipException { Reason: MembershipError.Invalid or MembershipError.UnknownNode } => ExitCode.Usage,
         OutcomeUnknownException => ExitCode.Unknown,
         _ => ExitCode.NotDone,
     };

@@ -28,6 +28,7 @@ internal static class HelpTopics
         new("Coordinate", "watch", "lease", "lock", "elect"),
         new("Import and export", "load", "dump", "import"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "restore", "rescue"),
+        new("Change a running cluster", "member", "sequencer", "limits"),
         new("Test and benchmark", "bench", "check", "stop", "partition"),
         new("Get help", "help", "completion"),
     ];
@@ -266,6 +267,76 @@ internal static class HelpTopics
             "recoverkv status",
             "recoverkv status --json",
             "recoverkv status node2"),
+        "member" => new(
+            """
+            A new node is a learner at first: it copies the data and does not vote. The cluster promotes it to a member
+            when it has caught up. The cluster keeps serving requests during a change, and refuses one that could cost
+            the quorum. Every change is safe to repeat. The procedures are in docs/operations.md.
+            """,
+            "recoverkv member list",
+            "recoverkv member add node4 10.0.0.4:4051 --wait",
+            "recoverkv member remove node2"),
+        "member list" => new(
+            """
+            Prints one line per node, with its role (member or learner) and whether it is in-sync. The list comes from
+            the sequencer. With --stale it comes from any node, so it is available without a quorum.
+            """,
+            "recoverkv member list",
+            "recoverkv member list --json"),
+        "member add" => new(
+            """
+            Adds a learner and prints the command that starts it. The node may be started before or after. A learner
+            does not count toward the quorum, so a mistyped address does no harm: correct it with `member update`.
+            """,
+            "recoverkv member add node4 10.0.0.4:4051",
+            "recoverkv member add node5 db5.example.com:4051 --wait"),
+        "member remove" => new(
+            """
+            The removal is refused if the in-sync members that remain would not be a majority. A sequencer hands over
+            first. The removed node keeps running and keeps its data until you stop it. If the cluster has no such node,
+            the command says so and exits with code 0.
+            """,
+            "recoverkv member remove node2"),
+        "member replace" => new(
+            """
+            Adds NEW as a learner and prints the command that starts it. When it has caught up, the cluster promotes it
+            and removes OLD in one step. OLD may be running or lost. To cancel, remove NEW.
+            """,
+            "recoverkv member replace node2 node4 10.0.0.4:4051 --wait"),
+        "member update" => new(
+            """
+            The change is refused while the node is in-sync at its old address, because a wrong address would cut it
+            off. Stop the node, or restart it at the new address, first.
+            """,
+            "recoverkv member update node2 10.0.1.2:4051"),
+        "sequencer" => new(
+            """
+            The sequencer orders all writes. The members elect one by themselves, and a sequencer that is stopped or
+            removed hands over first, so you move it only to choose its location.
+            """,
+            "recoverkv sequencer move node2"),
+        "sequencer move" => new(
+            """
+            Returns when NODE has taken over. Writes pause briefly, and none fails.
+            """,
+            "recoverkv sequencer move node2"),
+        "limits" => new(
+            """
+            The limits belong to the cluster, and a node that joins learns them. See docs/limits.md.
+            """,
+            "recoverkv limits show",
+            "recoverkv limits raise --max-value 2000KiB"),
+        "limits show" => new(
+            """
+            Prints the size limit of keys and that of values.
+            """,
+            "recoverkv limits show"),
+        "limits raise" => new(
+            """
+            The new limits apply at once, without a restart, and cannot be lowered again. A key can have up to 64 KiB,
+            and a value a little less than half of recoverkv.frame-size.
+            """,
+            "recoverkv limits raise --max-key 64KiB --max-value 1536KiB"),
         "checkpoint" => new(
             """
             A checkpoint is a snapshot of a node's state on disk. On restart, the node replays only the part of its

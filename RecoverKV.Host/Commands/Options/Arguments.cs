@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Host.Commands;
 
@@ -68,6 +69,13 @@ internal static class Arguments
         option.DefaultValueFactory = _ => defaultValue;
         return option;
     }
+
+    /// <summary>A positive number of bytes, written as in a configuration file.</summary>
+    public static Option<int> Size(string name, string description) =>
+        Parsed<int>(name, description, "SIZE", "a size such as 4096, 64KiB or 2MiB",
+            text => (Units.Bytes(text) ?? PositiveOf(text)) is >= 1 and <= int.MaxValue and var bytes
+                ? (int)bytes
+                : null);
 
     /// <summary>A duration, in seconds.</summary>
     public static Option<double> Seconds(

@@ -1,0 +1,162 @@
+using System.CommandLine;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>member list|add|remove|replace|update</c></summary>
+internal static class MemberCommands
+{
+    public static Command Create(CommandContext context)
+    {
+        var member = new Command("member", "List, add, remove and replace the nodes of a running cluster")
+        {
+            List(context), Add(context), Remove(context), Replace(context), Update(context),
+        };
+        foreach (var command in member.Subcommands) command.Add(JsonOutput.NewOption());
+        return member;
+    }
+
+    private static Command List(CommandContext context)
+    {
+        var stale = Arguments.Stale();
+        var format = new Option<string>("--format")
+        {
+            HelpName = "text|json",
+            Description = "The output format; json is the same as --json. Default: text.",
+        };
+        format.AcceptOnlyFromAmong("text", "json");
+        var command = context.NewCommand("list", "List the members and learners",
+            async (parsed, client, cancellation) =>
+            {
+                var consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
+                var members = (await client.ListMembersAsync(consistency, cancellation)).Members;
+                if (JsonOutput.IsRequested(parsed) || parsed.GetValue(format) == "json")
+                {
+                    foreach (var member in members)
+                        JsonOutput.Write(context.Terminal, json => json.WriteMember(member));
+                }
+                else
+                {
+                    context.Terminal.Out.Write(MemberText.Table(members));
+                }
+
+                return ExitCode.Done;
+            });
+        command.Add(stale);
+        command.Add(format);
+        return command;
+    }
+
+    private static Command Add(CommandContext context)
+    {
+        var (name, address, wait) = (Text("NAME", "The ID of the new node."), NewAddress(), Wait());
+        var command = context.NewCommand("add", "Add a node, which becomes a member when it has caught up",
+            async (parsed, client, cancellation) =>
+            {
+                var node = parsed.GetRequiredValue(name);
+                var after = await client.AddMemberAsync(node, parsed.GetRequiredValue(address), null, cancellation);
+                await ReportAddedAsync(
+                    context.Terminal, parsed, after, node,
+                    parsed.GetValue(wait) ? new Promotion(client, context.Terminal, node) : null, cancellation);
+                return ExitCode.Done;
+            });
+        command.Add(name);
+        command.Add(address);
+        command.Add(wait);
+        return command;
+    }
+
+    private static Command Replace(CommandContext context)
+    {
+        var (old, name) = (Text("OLD", "The ID of the member to replace."), Text("NEW", "The ID of the new node."));
+        var (address, wait) = (NewAddress(), Wait());
+        var command = context.NewCommand("replace", "Add a node that takes a member's place when it has caught up",
+            async (parsed, client, cancellation) =>
+            {
+                var (replaced, node) = (parsed.GetRequiredValue(old), parsed.GetRequiredValue(name));
+                var after = await client.ReplaceMemberAsync(
+                    replaced, node, parsed.GetRequiredValue(address), null, cancellation);
+                await ReportAddedAsync(
+                    context.Terminal, parsed, after, node,
+                    parsed.GetValue(wait) ? new Promotion(client, context.Terminal, node, replaced) : null,
+                    cancellation);
+                return ExitCode.Done;
+            });
+        command.Add(old);
+        command.Add(name);
+        command.Add(address);
+        command.Add(wait);
+        return command;
+    }
+
+    private static Command Remove(CommandContext context)
+    {
+        var name = Text("NAME", "The ID of the member or learner.");
+        var command = context.NewCommand("remove", "Remove a node from the cluster",
+            async (parsed, client, cancellation) =>
+            {
+                var node = parsed.GetRequiredValue(name);
+                var before = await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation);
+                var isListed = before.Members.Any(member => member.Name == node);
+                if (isListed) await client.RemoveMemberAsync(node, before.Version, cancellation);
+                var text = isListed
+                    ? $"Removed {node}. It can be stopped now."
+                    : $"Nothing to remove: the cluster has no node {node}. Its nodes are "
+                        + $"{string.Join(", ", before.Members.Select(member => member.Name))}.";
+                JsonOutput.Print(context.Terminal, parsed, Failures.OneLine(text), json =>
+                {
+                    json.WriteString("node", node);
+                    json.WriteBoolean("removed", isListed);
+                });
+                return ExitCode.Done;
+            });
+        command.Add(name);
+        return command;
+    }
+
+    private static Command Update(CommandContext context)
+    {
+        var (name, address) = (Text("NAME", "The ID of the node."), Text("HOST:PORT", "Its new address."));
+        var command = context.NewCommand("update", "Change the address of a node",
+            async (parsed, client, cancellation) =>
+            {
+                var node = parsed.GetRequiredValue(name);
+                var after = await client.UpdateMemberAsync(node, parsed.GetRequiredValue(address), null, cancellation);
+                var member = Promotion.Find(after, node);
+                JsonOutput.Print(
+                    context.Terminal, parsed, Failures.OneLine($"The address of {node} is {member.Address}."),
+                    json => json.WriteMember(member));
+                return ExitCode.Done;
+            });
+        command.Add(name);
+        command.Add(address);
+        return command;
+    }
+
+    // A person needs the start command before the wait, and a script needs the final state after it.
+    private static async Task ReportAddedAsync(
+        Terminal terminal, ParseResult parsed, ClusterMembership after, string node, Promotion? promotion,
+        CancellationToken cancellation)
+    {
+        var member = Promotion.Find(after, node);
+        var start = MemberText.StartCommand(member, after);
+        if (!JsonOutput.IsRequested(parsed)) terminal.Out.Write(MemberText.Added(member, start));
+        if (promotion is not null) member = await promotion.WaitAsync(cancellation);
+        JsonOutput.Print(
+            terminal, parsed, promotion is null ? null : Failures.OneLine($"{node} is an in-sync member."), json =>
+            {
+                json.WriteMember(member);
+                json.WriteString("command", start);
+            });
+    }
+
+    private static Argument<string> Text(string name, string description) =>
+        Arguments.NeverEmpty(new Argument<string>(name) { Description = description });
+
+    private static Argument<string> NewAddress() =>
+        Text("HOST:PORT", "The address at which the other nodes reach the new node.");
+
+    private static Option<bool> Wait() =>
+        Arguments.Flag("--wait", "Wait until the node is an in-sync member, and show its progress.");
+}

@@ -1,0 +1,66 @@
+using System.Text.Json;
+using RecoverKV.Client;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary>The output of the <c>member</c> commands.</summary>
+internal static class MemberText
+{
+    private static readonly string[] Heading = ["node", "address", "role", "in-sync", ""];
+
+    /// <summary>A table with one line per node.</summary>
+    public static string Table(IEnumerable<ClusterMember> members)
+    {
+        List<string[]> rows = [Heading, .. members.Select(member => Array.ConvertAll(Row(member), Failures.OneLine))];
+        return string.Concat(rows.Select(row =>
+            string.Join("  ", row.Select((cell, i) => cell.PadRight(rows.Max(r => r[i].Length)))).TrimEnd() + "\n"));
+    }
+
+    /// <summary>Writes the fields of a node.</summary>
+    public static void WriteMember(this Utf8JsonWriter json, ClusterMember member)
+    {
+        json.WriteString("node", member.Name);
+        json.WriteString("address", member.Address);
+        json.WriteString("role", Role(member));
+        json.WriteBoolean("inSync", member.IsInSync);
+        json.WriteBoolean("sequencer", member.IsSequencer);
+        json.WriteString("replaces", member.Replaces);
+    }
+
+    /// <summary>The command line that starts a node that has been added.</summary>
+    public static string StartCommand(ClusterMember added, ClusterMembership cluster)
+    {
+        var contacts = cluster.Members.Where(member => member.IsInSync && member != added).DefaultIfEmpty(added);
+        return Failures.OneLine(
+            $"recoverkv node --name {Quote(added.Name)} --address {Quote(added.Address)} "
+            + $"--join {Quote(string.Join(',', contacts.Select(member => member.Address)))}");
+    }
+
+    /// <summary>What <c>add</c> and <c>replace</c> have done, and what to do next.</summary>
+    public static string Added(ClusterMember member, string startCommand)
+    {
+        var state = Failures.OneLine(member switch
+        {
+            { IsLearner: false } => $"{member.Name} is already a member.",
+            { Replaces: { } old } => $"{member.Name} is a learner, and replaces {old} when it has caught up.",
+            _ => $"{member.Name} is a learner, and becomes a member when it has caught up.",
+        });
+        return member.IsInSync
+            ? $"{state}\n"
+            : $"{state}\nIf it is not running yet, start it with the cluster's secret or TLS settings:\n"
+                + $"  {startCommand}\n";
+    }
+
+    private static string Role(ClusterMember member) => member.IsLearner ? "learner" : "member";
+
+    private static string[] Row(ClusterMember member) =>
+    [
+        member.Name, member.Address, Role(member), member.IsInSync ? "yes" : "no",
+        member.IsSequencer ? "sequencer" : member.Replaces is { } old ? $"replaces {old}" : "",
+    ];
+
+    // For a POSIX shell, to which the brackets of an IPv6 address are a pattern.
+    private static string Quote(string text) => text.All(c => char.IsAsciiLetterOrDigit(c) || "-_.,:".Contains(c))
+        ? text
+        : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+}

@@ -1,0 +1,28 @@
+using System.CommandLine;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>sequencer move NODE</c></summary>
+internal static class SequencerCommands
+{
+    public static Command Create(CommandContext context) =>
+        new("sequencer", "Choose which node is the sequencer (leader)") { Move(context) };
+
+    private static Command Move(CommandContext context)
+    {
+        var node = Arguments.Node();
+        var command = context.NewCommand("move", "Make an in-sync member the sequencer",
+            async (parsed, client, cancellation) =>
+            {
+                var name = parsed.GetRequiredValue(node);
+                await client.MoveSequencerAsync(name, cancellation);
+                JsonOutput.Print(
+                    context.Terminal, parsed, Failures.OneLine($"The sequencer is {name}."),
+                    json => json.WriteString("sequencer", name));
+                return ExitCode.Done;
+            });
+        command.Add(node);
+        command.Add(JsonOutput.NewOption());
+        return command;
+    }
+}
