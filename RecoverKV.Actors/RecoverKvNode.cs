@@ -70,6 +70,13 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// until the replica has started. Its sequencer is not kept up to date.</summary>
     internal ClusterView? View => _owner.View;
 
+    /// <inheritdoc cref="MembershipFeed.Changed"/>
+    internal event Action<ClusterView> MembershipChanged
+    {
+        add => _owner.Feed.Changed += value;
+        remove => _owner.Feed.Changed -= value;
+    }
+
     /// <summary>When the certificate that it uses now expires; null without TLS.</summary>
     internal DateTimeOffset? CertificateExpiry => ListenerContext.Of(System)?.Tls?.Current.Certificate?.NotAfter;
 
@@ -111,7 +118,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             var context = new ListenerContext(settings) { Resolver = resolver };
             var system = CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics());
-            var owner = new Owner();
+            var owner = new Owner(context.Membership);
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),
                 typeof(ThisActorSystemQuarantinedEvent));
@@ -285,7 +292,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private sealed record NodeEnd(
         NodeExit Exit, string Reason = "", bool Retire = false, NodeFailedException? Failure = null);
 
-    private sealed class Owner : INodeOwner
+    private sealed class Owner(MembershipFeed feed) : INodeOwner
     {
         private readonly TaskCompletionSource<NodeEnd> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -295,11 +302,11 @@ public sealed class RecoverKvNode : IAsyncDisposable
 
         public Task HasLeft => _left.Task;
 
-        private volatile ClusterView? _view;
+        public MembershipFeed Feed => feed;
 
-        public ClusterView? View => _view;
+        public ClusterView? View => feed.View;
 
-        public void ViewChanged(ClusterView view) => _view = view;
+        public void ViewChanged(ClusterView view) => feed.Publish(view);
 
         public void Leaves() => _left.TrySetResult();
 

@@ -52,9 +52,6 @@ internal sealed class GatewayLink : IDisposable
         return await AskAsync(id, new NodeStatusRequest(id)) as NodeStatus;
     }
 
-    /// <summary>Sends a message that has no reply.</summary>
-    public void Send(IClientMessage message) => Connection?.Send(message);
-
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
@@ -12,10 +13,13 @@ namespace RecoverKV.Host;
 /// <summary>How an endpoint in a node's process reaches the cluster: as a client of its own node. An instance follows
 /// the node through its restarts within the process, and connects clients to its gateway directly.
 /// Thread-safe.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and needs no disposal.")]
 internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null) : ILocalNode
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _standing = new();
     private volatile RecoverKvNode? _current;
+    private volatile CancellationTokenSource _removed = new();
 
     /// <summary>The settings of the node.</summary>
     public NodeSettings Settings { get; } = settings;
@@ -28,6 +32,13 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
 
     /// <summary>The latest run of the node; null before the first.</summary>
     public RecoverKvNode? Current => _current;
+
+    /// <inheritdoc cref="RecoverKvNode.View"/>
+    public ClusterView? View => _current?.View;
+
+    /// <summary>Cancelled when the node is removed from its cluster. A node that is added again has a new
+    /// token.</summary>
+    public CancellationToken Removed => _removed.Token;
 
     /// <summary>Whether the node has started, and has not ended since.</summary>
     public bool IsRunning => _current is { Completion.IsCompleted: false };
@@ -46,12 +57,25 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
     public void Attach(RecoverKvNode node)
     {
         _current = node;
+        node.MembershipChanged += _ => CheckStanding();
+        CheckStanding();
         _started.TrySetResult();
     }
 
     /// <inheritdoc/>
     public Func<IClientMessage, bool> Connect(Action<IClientMessage> received, Action lost) =>
         new Link(this, received, lost).TrySend;
+
+    private void CheckStanding()
+    {
+        lock (_standing)
+        {
+            if (View is not { } view) return;
+            // Asynchronously, because this runs on the replica's executor.
+            if (view.AllNodes.All(node => node.Node != Settings.Self.Node.Name)) _ = _removed.CancelAsync();
+            else if (_removed.IsCancellationRequested) _removed = new CancellationTokenSource();
+        }
+    }
 
     /// <summary>One client's connection to whichever run of the node is current.</summary>
     private sealed class Link(OwnNode own, Action<IClientMessage> received, Action lost)
@@ -75,6 +99,7 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
             {
                 if (_latest.Node == node) return _latest.Connection;
                 _latest = (node, node.Connect(received, static () => true));
+                node.MembershipChanged += received;
                 _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
                 return _latest.Connection;
             }

@@ -30,6 +30,10 @@ internal sealed record EtcdSettings
     /// <summary>The version of etcd that the node reports.</summary>
     public required Version Version { get; init; }
 
+    /// <summary>The URLs that these settings advertise for a node.</summary>
+    public IReadOnlyList<string> UrlsOf(string node) =>
+        [.. Advertised.Where(at => at.Node.Name == node).Select(at => $"{(Tls ? "https" : "http")}://{at.Endpoint}")];
+
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
     internal static EtcdSettings Read(SettingsReader read, IReadOnlyList<Member> members, bool nodeHasTls)
     {

@@ -74,6 +74,12 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
 
     internal void Close() => _link.End();
 
+    /// <summary>Sends a view that the client has not asked for.</summary>
+    internal void Announce(ClusterView view)
+    {
+        if (!_gateway.IsNobody()) Tell(view, ActorRefs.NoSender);
+    }
+
     /// <summary>How many bytes of answers wait for it.</summary>
     internal long Pending => _link.Pending;
 

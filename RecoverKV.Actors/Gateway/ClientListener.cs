@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Gateway;
@@ -39,6 +40,7 @@ internal sealed class ClientListener
         (_system, _context, _strand, Complain) = (system, context, strand, complain);
         _incoming = new ByteBudget(Math.Max(MinBudget, 4L * context.FrameSize));
         _outgoing = new ByteBudget(Math.Max(MinBudget + MinBudget / 2, 4L * context.FrameSize));
+        context.Membership.Changed += Announce;
         _ = SweepAsync();
     }
 
@@ -91,6 +93,11 @@ internal sealed class ClientListener
     internal void Sweep(long now)
     {
         foreach (var connection in _connections.Keys) connection.Sweep(now);
+    }
+
+    private void Announce(ClusterView view)
+    {
+        foreach (var connection in _connections.Keys) connection.Announce(view);
     }
 
     private async Task SweepAsync()

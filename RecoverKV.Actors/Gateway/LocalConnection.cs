@@ -54,7 +54,3 @@ internal sealed class LocalConnection(
 /// <summary>R14: asks how far the watches of this connection are, without waiting for the periodic report. Only a
 /// <see cref="LocalConnection"/> can send it.</summary>
 internal sealed record WatchProgressRequest : IClientMessage;
-
-/// <summary>R8: asks this node, if it is the sequencer, to hand over to another one. There is no reply. Only a
-/// <see cref="LocalConnection"/> can send it.</summary>
-internal sealed record MoveSequencer(string To) : IClientMessage;

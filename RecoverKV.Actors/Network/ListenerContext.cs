@@ -51,6 +51,9 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     /// <summary>Resolves the host names of this node and its peers.</summary>
     public NameResolver Resolver { get; init; } = NameResolver.System;
 
+    /// <summary>The membership, as the replica knows it.</summary>
+    public MembershipFeed Membership { get; } = new();
+
     /// <summary>The addresses of the other nodes.</summary>
     public PeerDirectory Peers { get; } = new(settings.Members);
 

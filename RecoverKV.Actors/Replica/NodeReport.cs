@@ -90,6 +90,7 @@ internal sealed class NodeReport(
         TransferProgress = core.TransferShare,
         Reads = metrics.Totals(RequestKind.Read, RequestKind.Scan),
         Writes = metrics.Totals(RequestKind.Write),
+        EtcdUrls = settings.Etcd.Enabled ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
     };
 
     private MemberFigures FiguresOf(NodeId node) => new(

@@ -282,9 +282,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case WatchProgressRequest:
                 _core.ReportWatchProgress(Caller);
                 break;
-            case MoveSequencer move:
-                _core.MoveSequencer(Now, new NodeId(move.To));
-                break;
             case MembershipRequest request:
                 Sender.Tell(MembershipRequests.Answer(request, _core, Now, ViewFor(0)), _gateway);
                 break;

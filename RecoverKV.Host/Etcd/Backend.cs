@@ -4,7 +4,6 @@ using System.Text;
 using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
@@ -35,13 +34,16 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
         OwnNode.Contact(own.Settings), new RecoverKvClientOptions { Tls = OwnNode.Tls(own.Settings), LocalNode = own },
         followsNewCluster: true);
 
-    private readonly ulong _memberId = MemberId(own.Settings.Self.Node.Name);
     private readonly RequestLimits _limits = LimitsOf(own.Settings);
     private readonly RequestLimits _smallLimits = LimitsOf(own.Settings.WithLimits(areSmall: true));
     private readonly GatewayLink _gateway = new(own);
     private volatile CachedStatus? _status;
+    private volatile ViewFacts? _facts;
 
     private sealed record CachedStatus(NodeStatus Status, long Until);
+
+    // What every call needs from the node's view.
+    private sealed record ViewFacts(ClusterView? View, RequestLimits Limits, ulong MemberId, bool IsLearner);
 
     /// <summary>The settings of the node.</summary>
     public NodeSettings Settings => own.Settings;
@@ -52,17 +54,48 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     /// <summary>The memory that calls may hold.</summary>
     public CallBudget Budget { get; } = new(own.Settings.Quota.Memory);
 
-    /// <summary>The limits of requests.</summary>
-    public RequestLimits Limits => Node is { HasSmallLimits: true } ? _smallLimits : _limits;
+    /// <inheritdoc cref="OwnNode.View"/>
+    public ClusterView? View => own.View;
 
-    /// <summary>Whether the cluster has the large default limits, with which no node of 334899b is a member.</summary>
-    public bool IsNewCluster => Limits != _smallLimits;
+    /// <inheritdoc cref="OwnNode.Removed"/>
+    public CancellationToken Removed => own.Removed;
+
+    /// <summary>Whether this node is a learner.</summary>
+    public bool IsLearner => Facts.IsLearner;
+
+    /// <summary>The cluster's current limits of requests.</summary>
+    public RequestLimits Limits => Facts.Limits;
+
+    /// <summary>Larger than any valid request, so that one that is slightly too large gets etcd's own error.</summary>
+    public int MaxMessageBytes => Limits.Request + 512 * 1024;
+
+    /// <summary>Whether no node of 334899b can be a member: the cluster has the large default limits, or its membership
+    /// has changed.</summary>
+    public bool IsNewCluster =>
+        View is { MembershipVersion: > 0 } || (Node is not { HasSmallLimits: true } && _limits != _smallLimits);
 
     /// <summary>The current run of the node; null before the first.</summary>
     public RecoverKvNode? Node => own.Current;
 
-    /// <summary>The id that etcd's clients know a node by.</summary>
+    private ViewFacts Facts
+    {
+        get
+        {
+            var view = own.View;
+            return _facts is { } facts && ReferenceEquals(facts.View, view) ? facts : _facts = FactsOf(view);
+        }
+    }
+
+    /// <summary>The id that etcd's clients know a node by, unless they reserved its address.</summary>
     public static ulong MemberId(string node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(node));
+
+    /// <summary>The id that etcd's clients know a node by.</summary>
+    public static ulong MemberId(NodeAddress node) =>
+        node.ReservedId != 0 ? (ulong)node.ReservedId : MemberId(node.Node);
+
+    /// <summary>The id of the node that has this name in this node's view.</summary>
+    public ulong MemberIdOf(string name) =>
+        View?.AllNodes.FirstOrDefault(node => node.Node == name) is { } listed ? MemberId(listed) : MemberId(name);
 
     /// <summary>The status of this node now.</summary>
     public async Task<NodeStatus> StatusAsync(CancellationToken cancellation)
@@ -93,11 +126,15 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
         return new Api.ResponseHeader
         {
             ClusterId = status is null ? 0 : BinaryPrimitives.ReadUInt64BigEndian(status.Cluster.ToByteArray(true)),
-            MemberId = _memberId,
+            MemberId = Facts.MemberId,
             Revision = revision,
             RaftTerm = (ulong)(status?.Epoch ?? 0),
         };
     }
+
+    /// <summary>The header of a response that has no revision of its own.</summary>
+    public async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
+        Header((await StatusAsync(cancellation)).Revision);
 
     /// <summary>The revision that a read of this consistency would see now.</summary>
     public async Task<long> RevisionAsync(ReadConsistency consistency, CancellationToken cancellation) =>
@@ -153,9 +190,6 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks this node, if it is the sequencer, to hand over. The request may be lost.</summary>
-    public void MoveSequencer(string to) => _gateway.Send(new MoveSequencer(to));
-
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
@@ -170,6 +204,15 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
         if (status is { Epoch: > 0 })
             _status = new CachedStatus(status, Environment.TickCount64 + StatusMaxAgeMilliseconds);
         return status;
+    }
+
+    private ViewFacts FactsOf(ClusterView? view)
+    {
+        var self = Settings.Self.Node.Name;
+        var limits = view is null
+            ? _limits
+            : _limits with { Request = view.MaxWriteBytes, Key = view.MaxKeyBytes, Value = view.MaxValueBytes };
+        return new ViewFacts(view, limits, MemberIdOf(self), view?.Learners.Any(node => node.Node == self) ?? false);
     }
 
     private static RequestLimits LimitsOf(NodeSettings settings) =>

@@ -4,8 +4,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -79,13 +81,11 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
 
     private WebApplication Build(IReadOnlyList<IPAddress> addresses, NodeCredentials? credentials, RateLimitedLog log)
     {
-        // Larger than any valid request, so that a request that is slightly too large gets etcd's own error.
-        var maxMessageBytes = _backend.Limits.Request + 512 * 1024;
         var reader = new RangeReader(_backend);
-        var cluster = new ClusterService(_backend, reader);
+        var maintenance = new MaintenanceService(_backend, reader);
         var admission = new Admission(_backend, _stopping.Token);
-        var methods = new EtcdMethods(_backend, reader, cluster, admission);
-        var routes = new HttpRoutes(_backend, cluster, 2 * maxMessageBytes);
+        var methods = new EtcdMethods(_backend, reader, maintenance, admission);
+        var routes = new HttpRoutes(_backend, maintenance);
         var silent = new SilentConnections();
 
         // An empty builder reads no files or variables of ASP.NET, and logs nothing.
@@ -122,7 +122,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         {
             SilentConnections.Called(http);
             return IsGrpc(http.Request) && byPath.TryGetValue(http.Request.Path.Value ?? "", out var method)
-                ? method.RunAsync(new GrpcCall(http, Budget, maxMessageBytes), _backend)
+                ? method.RunAsync(new GrpcCall(http, Budget, _backend.MaxMessageBytes), _backend)
                 : next(http);
         });
         server.UseRouting();
@@ -135,10 +135,21 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         HttpProtocol.IsHttp2(request.Protocol) && HttpMethods.IsPost(request.Method)
         && request.ContentType is GrpcCall.ContentType or $"{GrpcCall.ContentType}+proto";
 
+    // An etcd member exits when it is removed, and only closed connections make its clients use the other endpoints.
+    private async Task WhileInClusterAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        var removed = _backend.Removed;
+        if (removed.IsCancellationRequested) return;
+        var lifetime = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
+        await using var closing = removed.Register(lifetime.RequestClose);
+        await next(connection);
+    }
+
     private void Listen(
         ListenOptions listen, SilentConnections silent, NodeCredentials? credentials, RateLimitedLog log)
     {
         listen.Protocols = HttpProtocols.Http1AndHttp2;
+        listen.Use(next => connection => WhileInClusterAsync(connection, next));
         listen.Use(next => connection => _backend.Metrics.WhileConnectedAsync(Front.Etcd, () => next(connection)));
         listen.Use(next => connection => silent.RunAsync(connection, async () =>
         {

@@ -24,6 +24,17 @@ internal static class EtcdErrors
     public static RpcException BadTransferee => Server(StatusCode.FailedPrecondition, "bad leader transferee");
     public static RpcException TooManyRequests => Server(StatusCode.ResourceExhausted, "too many requests");
     public static RpcException AuthDisabled => Server(StatusCode.FailedPrecondition, "authentication is not enabled");
+    public static RpcException MemberNotFound => Server(StatusCode.NotFound, "member not found");
+    public static RpcException BadMemberUrls => Server(StatusCode.InvalidArgument, "given member URLs are invalid");
+    public static RpcException PeerUrlExists => Server(StatusCode.FailedPrecondition, "Peer URLs already exists");
+    public static RpcException NotForLearner => Server(StatusCode.Unavailable, "rpc not supported for learner");
+    public static RpcException Stopped => Server(StatusCode.Unavailable, "server stopped");
+
+    public static RpcException NotEnoughStartedMembers =>
+        Server(StatusCode.FailedPrecondition, "re-configuration failed due to not enough started members");
+
+    public static RpcException LearnerNotReady =>
+        Server(StatusCode.FailedPrecondition, "can only promote a learner member which is in sync with leader");
 
     /// <summary>The request was not applied, because the cluster could not be reached in time.</summary>
     public static RpcException NoLeader => Server(StatusCode.Unavailable, "no leader");

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
@@ -52,7 +53,8 @@ internal sealed record GrpcOptions
     /// <summary>The <c>recoverkv.chaos-secret</c> of the nodes; null: none.</summary>
     public string? ChaosSecret { get; init; }
 
-    /// <summary>The bytes of the longest key and value together that the nodes take.</summary>
+    /// <summary>The most bytes of key and value that the endpoint reads in a request. Its client of the nodes applies
+    /// the cluster's current limits.</summary>
     public required int LongestWrite { get; init; }
 
     /// <summary>What calls may hold of memory.</summary>
@@ -63,6 +65,10 @@ internal sealed record GrpcOptions
 
     /// <summary>Receives warnings.</summary>
     public required Action<LoggedEvent> Notice { get; init; }
+
+    /// <summary>A <see cref="LongestWrite"/> above any limits that a cluster with this frame size can be raised
+    /// to.</summary>
+    public static int LongestWriteOf(int frameSize) => frameSize / 2 + SizeLimits.Default.Key;
 
     /// <summary>Creates the endpoint's client of the nodes. Its deadline leaves time for any fail-over.</summary>
     public ClientSource ConnectToNodes() => new(

@@ -10,8 +10,16 @@ internal static class NodeEndpoint
 {
     /// <summary>Listens. In a place of its own: a node without it loads nothing of ASP.NET, and starts as fast as ever.
     /// </summary>
-    public static async Task<IAsyncDisposable> StartAsync(OwnNode node, Action<LoggedEvent> log) =>
-        await GrpcEndpoint.StartAsync(OptionsOf(node.Settings, log) with { LocalNode = node, Metrics = node.Metrics });
+    public static async Task<IAsyncDisposable> StartAsync(OwnNode node, Action<LoggedEvent> log)
+    {
+        var options = OptionsOf(node.Settings, log);
+        return await GrpcEndpoint.StartAsync(options with
+        {
+            LocalNode = node,
+            Metrics = node.Metrics,
+            Servers = options.Servers.Following(() => node.View),
+        });
+    }
 
     /// <summary>Derives the endpoint's options from the node's settings.</summary>
     public static GrpcOptions OptionsOf(NodeSettings settings, Action<LoggedEvent> log) => new()
@@ -23,7 +31,7 @@ internal static class NodeEndpoint
         Servers = new ServerNames(settings.Grpc.Servers.Select(s => (Name(s), s.Node.Name))),
         Tls = OwnNode.Tls(settings),
         Credentials = settings.Grpc.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null,
-        LongestWrite = settings.LongestWrite,
+        LongestWrite = GrpcOptions.LongestWriteOf(settings.FrameSize),
         Notice = log,
     };
 

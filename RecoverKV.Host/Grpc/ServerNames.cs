@@ -1,3 +1,5 @@
+using RecoverKV.Client.Contracts;
+
 namespace RecoverKV.Host.Grpc;
 
 /// <summary>The servers as clients name them, HOST:PORT, and the nodes that they stand for. They are names and nothing
@@ -5,6 +7,7 @@ namespace RecoverKV.Host.Grpc;
 internal sealed class ServerNames
 {
     private readonly Dictionary<string, string> _nodes = new(StringComparer.OrdinalIgnoreCase);
+    private Func<ClusterView?> _view = static () => null;
 
     /// <summary>Several names may stand for one node.</summary>
     public ServerNames(IEnumerable<(string Server, string Node)> servers)
@@ -13,10 +16,18 @@ internal sealed class ServerNames
     }
 
     /// <summary>The nodes that have a name.</summary>
-    public IEnumerable<string> Nodes => _nodes.Values.Distinct();
+    public IEnumerable<string> Nodes => Changed?.Nodes.Select(member => member.Node) ?? _nodes.Values.Distinct();
+
+    private ClusterView? Changed => _view() is { MembershipVersion: > 0 } view ? view : null;
+
+    /// <summary>These names and, once the membership has changed, the address of each current member.</summary>
+    public ServerNames Following(Func<ClusterView?> view) =>
+        new(_nodes.Select(name => (name.Key, name.Value))) { _view = view };
 
     /// <summary>The node behind a name; null if there is none.</summary>
-    public string? Node(string server) => _nodes.GetValueOrDefault(server.Trim());
+    public string? Node(string server) =>
+        Changed?.Nodes.FirstOrDefault(n => n.Endpoint.Equals(server.Trim(), StringComparison.OrdinalIgnoreCase))?.Node
+        ?? _nodes.GetValueOrDefault(server.Trim());
 
     /// <summary>The nodes behind names with commas in between, null in the place of one that is unknown. The original's
     /// client library ends its lists with a comma.</summary>

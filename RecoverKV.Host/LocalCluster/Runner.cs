@@ -48,7 +48,9 @@ internal sealed class Runner
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
         var apis = await runner.CheckApisAsync(settings, Warn);
-        await using var grpc = options.GrpcPort > 0 ? await runner.ServeGrpcAsync(settings.LongestWrite) : null;
+        await using var grpc = options.GrpcPort > 0
+            ? await runner.ServeGrpcAsync(GrpcOptions.LongestWriteOf(settings.FrameSize))
+            : null;
         using var interrupt = new InterruptSource(runner._cluster.KillAll, hangUp: true);
         await runner.RunAsync(grpc, apis, interrupt.Token);
         return ExitCode.Done;

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -5,8 +6,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace RecoverKV.Host.Etcd;
 
-/// <summary>What precedes and surrounds every call: etcd's <c>hasleader</c> metadata, and the end of streams when the
-/// server stops. Thread-safe.</summary>
+/// <summary>What precedes and surrounds every call: etcd's <c>hasleader</c> metadata, what a learner refuses, and the
+/// end of streams when the server stops or the node is removed. Thread-safe.</summary>
 /// <param name="backend">The cluster.</param>
 /// <param name="stopping">Cancelled when the server stops.</param>
 internal sealed class Admission(Backend backend, CancellationToken stopping)
@@ -28,6 +29,16 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         if (headers["hasleader"] == "true" || headers["Grpc-Metadata-hasleader"] == "true") throw EtcdErrors.NoLeader;
     }
 
+    /// <summary>As in etcd, a learner serves only its status and serializable reads, and a removed node serves
+    /// nothing.</summary>
+    /// <param name="request">The request; null for a stream.</param>
+    public void CheckStanding(IMessage? request)
+    {
+        if (backend.Removed.IsCancellationRequested) throw EtcdErrors.Stopped;
+        if (backend.IsLearner && request is not (Api.StatusRequest or Api.RangeRequest { Serializable: true }))
+            throw EtcdErrors.NotForLearner;
+    }
+
     /// <summary>Runs a call that lasts for as long as its client wants.</summary>
     public async Task RunStreamAsync(HttpContext http, Func<CancellationToken, Task> serve)
     {
@@ -35,7 +46,9 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
             size.MaxRequestBodySize = null;
         await CheckAsync(http);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
+        var removed = backend.Removed;
+        CheckStanding(null);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, removed);
         try
         {
             await serve(end.Token);
@@ -43,6 +56,10 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             throw EtcdErrors.Other(StatusCode.Unavailable, "this node is shutting down; use another one");
+        }
+        catch (OperationCanceledException) when (removed.IsCancellationRequested)
+        {
+            throw EtcdErrors.Stopped;
         }
     }
 }

@@ -27,6 +27,7 @@ internal sealed record EtcdMethod(string Name, string[] Paths, Func<EtcdCall, Ta
             await admission.CheckAsync(call.Http);
             var aborted = call.Http.RequestAborted;
             var request = await call.ReadAsync<TRequest>(aborted) ?? call.Missing<TRequest>();
+            admission.CheckStanding(request);
             await call.RespondAsync(await serve(request, aborted));
         });
 

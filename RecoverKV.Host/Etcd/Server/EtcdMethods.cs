@@ -10,7 +10,7 @@ internal sealed class EtcdMethods
     private readonly Admission _admission;
     private readonly List<EtcdMethod> _all = [];
 
-    public EtcdMethods(Backend backend, RangeReader reader, ClusterService cluster, Admission admission)
+    public EtcdMethods(Backend backend, RangeReader reader, MaintenanceService maintenance, Admission admission)
     {
         _admission = admission;
         var kv = new KvService(backend, reader);
@@ -28,7 +28,8 @@ internal sealed class EtcdMethods
 
         var leases = new LeaseService(backend, reader);
         AddLeases(leases);
-        AddCluster(cluster);
+        AddMembers(new MemberService(backend));
+        AddMaintenance(maintenance);
         AddStream<Api.SnapshotRequest, Api.SnapshotResponse>(
             $"{Core}.Maintenance/Snapshot", ["maintenance/snapshot"], new SnapshotService(backend).SnapshotAsync);
         AddConcurrency(new ConcurrencyService(backend, reader, kv, leases));
@@ -51,23 +52,38 @@ internal sealed class EtcdMethods
             $"{service}/LeaseLeases", ["lease/leases", "kv/lease/leases"], leases.LeasesAsync);
     }
 
-    private void AddCluster(ClusterService cluster)
+    private void AddMembers(MemberService members)
+    {
+        const string service = $"{Core}.Cluster";
+        Add<Api.MemberListRequest, Api.MemberListResponse>(
+            $"{service}/MemberList", ["cluster/member/list"], members.ListAsync);
+        Add<Api.MemberAddRequest, Api.MemberAddResponse>(
+            $"{service}/MemberAdd", ["cluster/member/add"], members.AddAsync);
+        Add<Api.MemberRemoveRequest, Api.MemberRemoveResponse>(
+            $"{service}/MemberRemove", ["cluster/member/remove"], members.RemoveAsync);
+        Add<Api.MemberUpdateRequest, Api.MemberUpdateResponse>(
+            $"{service}/MemberUpdate", ["cluster/member/update"], members.UpdateAsync);
+        Add<Api.MemberPromoteRequest, Api.MemberPromoteResponse>(
+            $"{service}/MemberPromote", ["cluster/member/promote"], members.PromoteAsync);
+        Add<Api.MoveLeaderRequest, Api.MoveLeaderResponse>(
+            $"{Core}.Maintenance/MoveLeader", ["maintenance/transfer-leadership"], members.MoveLeaderAsync);
+    }
+
+    private void AddMaintenance(MaintenanceService maintenance)
     {
         const string service = $"{Core}.Maintenance";
-        Add<Api.MemberListRequest, Api.MemberListResponse>(
-            $"{Core}.Cluster/MemberList", ["cluster/member/list"], cluster.MemberListAsync);
-        Add<Api.StatusRequest, Api.StatusResponse>($"{service}/Status", ["maintenance/status"], cluster.StatusAsync);
-        Add<Api.AlarmRequest, Api.AlarmResponse>($"{service}/Alarm", ["maintenance/alarm"], cluster.AlarmAsync);
+        Add<Api.StatusRequest, Api.StatusResponse>(
+            $"{service}/Status", ["maintenance/status"], maintenance.StatusAsync);
+        Add<Api.AlarmRequest, Api.AlarmResponse>($"{service}/Alarm", ["maintenance/alarm"], maintenance.AlarmAsync);
         Add<Api.DefragmentRequest, Api.DefragmentResponse>(
-            $"{service}/Defragment", ["maintenance/defragment"], cluster.DefragmentAsync);
-        Add<Api.MoveLeaderRequest, Api.MoveLeaderResponse>(
-            $"{service}/MoveLeader", ["maintenance/transfer-leadership"], cluster.MoveLeaderAsync);
-        Add<Api.HashRequest, Api.HashResponse>($"{service}/Hash", ["maintenance/hash"], cluster.HashAsync);
-        Add<Api.HashKVRequest, Api.HashKVResponse>($"{service}/HashKV", ["maintenance/hashkv"], cluster.HashKvAsync);
+            $"{service}/Defragment", ["maintenance/defragment"], maintenance.DefragmentAsync);
+        Add<Api.HashRequest, Api.HashResponse>($"{service}/Hash", ["maintenance/hash"], maintenance.HashAsync);
+        Add<Api.HashKVRequest, Api.HashKVResponse>(
+            $"{service}/HashKV", ["maintenance/hashkv"], maintenance.HashKvAsync);
         Add<Api.AuthenticateRequest, Api.AuthenticateResponse>(
-            $"{Core}.Auth/Authenticate", ["auth/authenticate"], ClusterService.AuthenticateAsync);
+            $"{Core}.Auth/Authenticate", ["auth/authenticate"], MaintenanceService.AuthenticateAsync);
         Add<Api.AuthStatusRequest, Api.AuthStatusResponse>(
-            $"{Core}.Auth/AuthStatus", ["auth/status"], cluster.AuthStatusAsync);
+            $"{Core}.Auth/AuthStatus", ["auth/status"], maintenance.AuthStatusAsync);
     }
 
     private void AddConcurrency(ConcurrencyService service)

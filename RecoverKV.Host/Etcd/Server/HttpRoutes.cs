@@ -9,7 +9,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Host.Etcd;
 
 /// <summary>What etcd's port serves beside gRPC: the JSON gateway, the version and the health checks.</summary>
-internal sealed class HttpRoutes(Backend backend, ClusterService cluster, int maxJsonBytes) : IHealthCheck
+internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance) : IHealthCheck
 {
     private static readonly EtcdMethod FromWebPage = new(
         "", [], _ => throw EtcdErrors.Other(StatusCode.PermissionDenied, "requests from web pages are not allowed"));
@@ -34,8 +34,8 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, int ma
         routes.MapGet("/version", http => JsonCall.WriteAsync(http, new JsonObject
         {
             ["etcdserver"] = backend.Settings.Etcd.Version.ToString(),
-            ["etcdcluster"] = cluster.ClusterVersion,
-            ["storage"] = cluster.ClusterVersion,
+            ["etcdcluster"] = maintenance.ClusterVersion,
+            ["storage"] = maintenance.ClusterVersion,
         }.ToJsonString()));
         routes.MapGet("/health", HealthAsync);
         routes.MapGet("/livez", http => ProbeAsync(http, ReadConsistency.Stale));
@@ -52,7 +52,7 @@ internal sealed class HttpRoutes(Backend backend, ClusterService cluster, int ma
     private Task ServeAsync(HttpContext http, EtcdMethod method) =>
         // Browsers add this header. Without the check, any web page could write to a node on its visitor's machine.
         (http.Request.Headers.Origin.Count > 0 ? FromWebPage : method)
-        .RunAsync(new JsonCall(http, backend.Budget, maxJsonBytes), backend);
+        .RunAsync(new JsonCall(http, backend.Budget, 2 * backend.MaxMessageBytes), backend);
 
     private async Task HealthAsync(HttpContext http)
     {

@@ -26,6 +26,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     private readonly SemaphoreSlim _calls = new(MaxConcurrentCalls);
     private readonly SemaphoreSlim _watches = new(MaxWatches);
+    private readonly OwnNode _node;
     private readonly NodeSettings _settings;
     private readonly CancellationToken _stopping;
     private readonly ClusterMonitor _monitor;
@@ -35,12 +36,14 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     public ConsoleApi(OwnNode node, CancellationToken stopping)
     {
-        (_settings, _stopping) = (node.Settings, stopping);
+        (_node, _settings, _stopping) = (node, node.Settings, stopping);
         _monitor = new ClusterMonitor(Connect(node, ClusterMonitor.StatusTimeout));
         _clients = new(() => Connect(node, Deadline));
     }
 
     private bool IsEditable => _settings.Http.Console == ConsoleAccess.ReadWrite;
+
+    private int LongestWrite => _node.View is { } view ? view.MaxKeyBytes + view.MaxValueBytes : _settings.LongestWrite;
 
     /// <summary>Runs an operation, and sends its result or its error.</summary>
     public async Task RunAsync(HttpContext http, string operation)
@@ -109,7 +112,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
         "put" or "delete" when !IsEditable => throw new BadHttpRequestException(
             "the console is read-only: set recoverkv.http.console = read-write to allow edits", Status403Forbidden),
         "put" => CallAsync<SingleKey.Put, SingleKey.Edited>(
-            http, SingleKey.PutAsync, ended, MaxRequestBytes + 2L * _settings.LongestWrite),
+            http, SingleKey.PutAsync, ended, MaxRequestBytes + 2L * LongestWrite),
         "delete" => CallAsync<SingleKey.Delete, SingleKey.Edited>(http, SingleKey.DeleteAsync, ended),
         _ => throw new BadHttpRequestException($"unknown operation \"{operation}\"", Status404NotFound),
     };

@@ -8,30 +8,15 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
 
-/// <summary>etcd's Cluster, Maintenance and Auth services. Thread-safe.</summary>
-internal sealed class ClusterService(Backend backend, RangeReader reader)
+/// <summary>etcd's Maintenance and Auth services. Thread-safe.</summary>
+internal sealed class MaintenanceService(Backend backend, RangeReader reader)
 {
-    private static readonly TimeSpan MoveTimeout = TimeSpan.FromSeconds(7);
-
     private readonly EtcdSettings _etcd = backend.Settings.Etcd;
 
     /// <summary>
     /// The version that clients see for the cluster as a whole: that of the server, with the patch 0.
     /// </summary>
     public string ClusterVersion => $"{_etcd.Version.Major}.{_etcd.Version.Minor}.0";
-
-    public async Task<Api.MemberListResponse> MemberListAsync(Api.MemberListRequest _, CancellationToken cancellation)
-    {
-        var settings = backend.Settings;
-        var members = settings.Members.Select(member => new Api.Member
-        {
-            ID = Backend.MemberId(member.Node.Name),
-            Name = member.Node.Name,
-            PeerURLs = { Url(settings.Tls.On, member) },
-            ClientURLs = { _etcd.Advertised.Where(at => at.Node == member.Node).Select(at => Url(_etcd.Tls, at)) },
-        });
-        return new Api.MemberListResponse { Header = await HeaderAsync(cancellation), Members = { members } };
-    }
 
     public async Task<Api.StatusResponse> StatusAsync(Api.StatusRequest _, CancellationToken cancellation)
     {
@@ -46,7 +31,8 @@ internal sealed class ClusterService(Backend backend, RangeReader reader)
             StorageVersion = ClusterVersion,
             DbSize = size,
             DbSizeInUse = size,
-            Leader = status.Sequencer is { } leader ? Backend.MemberId(leader) : 0,
+            Leader = status.Sequencer is { } leader ? backend.MemberIdOf(leader) : 0,
+            IsLearner = backend.IsLearner,
             RaftIndex = (ulong)status.CommittedUid,
             RaftAppliedIndex = (ulong)status.AppliedUid,
             RaftTerm = (ulong)status.Epoch,
@@ -62,33 +48,12 @@ internal sealed class ClusterService(Backend backend, RangeReader reader)
     public async Task<Api.AlarmResponse> AlarmAsync(Api.AlarmRequest request, CancellationToken cancellation) =>
         request.Action == Api.AlarmRequest.Types.AlarmAction.Activate
             ? throw EtcdErrors.Other(StatusCode.Unimplemented, "RecoverKV has no alarms to activate")
-            : new Api.AlarmResponse { Header = await HeaderAsync(cancellation) };
+            : new Api.AlarmResponse { Header = await backend.HeaderAsync(cancellation) };
 
     /// <summary>There is nothing to do, because a node shrinks its files by itself.</summary>
     public async Task<Api.DefragmentResponse> DefragmentAsync(
         Api.DefragmentRequest _, CancellationToken cancellation) =>
-        new() { Header = await HeaderAsync(cancellation) };
-
-    /// <summary>Hands over to another node, and returns once this node follows it.</summary>
-    public async Task<Api.MoveLeaderResponse> MoveLeaderAsync(
-        Api.MoveLeaderRequest request, CancellationToken cancellation)
-    {
-        var status = await backend.StatusAsync(cancellation);
-        if (!status.IsSequencer) throw EtcdErrors.NotLeader;
-        var target = backend.Settings.Members.Select(member => member.Node.Name)
-            .FirstOrDefault(name => Backend.MemberId(name) == request.TargetID) ?? throw EtcdErrors.BadTransferee;
-        var end = Environment.TickCount64 + (long)MoveTimeout.TotalMilliseconds;
-        while (status.Sequencer != target || status.Mode != NodeMode.Alive)
-        {
-            // The target cannot take over while it is down or catching up.
-            if (Environment.TickCount64 > end) throw EtcdErrors.TimedOut;
-            backend.MoveSequencer(target);
-            await Task.Delay(5 * Backend.RetryPause, cancellation);
-            status = await backend.StatusAsync(cancellation);
-        }
-
-        return new Api.MoveLeaderResponse { Header = backend.Header(status.Revision) };
-    }
+        new() { Header = await backend.HeaderAsync(cancellation) };
 
     public async Task<Api.HashResponse> HashAsync(Api.HashRequest _, CancellationToken cancellation)
     {
@@ -118,10 +83,7 @@ internal sealed class ClusterService(Backend backend, RangeReader reader)
 
     public async Task<Api.AuthStatusResponse> AuthStatusAsync(
         Api.AuthStatusRequest _, CancellationToken cancellation) =>
-        new() { Header = await HeaderAsync(cancellation), AuthRevision = 1 };
-
-    private static string Url(bool tls, Member at) =>
-        FormattableString.Invariant($"{(tls ? "https" : "http")}://{at.Host}:{at.Port}");
+        new() { Header = await backend.HeaderAsync(cancellation), AuthRevision = 1 };
 
     private static void Append(Crc32 hash, KeyValue item)
     {
@@ -135,7 +97,4 @@ internal sealed class ClusterService(Backend backend, RangeReader reader)
         hash.Append(item.Key.Bytes.Span);
         hash.Append(item.Value.Span);
     }
-
-    private async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
-        backend.Header((await backend.StatusAsync(cancellation)).Revision);
 }
