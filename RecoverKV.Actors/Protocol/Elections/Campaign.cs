@@ -60,6 +60,9 @@ internal sealed class Campaign(
     /// <summary>Why the campaign cannot succeed; null while it can.</summary>
     public string? Failure { get; private set; }
 
+    /// <summary>Whether it failed because a newer view does not have the candidate as a member.</summary>
+    public bool IsOfNonMember { get; private set; }
+
     /// <summary>Whether the view is active: every in-sync member has accepted it on disk. If the members
     /// change, majorities of the old and the new members need not intersect. A majority of the old members must
     /// therefore accept it too, so that they cannot hold a later election among themselves.</summary>
@@ -150,7 +153,7 @@ internal sealed class Campaign(
         if (!IsMajority(voters.Length, newest.Majority)) return;
         var wasActive = leadership.WasActive(newest, Purpose);
         if (!wasActive && !context.HasPreviousMajority(newest, CanVote)) return;
-        if (!newest.HasMember(context.Self)) Failure = $"it is not a member of {newest}";
+        if (!newest.HasMember(context.Self)) (Failure, IsOfNonMember) = ($"it is not a member of {newest}", true);
         var donors = voters.Where(newest.IsInSync).ToArray();
         if (Failure is not null || ExpectsMorePromises(newest) || donors.Length == 0) return;
         // The others can repair these members, so they may start over.

@@ -213,6 +213,8 @@ internal sealed class Election(
         }
 
         StepDown();
-        timer.RetryWithin(_options.CampaignTimeout / 2);
+        // R15: its campaign has restarted the timers of the members, which must now get their turn.
+        var pause = campaign.IsOfNonMember ? 4 * log.LeaseTime : TimeSpan.Zero;
+        timer.RetryWithin(_options.CampaignTimeout / 2, after: pause);
     }
 }

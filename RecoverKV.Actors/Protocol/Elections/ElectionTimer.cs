@@ -46,7 +46,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
         _dueAt += wait + rank * _options.ElectionRankDelay;
     }
 
-    /// <summary>Becomes due after a random part of this time.</summary>
-    public void RetryWithin(TimeSpan time) =>
-        _dueAt = context.Now + TimeSpan.FromTicks((long)(_random.NextUnit() * time.Ticks));
+    /// <summary>Becomes due after a pause and a random part of this time.</summary>
+    public void RetryWithin(TimeSpan time, TimeSpan after = default) =>
+        _dueAt = context.Now + after + TimeSpan.FromTicks((long)(_random.NextUnit() * time.Ticks));
 }

@@ -22,8 +22,10 @@ internal sealed class Voter(
     {
         // R11: in a cluster that has a view, a candidate without one has lost its data.
         var isEligible = message.View > Epoch.Zero || (!log.HasView && !RefusesFirstView);
-        // R15: one that does not know the current members cannot win, and would only hold up those that can.
-        if (message.View < log.View.Roster?.BasedOn) isEligible = false;
+        // R15: one that has been removed, or does not know the current members, cannot win. It would only hold up those
+        // that can.
+        if (log.View is { Roster: { } roster } view && message.View < view.Epoch)
+            isEligible &= message.View >= roster.BasedOn && view.HasMember(from);
         var would = isEligible && service.DiskTrouble is null
             && MayPromise(from, cluster, message.Epoch, message.Handover);
         context.Send(from.Node, new CanvassReply(message.Epoch, would, log.Promised.Epoch));

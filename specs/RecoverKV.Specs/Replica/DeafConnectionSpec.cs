@@ -61,7 +61,7 @@ public sealed class DeafConnectionSpec : IAsyncDisposable
     }
 
     private IActorRef LinkTo(string node, ActorSystem from) =>
-        new PeerLinks((ExtendedActorSystem)from, _nodes.Settings(node == "a" ? "b" : "a")).To(new NodeId(node));
+        new PeerLinks((ExtendedActorSystem)from, _nodes.Settings(node == "a" ? "b" : "a")).To(new NodeId(node))!;
 
     private static PeerEnvelope Message(string from, string to, long number) => new(
         new Header(new MemberId(new NodeId(from), Guid.Empty), new NodeId(to), default, 0),
