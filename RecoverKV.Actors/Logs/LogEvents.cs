@@ -33,12 +33,10 @@ internal static class LogEvents
     public static readonly LogEventType PartitionInEffect = new(2012, nameof(PartitionInEffect), Warning);
 
     // Joining and the pool
-    public static readonly LogEventType JoinDelayed = new(2200, nameof(JoinDelayed), Warning);
-    public static readonly LogEventType JoinAccepted = new(2201, nameof(JoinAccepted), Information);
-
-    // Membership
     public static readonly LogEventType MembershipChanged = new(2100, nameof(MembershipChanged), Information);
     public static readonly LogEventType NodeRemoved = new(2101, nameof(NodeRemoved), Warning);
+    public static readonly LogEventType JoinDelayed = new(2200, nameof(JoinDelayed), Warning);
+    public static readonly LogEventType JoinAccepted = new(2201, nameof(JoinAccepted), Information);
 
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);

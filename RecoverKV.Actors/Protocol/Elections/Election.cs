@@ -56,6 +56,8 @@ internal sealed class Election(
     /// leaving.</summary>
     public void Canvass(ElectionPurpose purpose)
     {
+        // R15: a change that finds no majority is asked for again and again, and must not hold up other views.
+        if (_canvass?.Purpose.Change is not null && purpose.Change is null) _canvass = null;
         if (_canvass is not null || _campaign is not null || service.IsLeaving) return;
         _canvass = new Canvassing(NextEpoch, purpose, context.Now);
         var question = new Canvass(_canvass.Epoch, purpose.Handover, log.View.Epoch);

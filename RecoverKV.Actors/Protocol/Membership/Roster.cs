@@ -77,12 +77,9 @@ internal sealed record Roster
         Without(node => Previous.Any(m => m.Node == node) && !members.Any(m => m.Node == node)) with { Previous = [] };
 
     /// <summary>The limits of requests under this roster.</summary>
-    public RequestLimits Limits(ProtocolOptions options) => options.RequestLimits with
-    {
-        Key = MaxKeyBytes,
-        Value = MaxValueBytes,
-        Request = RequestLimits.LongestWrite(options.FrameSize, MaxKeyBytes, MaxValueBytes),
-    };
+    public RequestLimits Limits(ProtocolOptions options) => new(
+        RequestLimits.LongestWrite(options.FrameSize, MaxKeyBytes, MaxValueBytes), MaxKeyBytes, MaxValueBytes,
+        options.MaxTransactionOperations);
 
     /// <inheritdoc/>
     public bool Equals(Roster? other) =>

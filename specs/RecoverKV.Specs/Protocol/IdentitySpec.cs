@@ -223,8 +223,7 @@ public sealed class IdentitySpec
         var alone = CoreKit.Start(1, 3, Journal(View(4, 1, 1, [1], (1, 1)) with { Cluster = Own }, Batch(1, 1, 2)));
         Assert.Equal(
             "the data of n1 belongs to cluster 11111111 with the nodes n1, but recoverkv.members lists n1, n2, n3. "
-            + "Membership is fixed when a cluster is created. Correct recoverkv.members. "
-            + "To change the nodes, restore a backup into a new cluster",
+            + "Correct recoverkv.members. To change the nodes, use `recoverkv member`",
             alone.Core.Reason(alone.Now));
         Assert.Equal(NodeMode.Zombie, alone.Mode);
         Assert.DoesNotContain(alone.Wait(5000), e => e is Effect.Send);
