@@ -99,7 +99,7 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
             {
                 if (_latest.Node == node) return _latest.Connection;
                 _latest = (node, node.Connect(received, static () => true));
-                node.MembershipChanged += received;
+                node.MembershipChanged += view => received(view);
                 _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
                 return _latest.Connection;
             }
