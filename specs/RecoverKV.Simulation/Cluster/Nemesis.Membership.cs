@@ -27,7 +27,17 @@ internal sealed partial class Nemesis
         if (request is { Action: MembershipAction.Remove } && _cluster.Find(new NodeId(request.Node)) is { } removed
             && _random.Chance(0.3))
             Split([removed]);
+        else if (request is { Action: MembershipAction.Add or MembershipAction.Replace } && _random.Chance(0.2))
+            LeaveAloneWithLearner(new NodeId(request.Node), _cluster.Scheduler.Now + _cluster.Scenario.Options.Lease);
         else if (_random.Chance(0.2)) _operator.Begin(leader, mayShrink: !_disks.HasLostData);
+    }
+
+    // Together they would be a majority of three members, if a learner counted.
+    private void LeaveAloneWithLearner(NodeId learner, TimeSpan limit)
+    {
+        var view = _cluster.ActiveView;
+        if (view.Lists(learner)) Split([.. _cluster.Nodes.Where(n => n.Id == learner || n.Id == view.Sequencer)]);
+        else if (_cluster.Scheduler.Now < limit) Later(1, 10, () => LeaveAloneWithLearner(learner, limit));
     }
 
     private void Interrupt(SimulatedNode node, View view)

@@ -62,6 +62,10 @@ public class MutationSpec
         { nameof(InjectedBugs.NoWaitAfterSequencerEnded), 12, "Leases end before others commit" },
         { nameof(InjectedBugs.OwnSequencerNotFenced), 193, "Committed prefixes are equal" },
         { nameof(InjectedBugs.LeaseAnswerBeforeCommit), 200, "Answers about leases are true" },
+        { nameof(InjectedBugs.OneMajorityOnly), 30, "Members change with both majorities" },
+        { nameof(InjectedBugs.LearnerVotes), 110, "Leases end before others commit" },
+        { nameof(InjectedBugs.RemovedLeaseIgnored), 46, "Watches tell of every change" },
+        { nameof(InjectedBugs.OldViewReplayed), 35, "One view per epoch" },
     };
 
     [Theory]
