@@ -6,28 +6,28 @@ namespace RecoverKV.Host.Grpc;
 /// else: nobody need listen there.</summary>
 internal sealed class ServerNames
 {
-    private readonly Dictionary<string, string> _nodes = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Func<IEnumerable<(string Server, string Node)>> _names;
     private Func<ClusterView?> _view = static () => null;
 
     /// <summary>Several names may stand for one node.</summary>
-    public ServerNames(IEnumerable<(string Server, string Node)> servers)
-    {
-        foreach (var (server, node) in servers) _nodes.Add(server, node);
-    }
+    public ServerNames(IEnumerable<(string Server, string Node)> servers) => _names = servers.ToList().AsEnumerable;
+
+    /// <summary>Names that change while the endpoint runs.</summary>
+    public ServerNames(Func<IEnumerable<(string Server, string Node)>> current) => _names = current;
 
     /// <summary>The nodes that have a name.</summary>
-    public IEnumerable<string> Nodes => Changed?.Nodes.Select(member => member.Node) ?? _nodes.Values.Distinct();
+    public IEnumerable<string> Nodes =>
+        Changed?.Nodes.Select(member => member.Node) ?? _names().Select(name => name.Node).Distinct();
 
     private ClusterView? Changed => _view() is { MembershipVersion: > 0 } view ? view : null;
 
     /// <summary>These names and, once the membership has changed, the address of each current member.</summary>
-    public ServerNames Following(Func<ClusterView?> view) =>
-        new(_nodes.Select(name => (name.Key, name.Value))) { _view = view };
+    public ServerNames Following(Func<ClusterView?> view) => new(_names) { _view = view };
 
     /// <summary>The node behind a name; null if there is none.</summary>
     public string? Node(string server) =>
         Changed?.Nodes.FirstOrDefault(n => n.Endpoint.Equals(server.Trim(), StringComparison.OrdinalIgnoreCase))?.Node
-        ?? _nodes.GetValueOrDefault(server.Trim());
+        ?? _names().FirstOrDefault(name => name.Server.Equals(server.Trim(), StringComparison.OrdinalIgnoreCase)).Node;
 
     /// <summary>The nodes behind names with commas in between, null in the place of one that is unknown. The original's
     /// client library ends its lists with a comma.</summary>

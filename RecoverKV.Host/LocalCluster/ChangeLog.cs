@@ -13,6 +13,7 @@ internal sealed class ChangeLog
     /// <summary>The lines that the new state asks for.</summary>
     public IEnumerable<string> Changes(IReadOnlyList<NodeSnapshot> nodes)
     {
+        foreach (var removed in _said.Keys.Except(nodes.Select(node => node.Id)).ToList()) _said.Remove(removed);
         foreach (var node in nodes)
         {
             var now = Describe(node);

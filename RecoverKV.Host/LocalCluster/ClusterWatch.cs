@@ -5,11 +5,11 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Host.LocalCluster;
 
 /// <summary>Asks the nodes of the local cluster for their state, again and again, through one client.</summary>
-/// <param name="nodes">The nodes.</param>
-/// <param name="tls">How to reach them; null: without TLS.</param>
+/// <param name="cluster">The nodes.</param>
 /// <param name="notice">Told of what should not happen.</param>
 /// <param name="heard">Called after each time that they were asked.</param>
-internal sealed class ClusterWatch(IReadOnlyList<LocalNode> nodes, TlsOptions? tls, Action<string> notice, Action heard)
+/// <param name="follow">Receives the view of each new epoch, once the membership has changed.</param>
+internal sealed class ClusterWatch(LocalNodes cluster, Action<string> notice, Action heard, Action<ClusterView> follow)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400);
     private static readonly IReadOnlyDictionary<string, NodeStatus> NothingSaid = new Dictionary<string, NodeStatus>();
@@ -23,13 +23,14 @@ internal sealed class ClusterWatch(IReadOnlyList<LocalNode> nodes, TlsOptions? t
     /// <summary>Asks until cancelled. Never fails: whatever goes wrong here must not take the nodes down.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
+        var options = new RecoverKvClientOptions { Tls = cluster.Options.ClientTls };
         while (!stop.IsCancellationRequested)
         {
             try
             {
                 await WaitForListenerAsync(stop);
                 await using var client = await RecoverKvClient.ConnectAsync(
-                    nodes.Select(n => n.Address), new RecoverKvClientOptions { Tls = tls }, stop);
+                    cluster.Nodes.Select(n => n.Address), options, stop);
                 await AskAsync(client, stop);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -56,19 +57,45 @@ internal sealed class ClusterWatch(IReadOnlyList<LocalNode> nodes, TlsOptions? t
     private async Task WaitForListenerAsync(CancellationToken stop)
     {
         while (!IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
-            .Any(l => nodes.Any(n => n.Port == l.Port)))
+            .Any(l => cluster.Nodes.Any(n => n.Port == l.Port)))
             await Task.Delay(Interval / 4, stop);
     }
 
     private async Task AskAsync(RecoverKvClient client, CancellationToken stop)
     {
+        var (listed, listing) = (0L, (Task<ClusterView?>?)null);
         while (true)
         {
             var status = await client.GetStatusAsync(stop);
             _latest = status.Nodes.ToDictionary(n => n.Node);
             heard();
+            if (listing is null && status.Nodes.Any(n => n.Mode == NodeMode.Alive && n.Epoch > listed))
+                listing = ListAsync(client, stop);
+            if (listing is { IsCompleted: true })
+            {
+                var view = await listing;
+                if (view is { MembershipVersion: > 0 }) follow(view);
+                (listed, listing) = (view?.Epoch ?? listed, null);
+            }
+
             // Somebody waits for a node that is coming back.
-            await Task.Delay(status.Nodes.All(n => n.Mode == NodeMode.Alive) ? Interval : Interval / 4, stop);
+            var isSettled = listing is null && status.Nodes.All(n => n.Mode == NodeMode.Alive);
+            await Task.Delay(isSettled ? Interval : Interval / 4, stop);
+        }
+    }
+
+    /// <summary>The active view, or null if no sequencer responds. The views that nodes send by themselves would not
+    /// do: a change that is still in progress may need the node that it removes.</summary>
+    private static async Task<ClusterView?> ListAsync(RecoverKvClient client, CancellationToken stop)
+    {
+        try
+        {
+            var reply = await client.SendMembershipAsync(new MembershipRequest(0, MembershipAction.List), stop);
+            return reply.Status == MembershipStatus.Done ? reply.View : null;
+        }
+        catch (Exception e) when (e is NotDoneException or ObjectDisposedException)
+        {
+            return null;
         }
     }
 }

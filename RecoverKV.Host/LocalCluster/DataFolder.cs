@@ -23,7 +23,8 @@ internal sealed class DataFolder : IDisposable
             try
             {
                 if (options.Fresh) Empty(path, options.Plan());
-                else CheckSize(path, options.Nodes);
+                else if (options.Changed is null) CheckSize(path, options.Nodes);
+                if (options.Changed is null) ChangedMembership.Delete(path);
                 // A partition is for the tests of one run.
                 foreach (var node in NodeFolders(path)) Actors.Storage.DataFolder.LiftHealFrom(node);
                 return folder;
@@ -85,6 +86,6 @@ internal sealed class DataFolder : IDisposable
         if (found > 0 && found != nodes)
             throw new UsageException(
                 $"the data directory {path} belongs to a {found}-node cluster; use --nodes {found}, or delete its data "
-                + "with --fresh");
+                + "with --fresh. `recoverkv member` adds and removes nodes while the cluster runs");
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
@@ -15,8 +14,11 @@ internal sealed record LocalClusterOptions
 
     private const int CertificateDays = 365;
 
-    /// <summary>How many nodes.</summary>
+    /// <summary>How many nodes the cluster is created with.</summary>
     public required int Nodes { get; init; }
+
+    /// <summary>The current nodes, if the membership has changed; otherwise null.</summary>
+    public ChangedMembership? Changed { get; init; }
 
     /// <summary>The parent of the nodes' data directories. A leading <c>~</c> is expanded when it is set.</summary>
     public required string Data
@@ -82,54 +84,63 @@ internal sealed record LocalClusterOptions
     public LocalClusterOptions WithTls()
     {
         var folder = CertificateFolder.Open(Path.Combine(Data, "tls"));
-        foreach (var node in Plan().Where(n => !folder.Has(n.Id))) folder.MakeNode(node.Id, [Host], CertificateDays);
+        var options = this with { Certificates = folder };
+        options.MakeNodeCertificates(Plan());
         if (!folder.Has(CertificateFolder.Client)) folder.MakeClient(CertificateFolder.Client, CertificateDays);
-        return this with { Certificates = folder };
+        return options;
+    }
+
+    /// <summary>With TLS, makes a certificate for each of these nodes that lacks a valid one.</summary>
+    /// <exception cref="CommandFailedException">They cannot be made.</exception>
+    public void MakeNodeCertificates(IEnumerable<LocalNode> nodes)
+    {
+        if (Certificates is not { } folder) return;
+        foreach (var node in nodes.Where(n => !folder.Has(n.Id))) folder.MakeNode(node.Id, [Host], CertificateDays);
+    }
+
+    /// <summary>The same with the nodes that the data directory records, if its membership has changed.</summary>
+    /// <exception cref="UsageException">The cluster has another <see cref="Port"/>.</exception>
+    /// <exception cref="CommandFailedException">The record cannot be read.</exception>
+    public LocalClusterOptions WithRecordedNodes()
+    {
+        if (Fresh || ChangedMembership.Read(Data) is not { } changed) return this;
+        if (changed.Port != Port)
+            throw new UsageException(
+                $"the cluster in {Path.GetFullPath(Data)} has fixed addresses since its membership was changed; use "
+                + $"--port {changed.Port}, or delete its data with --fresh");
+        return this with { Nodes = changed.InitialNodes, Changed = changed };
     }
 
     /// <summary>The nodes as the original's clients call them, whatever their ports: the names stand in those programs.
     /// </summary>
     public IReadOnlyList<(string Server, string Node)> GrpcServers =>
         [.. Plan().Select(
-            (n, i) => (string.Create(CultureInfo.InvariantCulture, $"localhost:{GrpcOptions.FirstServer + i}"), n.Id))];
+            n => (FormattableString.Invariant($"localhost:{GrpcOptions.FirstServer + n.Offset}"), n.Id))];
 
     /// <summary>The port of a node's actor API, or 0 if there is none.</summary>
-    public int ActorPortOf(LocalNode node) => ActorPort == 0 ? 0 : ActorPort + node.Port - Port;
+    public int ActorPortOf(LocalNode node) => ActorPort == 0 ? 0 : ActorPort + node.Offset;
 
     /// <summary>The port of a node's etcd API, or 0 if there is none. The default ports are those of etcd's own local
     /// cluster.</summary>
     public int EtcdPortOf(LocalNode node) => EtcdPort == 0 ? 0
-        : IsEtcdPortRequired ? EtcdPort + node.Port - Port
-        : new[] { EtcdPort, 22379, 32379 }.ElementAtOrDefault(node.Port - Port);
+        : IsEtcdPortRequired ? EtcdPort + node.Offset
+        : new[] { EtcdPort, 22379, 32379 }.ElementAtOrDefault(node.Offset);
 
     /// <summary>The HTTP port of a node, or 0 if there is none. A default port yields to the ports that the user
     /// chose for other APIs, which the node might otherwise take first.</summary>
     public int HttpPortOf(LocalNode node)
     {
-        var port = HttpPort == 0 ? 0 : HttpPort + node.Port - Port;
+        var port = HttpPort == 0 ? 0 : HttpPort + node.Offset;
         var isTaken = port == GrpcPort || Plan().Any(n => port == ActorPortOf(n) || port == EtcdPortOf(n));
         return isTaken && !IsHttpPortRequired ? 0 : port;
     }
 
-    /// <summary>The nodes.</summary>
-    public IReadOnlyList<LocalNode> Plan() =>
-        [.. Enumerable.Range(1, Nodes).Select(i => new LocalNode(
-            string.Create(CultureInfo.InvariantCulture, $"node{i}"), Port + i - 1,
-            Path.Combine(Path.GetFullPath(Data), string.Create(CultureInfo.InvariantCulture, $"node{i}"))))];
-}
+    /// <summary>The current nodes.</summary>
+    public IReadOnlyList<LocalNode> Plan() => Changed is null
+        ? [.. NumberedNodes().Take(Nodes)]
+        : [.. Changed.Nodes.Select(member => LocalNode.Of(member, Data)).OrderBy(node => node.Offset)];
 
-/// <summary>One node of a local cluster.</summary>
-/// <param name="Id">Its node id.</param>
-/// <param name="Port">Its port.</param>
-/// <param name="Folder">Its data folder, an absolute path.</param>
-internal sealed record LocalNode(string Id, int Port, string Folder)
-{
-    /// <summary>HOST:PORT.</summary>
-    public string Address => string.Create(CultureInfo.InvariantCulture, $"{LocalClusterOptions.Host}:{Port}");
-
-    /// <summary>Its configuration file.</summary>
-    public string ConfigFile => Path.Combine(Folder, NodeConfigFile.Name);
-
-    /// <summary>What it prints goes here.</summary>
-    public string LogFile => Path.Combine(Folder, "node.log");
+    /// <summary>All nodes that there can be, from node1, at consecutive ports.</summary>
+    public IEnumerable<LocalNode> NumberedNodes() =>
+        Enumerable.Range(1, LocalNode.MaxNumber).Select(number => LocalNode.Numbered(number, Port, Data));
 }

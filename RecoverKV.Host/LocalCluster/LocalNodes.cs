@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Host.LocalCluster;
 
@@ -9,23 +11,30 @@ namespace RecoverKV.Host.LocalCluster;
 /// ends.</summary>
 internal sealed class LocalNodes
 {
-    private readonly LocalClusterOptions _options;
+    private readonly Action<string> _notice;
+    private readonly ConcurrentDictionary<string, Supervised> _started = [];
+    private volatile LocalClusterOptions _options;
+    private volatile Supervised[] _current;
+    private CancellationToken _stop;
 
     /// <summary>Starts nothing yet.</summary>
     /// <param name="options">What to run.</param>
     /// <param name="notice">Told of starts and ends, from any thread.</param>
     public LocalNodes(LocalClusterOptions options, Action<string> notice)
     {
-        _options = options;
-        Nodes = options.Plan();
-        Processes = [.. Nodes.Select(n => new NodeProcess(n.Id, n.LogFile, () => Prepare(n), notice))];
+        (_options, _notice) = (options, notice);
+        _current = [.. options.Plan().Select(Supervise)];
     }
 
-    /// <summary>The nodes.</summary>
-    public IReadOnlyList<LocalNode> Nodes { get; }
+    /// <summary>The options, with the current nodes.</summary>
+    public LocalClusterOptions Options => _options;
 
-    /// <summary>Their processes, in the same order.</summary>
-    public IReadOnlyList<NodeProcess> Processes { get; }
+    /// <summary>The current nodes.</summary>
+    public IReadOnlyList<LocalNode> Nodes => [.. _current.Select(each => each.Node)];
+
+    /// <summary>The current nodes with their processes.</summary>
+    public IReadOnlyList<(LocalNode Node, NodeProcess Process)> Processes =>
+        [.. _current.Select(each => (each.Node, each.Process))];
 
     /// <summary>Makes sure that the ports of the nodes are free, or will be in a moment.</summary>
     /// <exception cref="CommandFailedException">One stays in use.</exception>
@@ -91,16 +100,66 @@ internal sealed class LocalNodes
     }
 
     /// <summary>Runs all processes until <paramref name="stop"/> is cancelled and all have left.</summary>
-    public Task RunAsync(CancellationToken stop) => Task.WhenAll(Processes.Select(p => p.RunAsync(stop)));
+    public async Task RunAsync(CancellationToken stop)
+    {
+        _stop = stop;
+        foreach (var each in _current) Start(each);
+        await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_started.Values.Select(each => each.Running));
+    }
+
+    /// <summary>Records these nodes in the data directory, stops those that are no longer among them, and starts the
+    /// new ones. It is called while <see cref="RunAsync"/> runs, by one thread at a time.</summary>
+    /// <returns>Whether any node was stopped or started.</returns>
+    public bool Follow(IReadOnlyList<Member> members)
+    {
+        if (_options.Changed?.Nodes.SequenceEqual(members) is true) return false;
+        var changed = new ChangedMembership(_options.Nodes, _options.Port, members);
+        var options = _options with { Changed = changed };
+        var (before, plan) = (_current, options.Plan());
+        options.MakeNodeCertificates(plan.Except(Nodes));
+        changed.Write(options.Data);
+        _options = options;
+        _current = [.. plan.Select(node => Array.Find(before, each => each.Node == node) ?? Supervise(node))];
+        foreach (var gone in before.Except(_current))
+        {
+            if (plan.All(node => node.Id != gone.Node.Id))
+                _notice($"{gone.Node.Id} was removed; stopping it, its data stays in {gone.Node.Folder}");
+            gone.Removed.SetResult();
+        }
+
+        foreach (var added in _current.Except(before)) Start(added);
+        return !before.SequenceEqual(_current);
+    }
 
     /// <summary>Ends all processes at once, now or while they leave.</summary>
     public void KillAll()
     {
-        foreach (var process in Processes) process.Kill();
+        foreach (var each in _current.Union(_started.Values)) each.Process.Kill();
     }
 
-    /// <summary>The process of a node.</summary>
-    public NodeProcess ProcessOf(string node) => Processes[Nodes.TakeWhile(n => n.Id != node).Count()];
+    /// <summary>The process of a current node, or null if there is no such node.</summary>
+    public NodeProcess? ProcessOf(string node) => Array.Find(_current, each => each.Node.Id == node)?.Process;
+
+    private Supervised Supervise(LocalNode node) =>
+        new(node, new NodeProcess(node.Id, node.LogFile, () => Prepare(node), _notice));
+
+    private void Start(Supervised next)
+    {
+        next.Running = RunAfterAsync(_started.GetValueOrDefault(next.Node.Id)?.Running ?? Task.CompletedTask);
+        _started[next.Node.Id] = next;
+
+        // The previous process of the node holds its data directory until it has left.
+        async Task RunAfterAsync(Task previous)
+        {
+            await previous;
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(_stop);
+            var running = next.Process.RunAsync(end.Token);
+            await Task.WhenAny(running, next.Removed.Task);
+            await end.CancelAsync();
+            await running;
+        }
+    }
 
     /// <summary>Writes the node's configuration, afresh at each start: the folder may have been wiped meanwhile.
     /// </summary>
@@ -138,5 +197,16 @@ internal sealed class LocalNodes
         {
             listener.Stop();
         }
+    }
+
+    private sealed class Supervised(LocalNode node, NodeProcess process)
+    {
+        public LocalNode Node => node;
+
+        public NodeProcess Process => process;
+
+        public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task Running { get; set; } = Task.CompletedTask;
     }
 }

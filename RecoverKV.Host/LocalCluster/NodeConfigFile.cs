@@ -28,10 +28,9 @@ internal static class NodeConfigFile
         text.Append("# To change a setting, run `recoverkv up --set KEY=VALUE`.\n");
         text.Append("recoverkv {\n");
         text.Append("  node = ").Append(Quote(node.Id)).Append('\n');
-        text.Append(MembersBegin).Append('\n');
-        foreach (var member in all)
-            text.Append("    ").Append(Quote($"{member.Id}@{member.Address}")).Append(member == all[^1] ? "\n" : ",\n");
-        text.Append(MembersEnd).Append('\n');
+        if (options.Changed is null) AppendMembers(text, all);
+        else if (HasInitialData(node, options)) AppendMembers(text, [.. options.NumberedNodes().Take(options.Nodes)]);
+        else AppendJoin(text, node, all);
         text.Append("  data = ").Append(Quote(node.Folder)).Append('\n');
         text.Append("  chaos = ").Append(options.Chaos ? "on" : "off").Append('\n');
         if (options.ChaosSecret.Length > 0)
@@ -47,6 +46,27 @@ internal static class NodeConfigFile
         text.Append("  }\n");
         text.Append("}\n");
         return text.ToString();
+    }
+
+    /// <summary>An initial node that was down during the first change still needs the list that it began with. Without
+    /// its data it must not get that list, because it could then create a second cluster.</summary>
+    private static bool HasInitialData(LocalNode node, LocalClusterOptions options) =>
+        options.NumberedNodes().Take(options.Nodes).Contains(node) && Marks(node.Folder) && MembersIn(node.Folder) > 0
+        && File.Exists(Path.Combine(node.Folder, Actors.Storage.DataFolder.IdentityName));
+
+    private static void AppendMembers(StringBuilder text, IReadOnlyList<LocalNode> all)
+    {
+        text.Append(MembersBegin).Append('\n');
+        foreach (var member in all)
+            text.Append("    ").Append(Quote($"{member.Id}@{member.Address}")).Append(member == all[^1] ? "\n" : ",\n");
+        text.Append(MembersEnd).Append('\n');
+    }
+
+    private static void AppendJoin(StringBuilder text, LocalNode node, IReadOnlyList<LocalNode> all)
+    {
+        text.Append("  address = ").Append(Quote(node.Address)).Append('\n');
+        var others = all.Where(other => other != node).Select(other => Quote(other.Address));
+        text.Append("  join = [").AppendJoin(", ", others).Append("]\n");
     }
 
     private static void AppendActorApi(StringBuilder text, int port)
@@ -102,11 +122,12 @@ internal static class NodeConfigFile
     /// <summary>Writes the file, and its folder if that is gone. Nobody else may read it: it has secrets.</summary>
     public static void Write(LocalNode node, IReadOnlyList<LocalNode> all, LocalClusterOptions options)
     {
+        var text = Text(node, all, options);
         Directory.CreateDirectory(node.Folder);
         // A file that is there keeps its mode.
         File.Delete(node.ConfigFile);
         using var file = PrivateFile.Open(node.ConfigFile, FileMode.CreateNew);
-        file.Write(Text(node, all, options));
+        file.Write(text);
     }
 
     /// <summary>Whether a folder was made by <see cref="Write"/>.</summary>
@@ -116,8 +137,8 @@ internal static class NodeConfigFile
         return File.Exists(file) && File.ReadLines(file).FirstOrDefault() == Mark;
     }
 
-    /// <summary>Of how many nodes the cluster is to which such a folder belongs; 0 if its file was not finished.
-    /// </summary>
+    /// <summary>With how many nodes the cluster of such a folder was created; 0 if its node joined later, or its file
+    /// was not finished.</summary>
     public static int MembersIn(string folder) =>
         File.ReadLines(Path.Combine(folder, Name)).SkipWhile(l => l != MembersBegin).Skip(1)
             .TakeWhile(l => l != MembersEnd).Count();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Output;
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.ActorApi;
 using RecoverKV.Host.Grpc;
@@ -24,6 +25,7 @@ internal sealed class Runner
     private readonly Lock _lock = new();
     private readonly Queue<string> _notices = [];
     private readonly OutputQueue<string> _lines;
+    private IReadOnlyList<Member> _foreign = [];
     private bool _muted;
 
     private Runner(Terminal terminal, LocalClusterOptions options)
@@ -31,10 +33,12 @@ internal sealed class Runner
         _terminal = terminal;
         _options = options;
         _cluster = new LocalNodes(options, Notice);
-        _watch = new ClusterWatch(_cluster.Nodes, options.ClientTls, Notice, TellProcesses);
+        _watch = new ClusterWatch(_cluster, Notice, TellProcesses, Follow);
         _lines = new OutputQueue<string>(
             WriteLine, static count => $"({count} lines were dropped because the output was not read fast enough)");
     }
+
+    private string Contact => string.Join(',', _cluster.Nodes.Select(n => n.Address));
 
     /// <summary>Runs a local cluster; returns the exit code.</summary>
     public static async Task<int> RunAsync(Terminal terminal, LocalClusterOptions options)
@@ -94,19 +98,18 @@ internal sealed class Runner
         Port = _options.GrpcPort,
         PortSetting = "--grpc-port (0 disables gRPC)",
         Contact = [.. _cluster.Nodes.Select(n => n.Address)],
-        Servers = new ServerNames(_options.GrpcServers),
+        Servers = new ServerNames(() => _cluster.Options.GrpcServers),
         Tls = _options.ClientTls,
         ChaosSecret = _options.ChaosSecret,
         LongestWrite = longestWrite,
         // As the original did: meanwhile the others go on without it.
-        Stopping = node => _cluster.ProcessOf(node).PauseOnce(RestartPause),
+        Stopping = node => _cluster.ProcessOf(node)?.PauseOnce(RestartPause),
         Notice = entry => Notice(entry.Message),
     });
 
     private async Task RunAsync(GrpcEndpoint? grpc, List<string> apis, CancellationToken interrupt)
     {
-        var contact = string.Join(',', _cluster.Nodes.Select(n => n.Address));
-        _lines.Add($"data in {Path.GetFullPath(_options.Data)}, contact {contact}");
+        _lines.Add($"data in {Path.GetFullPath(_options.Data)}, contact {Contact}");
         if (_options.ClientTls is { } tls)
             _lines.Add($"TLS, clients with --cacert {tls.Authority} --cert {tls.Certificate} --key {tls.Key}");
         var servers = string.Join(',', _options.GrpcServers.Select(s => s.Server));
@@ -114,7 +117,7 @@ internal sealed class Runner
         apis.ForEach(_lines.Add);
         _lines.Flush(LastWords);
         // A node that dies before it can be asked was not in service.
-        foreach (var process in _cluster.Processes) process.Watched(0, answers: false, inService: false);
+        foreach (var (_, process) in _cluster.Processes) process.Watched(0, answers: false, inService: false);
         var supervision = _cluster.RunAsync(interrupt);
         var watching = _watch.RunAsync(interrupt);
         var showing = _terminal.OutputIsTerminal
@@ -173,8 +176,24 @@ internal sealed class Runner
     /// <summary>What the nodes say of themselves decides how soon their processes are started again.</summary>
     private void TellProcesses()
     {
-        foreach (var (process, node) in _cluster.Processes.Zip(Snapshot()))
-            process.Watched(node.Pid, node.Status is not null, node.Mode is NodeMode.Alive or NodeMode.Ready);
+        foreach (var node in Snapshot())
+        {
+            _cluster.ProcessOf(node.Id)
+                ?.Watched(node.Pid, node.Status is not null, node.Mode is NodeMode.Alive or NodeMode.Ready);
+        }
+    }
+
+    /// <summary>Runs the local nodes of a view.</summary>
+    private void Follow(ClusterView view)
+    {
+        var nodes = view.Nodes.Concat(view.Learners).Where(node => !node.IsUnnamed)
+            .Select(node => new Member(new NodeId(node.Node), node.Host, node.Port)).ToLookup(LocalNode.IsLocal);
+        foreach (var node in nodes[false].Except(_foreign))
+            Notice($"not starting {node}: `up` runs only node1 to node{LocalNode.MaxNumber} on 127.0.0.1");
+        _foreign = [.. nodes[false]];
+        // The last local node stays even if it was removed, because it leads clients to the others.
+        if (nodes[true].Any() && _cluster.Follow([.. nodes[true]]))
+            Notice($"the nodes have changed, contact {Contact}");
     }
 
     private Spectre.Console.Rendering.IRenderable Draw() => LiveTable.Draw(
@@ -190,8 +209,8 @@ internal sealed class Runner
     private IReadOnlyList<NodeSnapshot> Snapshot()
     {
         var said = _watch.Latest;
-        return [.. _cluster.Nodes.Zip(
-            _cluster.Processes, (n, p) => NodeSnapshot.Of(n, p, said.GetValueOrDefault(n.Id)))];
+        return [.. _cluster.Processes.Select(
+            each => NodeSnapshot.Of(each.Node, each.Process, said.GetValueOrDefault(each.Node.Id)))];
     }
 
     private IReadOnlyList<string> Notices()

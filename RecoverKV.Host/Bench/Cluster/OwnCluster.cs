@@ -46,7 +46,8 @@ internal sealed class OwnCluster : IAsyncDisposable
     public string FileSystem => FileSystemOf(_folder);
 
     /// <summary>The processor time of all node processes since they were started, the killed ones included.</summary>
-    public TimeSpan Cpu => _cpuOfTheDead + TimeSpan.FromTicks(_nodes.Processes.Sum(p => ProcessUsage.Cpu(p.Pid).Ticks));
+    public TimeSpan Cpu =>
+        _cpuOfTheDead + TimeSpan.FromTicks(_nodes.Processes.Sum(p => ProcessUsage.Cpu(p.Process.Pid).Ticks));
 
     /// <summary>Starts a cluster; its nodes come up meanwhile.</summary>
     /// <param name="parent">The folder in which to make the temporary one.</param>
@@ -94,7 +95,8 @@ internal sealed class OwnCluster : IAsyncDisposable
     }
 
     /// <summary>What a node's process said last before it ended.</summary>
-    public string? LastError => _nodes.Processes.Select(p => p.LastError).FirstOrDefault(e => e is not null);
+    public string? LastError =>
+        _nodes.Processes.Select(p => p.Process.LastError).FirstOrDefault(e => e is not null);
 
     /// <summary>Kills a node as by kill -9.</summary>
     /// <param name="node">Its id.</param>
@@ -133,15 +135,8 @@ internal sealed class OwnCluster : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private NodeProcess ProcessOf(string node)
-    {
-        for (var i = 0; i < _nodes.Nodes.Count; i++)
-        {
-            if (_nodes.Nodes[i].Id == node) return _nodes.Processes[i];
-        }
-
-        throw new CommandFailedException($"{node} was not started by this benchmark");
-    }
+    private NodeProcess ProcessOf(string node) =>
+        _nodes.ProcessOf(node) ?? throw new CommandFailedException($"{node} was not started by this benchmark");
 
     private static string NewFolder(string parent)
     {

@@ -18,7 +18,8 @@ internal static class UpCommand
     public static Command Create(Terminal terminal)
     {
         var nodes = Arguments.Number("--nodes", 3, 1, 9,
-            "The number of nodes. It is fixed once the data directory exists.");
+            "The number of nodes of a new cluster. While `up` runs, `member add node4 127.0.0.1:4054` starts another "
+            + "node, and `member remove node4` stops it.");
         var data = Arguments.NeverEmpty(new Option<string>("--data")
         {
             Description = "The data directory. Each node has a subdirectory in it.",
@@ -84,7 +85,13 @@ internal static class UpCommand
                 // For the endpoint's orders.
                 ChaosSecret = endpoint > 0 ? RandomNumberGenerator.GetHexString(32) : "",
                 Settings = parsed.GetValue(settings) ?? [],
-            };
+            }.WithRecordedNodes();
+            var (wanted, current) = (parsed.GetValue(nodes), options.Plan());
+            if (parsed.GetResult(nodes) is { Implicit: false } && wanted != current.Count)
+                terminal.Error.WriteLine(
+                    $"{Failures.Prefix}warning: ignoring --nodes {wanted}, because membership changes have left the "
+                    + $"cluster with {string.Join(", ", current.Select(n => n.Id))}; use `recoverkv member` to add or "
+                    + "remove nodes");
             return Runner.RunAsync(terminal, parsed.GetValue(tls) ? options.WithTls() : options);
         });
         return command;

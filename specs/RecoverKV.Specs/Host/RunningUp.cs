@@ -65,10 +65,16 @@ internal sealed class RunningUp : IAsyncDisposable
         StartAsync(data, _ => ["--no-grpc", .. settings.SelectMany(s => new[] { "--set", "recoverkv." + s })]);
 
     /// <summary>The same with these options, which may use the spare port.</summary>
-    public static async Task<RunningUp> StartAsync(string data, Func<int, string[]> options)
+    public static Task<RunningUp> StartAsync(string data, Func<int, string[]> options)
     {
         var port = FreePorts();
-        var up = new RunningUp(data, port, options(port + 3));
+        return StartAsync(data, port, options(port + 3));
+    }
+
+    /// <summary>The same at a port that the caller has chosen.</summary>
+    public static async Task<RunningUp> StartAsync(string data, int port, string[] options)
+    {
+        var up = new RunningUp(data, port, options);
         await up.LineAsync("cluster ready");
         return up;
     }
