@@ -1,0 +1,68 @@
+{{/* 52 characters leave space for the suffixes that Kubernetes and this chart add. */}}
+{{- define "recoverkv.name" -}}
+{{- $default := ternary .Release.Name (printf "%s-recoverkv" .Release.Name) (contains "recoverkv" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $default | trunc 52 | trimSuffix "-" -}}
+{{- end }}
+
+{{/* The DNS domain of the pods. */}}
+{{- define "recoverkv.peerDomain" -}}
+{{ include "recoverkv.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* The address of the client service. */}}
+{{- define "recoverkv.service" -}}
+{{ include "recoverkv.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:4051
+{{- end }}
+
+{{- define "recoverkv.releaseLabels" -}}
+app.kubernetes.io/name: recoverkv
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* The component keeps the pods of hooks out of the services and the disruption budget. */}}
+{{- define "recoverkv.selector" -}}
+{{ include "recoverkv.releaseLabels" . }}
+app.kubernetes.io/component: node
+{{- end }}
+
+{{/* The metadata of a resource. Takes the root context and the suffix of the name. */}}
+{{- define "recoverkv.metadata" -}}
+{{- $root := index . 0 -}}
+name: {{ include "recoverkv.name" $root }}{{ index . 1 }}
+namespace: {{ $root.Release.Namespace | quote }}
+labels:
+  {{- include "recoverkv.releaseLabels" $root | nindent 2 }}
+  app.kubernetes.io/version: {{ $root.Chart.AppVersion | quote }}
+  app.kubernetes.io/managed-by: {{ $root.Release.Service }}
+  helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{/* What the pods of nodes and hooks have in common. */}}
+{{- define "recoverkv.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with index $.Values $key }}
+{{ $key }}: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* What their containers have in common. */}}
+{{- define "recoverkv.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
+{{- end }}
+
+{{/* The variables by which `recoverkv` finds a certificate. Takes the certificate's name. */}}
+{{- define "recoverkv.tlsVariables" -}}
+- name: RECOVERKV_CACERT
+  value: /tls/authority.pem
+- name: RECOVERKV_CERT
+  value: /tls/{{ . }}.pem
+- name: RECOVERKV_KEY
+  value: /tls/{{ . }}.key
+{{- end }}

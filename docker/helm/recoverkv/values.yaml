@@ -1,0 +1,81 @@
+# See docs/kubernetes.md.
+
+# The number of nodes, 1 to 9. Change it with `helm upgrade`, which adds or removes the members. Do not use
+# `kubectl scale`.
+replicaCount: 3
+
+# No image is published. Build docker/Dockerfile and push it to your registry.
+image:
+  repository: recoverkv
+  # Empty means the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The name of the StatefulSet and of the client service. Empty means RELEASE-recoverkv. The nodes' addresses contain it
+# and clusterDomain, so neither can change after the installation.
+fullnameOverride: ""
+clusterDomain: cluster.local
+
+# The address that all ports listen on. Use "::" if the pods have IPv6 addresses.
+listenHost: 0.0.0.0
+
+tls:
+  # A Secret with files from `recoverkv certs`: authority.pem, admin.pem, admin.key, and nodeN.pem and nodeN.key for
+  # each pod, from node0. Empty means no TLS, so that everybody who can reach the pods can read and write all keys.
+  existingSecret: ""
+  # "optional" admits clients without a certificate.
+  clientCertificates: required
+
+sharedSecret:
+  # A Secret whose key "secret" has the text by which the nodes authenticate each other. Empty means a generated one.
+  existingSecret: ""
+
+etcd:
+  # Serve etcd's API on port 2379.
+  enabled: false
+
+# More settings for all nodes, in HOCON (see docs/configuration.md). A change restarts the pods one at a time.
+config: ""
+
+# Each pod has a volume. Kubernetes does not allow these values to change after the installation.
+persistence:
+  size: 8Gi
+  # Empty means the default storage class.
+  storageClass: ""
+
+# A node allows its data about 40% of the memory limit. It has no CPU limit, because a throttled node delays all writes.
+resources:
+  requests:
+    cpu: 500m
+    memory: 2Gi
+  limits:
+    memory: 2Gi
+
+# "required" never puts two pods on one machine. "preferred" does so if there are too few machines.
+podAntiAffinity: required
+nodeAffinity: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+podAnnotations: {}
+
+podDisruptionBudget:
+  # Lets evictions take one pod at a time.
+  enabled: true
+
+# 1654 is the user of the image.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]

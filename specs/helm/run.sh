@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# Builds the program and runs check.py. Helm and Kubernetes are installed with micromamba if they are missing.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+tools=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/recoverkv/helm-4-kubernetes-1.34
+PATH=$PATH:$tools/bin
+skip() { echo "skipped the Helm chart: $1"; exit 0; }
+
+[ "$(id -u)" -eq 0 ] || skip "its network namespaces need root"
+if ! type -P helm kubectl kube-apiserver kube-controller-manager > /dev/null; then
+  type -P micromamba > /dev/null || skip "helm or Kubernetes is missing, and so is micromamba, which would install them"
+  micromamba create -y -q -p "$tools" -c conda-forge kubernetes-helm=4 kubernetes-client=1.34 kubernetes-server=1.34
+fi
+type -P etcd ip openssl > /dev/null || { apt-get update -qq && apt-get install -y -qq etcd-server iproute2 openssl; }
+dotnet build RecoverKV.Host -c Release -v quiet
+specs/helm/check.py RecoverKV.Host/bin/Release/net10.0/recoverkv "$@"
