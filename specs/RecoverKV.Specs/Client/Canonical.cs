@@ -15,6 +15,9 @@ namespace RecoverKV.Specs.Client;
 /// </summary>
 internal static class Canonical
 {
+    // Fields of the schema that are internal in the records.
+    private static readonly string[] InternalFields = ["Learners", "MembershipVersion", "ReservedId", "Replaces"];
+
     internal static string Text(object? value, Type? declared = null) => value switch
     {
         // On the wire an absent version is an empty one, and an absent string an empty one.
@@ -56,7 +59,9 @@ internal static class Canonical
 
     private static string Properties(object value)
     {
-        var properties = value.GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance)
+        var properties = value.GetType()
+            .GetProperties(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)
+            .Where(p => p.GetMethod!.IsPublic || InternalFields.Contains(p.Name))
             .Where(p => p.GetIndexParameters().Length == 0)
             .Where(p => p.Name is not (
                 "Encoded" or "Command" or "Descriptor" or "Parser" or "HasExpectedUid" or "HasTo" or "CommonVersion"))

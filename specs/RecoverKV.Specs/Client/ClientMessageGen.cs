@@ -30,14 +30,21 @@ internal static class ClientMessageGen
             .Select(l => l.ToArray());
 
     private static readonly Gen<NodeAddress> Address =
-        Gen.Select(Text, Text, Number32, Gen.Bool).Select((n, h, p, s) => new NodeAddress(n, h, p, s));
+        Gen.Select(Text, Text, Number32, Gen.Bool, Number, MaybeText)
+            .Select((n, h, p, s, id, old) => new NodeAddress(n, h, p, s) { ReservedId = id, Replaces = old });
 
     private static readonly Gen<Guid> Id = Gen.OneOf(Gen.Const(Guid.Empty), Gen.Guid);
 
     private static readonly Gen<ClusterView> View =
         Gen.Select(
-            Gen.Select(Number, Number, MaybeText, Address.List[0, 5], Number32, Number32), Id, Number32, Number32)
-            .Select((v, c, w, f) => new ClusterView(v.Item1, v.Item2, v.Item3, v.Item4, v.Item5, v.Item6, c, w, f));
+            Gen.Select(Number, Number, MaybeText, Address.List[0, 5], Number32, Number32), Id, Number32, Number32,
+            Address.List[0, 2], Number)
+            .Select((v, c, w, f, learners, version) =>
+                new ClusterView(v.Item1, v.Item2, v.Item3, v.Item4, v.Item5, v.Item6, c, w, f)
+                {
+                    Learners = learners,
+                    MembershipVersion = version,
+                });
 
     private static readonly Gen<ClusterView?> MaybeView =
         Gen.OneOf(Gen.Const((ClusterView?)null), View.Select(v => (ClusterView?)v));
@@ -115,6 +122,23 @@ internal static class ClientMessageGen
                     .Select((i, c, r, h, s) => new PartitionNode(i, c, r, h, s))),
             [typeof(AdminReply)] = Of(
                 Gen.Select(Number, Gen.Bool, MaybeText).Select((i, d, t) => new AdminReply(i, d, t))),
+            [typeof(MembershipRequest)] = Of(
+                Gen.Select(Gen.Select(Number, Gen.Enum<MembershipAction>()), Text, Text, Text, Number32, Number32,
+                        Number, Id)
+                    .Select((head, node, address, old, key, value, version, cluster) =>
+                        new MembershipRequest(head.Item1, head.Item2)
+                        {
+                            Node = node,
+                            Address = address,
+                            Replaces = old,
+                            MaxKeyBytes = key,
+                            MaxValueBytes = value,
+                            Version = version,
+                            Cluster = cluster,
+                        })),
+            [typeof(MembershipReply)] = Of(
+                Gen.Select(Number, Gen.Enum<MembershipStatus>(), MaybeText, MaybeView)
+                    .Select((i, s, r, v) => new MembershipReply(i, s, r, v))),
             [typeof(UnknownMessage)] = Of(Text.Select(m => new UnknownMessage(m))),
             [typeof(Unsupported)] = Of(Text.Select(m => new Unsupported(m))),
             [typeof(WriteBatch)] = Of(Gen.Select(Request.List[0, 4], Id).Select((r, c) => new WriteBatch(r, c))),
