@@ -20,11 +20,14 @@ internal sealed class TestCluster : IAsyncDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(30);
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("recoverkv-spec-");
     private readonly HashSet<(TestNode From, TestNode To)> _cut = [];
+    private readonly string _members;
+    private readonly string _settings;
 
     private TestCluster(IEnumerable<string> names, string settings, bool tls)
     {
         var ports = names.Select(name => (Name: name, Port: Ports.Next())).ToArray();
         var members = string.Join(", ", ports.Select(p => $"\"{p.Name}@127.0.0.1:{p.Port}\""));
+        (_members, _settings) = (members, settings);
         if (tls) Tls = new TestTls(Path.Combine(_folder.FullName, "tls"), ports.Select(p => p.Name));
         Client = new TestClient(Tls?.Client);
         Nodes = [.. ports.Select(p =>
@@ -35,7 +38,7 @@ internal sealed class TestCluster : IAsyncDisposable
         })];
     }
 
-    public IReadOnlyList<TestNode> Nodes { get; }
+    public IReadOnlyList<TestNode> Nodes { get; private set; }
 
     public string[] Endpoints => [.. Nodes.Select(n => n.Endpoint)];
 
@@ -70,6 +73,18 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     // ---- Nodes
+
+    /// <summary>A further node, which joins through the running ones once it is started. It has no TLS.</summary>
+    public TestNode NewJoiner(string name, string settings = "")
+    {
+        var (port, data) = (Ports.Next(), Path.Combine(_folder.FullName, name));
+        var contacts = string.Join(", ", Nodes.Where(n => n.IsRunning).Select(n => $"\"{n.Endpoint}\""));
+        var joins = $$"""recoverkv { members = [], address = "127.0.0.1:{{port}}", join = [{{contacts}}] }""";
+        var node = new TestNode(
+            name, port, data, Config(name, port, _members, data, $"{_settings}\n{joins}\n{settings}"));
+        Nodes = [.. Nodes, node];
+        return node;
+    }
 
     /// <summary>Starts a node that is down; cut links stay cut.</summary>
     public async Task StartAsync(TestNode node)

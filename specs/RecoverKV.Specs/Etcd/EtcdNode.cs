@@ -1,3 +1,4 @@
+using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
 using RecoverKV.Host.Etcd;
@@ -10,20 +11,30 @@ namespace RecoverKV.Specs.Etcd;
 internal sealed class EtcdNode : IAsyncDisposable
 {
     private readonly RunningNodes _nodes = new();
-    private readonly int _port = RunningUp.FreePorts();
+    private readonly int _port;
     private EtcdEndpoint _endpoint = null!;
 
-    private EtcdNode() => Client = new EtcdClient(_port + 1);
+    private EtcdNode(int port) => (_port, Client) = (port, new EtcdClient(port + 1));
 
     public EtcdClient Client { get; }
+
+    /// <summary>The address for other nodes and native clients.</summary>
+    public string Address => $"127.0.0.1:{_port}";
+
+    /// <summary>The address for etcd's clients.</summary>
+    public string Url => $"http://127.0.0.1:{_port + 1}";
+
+    public RecoverKvNode Run { get; private set; } = null!;
 
     public CallBudget Budget => _endpoint.Budget;
 
     /// <summary>Starts the node, with further settings below <c>recoverkv</c>, and waits until it is ready.
-    /// <paramref name="early"/> runs when the port is open and the node has not started.</summary>
-    public static async Task<EtcdNode> StartAsync(string settings = "", Func<EtcdClient, Task>? early = null)
+    /// <paramref name="early"/> runs when the port is open and the node has not started. The node listens on
+    /// <paramref name="port"/>, by default a free one, and serves etcd's API on the next.</summary>
+    public static async Task<EtcdNode> StartAsync(
+        string settings = "", Func<EtcdClient, Task>? early = null, int? port = null)
     {
-        var node = new EtcdNode();
+        var node = new EtcdNode(port ?? RunningUp.FreePorts());
         var loaded = NodeSettings.Load(NodeSettings.Parse($$"""
             recoverkv {
               node = a
@@ -37,7 +48,7 @@ internal sealed class EtcdNode : IAsyncDisposable
         var own = new OwnNode(loaded);
         node._endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
         if (early is not null) await early(node.Client);
-        own.Attach(await node._nodes.StartAsync(loaded));
+        own.Attach(node.Run = await node._nodes.StartAsync(loaded));
         await node.Client.WaitUntilReadyAsync();
         return node;
     }

@@ -111,7 +111,7 @@ public sealed class EtcdctlSpec
         Assert.Matches("^(https://.*\n){3}$", await RunAsync(endpoint, $"{certified} endpoint status --cluster"));
     }
 
-    private static async Task<string> RunAsync(string endpoints, string script)
+    internal static async Task<string> RunAsync(string endpoints, string script)
     {
         using var folder = new TemporaryFolder();
         var start = new ProcessStartInfo("timeout", ["60", "bash", "-ec", $"{Prelude}\n{script}"])
