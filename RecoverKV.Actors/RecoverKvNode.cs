@@ -48,7 +48,6 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private readonly IActorRef _gateway;
     private readonly Action<string>? _notice;
     private readonly NodeLogger _log;
-    private readonly NodePool _pool;
 
     private RecoverKvNode(
         NodeSettings settings, DataFolder folder, ActorSystem system, Owner owner, IActorRef supervisor,
@@ -56,7 +55,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
     {
         (Settings, _folder, System, _owner, _supervisor, _gateway, _notice, _log) =
             (settings, folder, system, owner, supervisor, gateway, notice, log);
-        _pool = new NodePool(settings, ListenerContext.Of(system)!, () => owner.View, log);
+        Pool = new NodePool(
+            system, () => owner.View, new OwnGateway(received => Connect(received, static () => true)));
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
 
@@ -79,6 +79,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
 
     /// <summary>When the certificate that it uses now expires; null without TLS.</summary>
     internal DateTimeOffset? CertificateExpiry => ListenerContext.Of(System)?.Tls?.Current.Certificate?.NotAfter;
+
+    /// <summary>Its part in the pool.</summary>
+    internal NodePool Pool { get; }
 
     /// <summary>Its actor system.</summary>
     internal ActorSystem System { get; }
@@ -223,9 +226,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
         var end = await _owner.End.ConfigureAwait(false);
         var log = Logging.GetLogger(System, nameof(RecoverKvNode));
         if (end.Reason.Length > 0) log.Write(LogEvents.RestartRequired, end.Reason);
+        var poolEnded = Pool.DisposeAsync();
         try
         {
-            await _pool.DisposeAsync().ConfigureAwait(false);
             // The replica first: nothing may be journalled once the folder is let go of.
             if (!System.WhenTerminated.IsCompleted) await _supervisor.GracefulStop(ShutdownLimit).ConfigureAwait(false);
             var ended = end.Exit == NodeExit.Left
@@ -252,6 +255,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         finally
         {
             _folder.Dispose();
+            await poolEnded.ConfigureAwait(false);
         }
 
         return end.Failure is { } failure ? throw failure : end.Exit;

@@ -35,8 +35,31 @@ public static class AkkaConfig
         .WithFallback(ConfigurationFactory.ParseString(Serialization))
         .WithFallback(ConfigurationFactory.ParseString(Remote(settings)))
         .WithFallback(Embedded("Network.network.conf"))
-        .WithFallback(ConfigurationFactory.ParseString(Cluster(settings)))
+        .WithFallback(Embedded("Pool.discovery.conf"))
         .WithFallback(Embedded("Storage.storage.conf"));
+
+    /// <summary>The configuration of the pool's actor system, which is a node's with Akka.Cluster and another
+    /// transport. Of the user's own keys, it takes those of <c>akka.cluster</c>.</summary>
+    internal static Config OfPool(NodeSettings settings, IEnumerable<string> roles) => ConfigurationFactory
+        .ParseString($$"""
+            # The node decides which pool it joins and who is downed.
+            akka.cluster {
+              seed-nodes = []
+              roles = [{{string.Join(", ", roles.Select(role => $"\"{role}\""))}}]
+              downing-provider-class = ""
+              run-coordinated-shutdown-when-down = off
+            }
+            # The node logs the changes of the pool itself.
+            akka.loglevel = {{(settings.LogLevel == "DEBUG" ? "DEBUG" : "OFF")}}
+            """)
+        .WithFallback(settings.AkkaOverrides.HasPath("akka.cluster")
+            ? settings.AkkaOverrides.GetValue("akka.cluster").AtKey("cluster").Root.AtKey("akka")
+            : Config.Empty)
+        .WithFallback(Embedded("Pool.pool.conf"))
+        .WithFallback(ConfigurationFactory.ParseString(General(settings)))
+        .WithFallback(ConfigurationFactory.ParseString(Serialization))
+        .WithFallback(ConfigurationFactory.ParseString(Remote(settings)))
+        .WithFallback(Embedded("Network.network.conf"));
 
     private static string General(NodeSettings settings) => $$"""
         akka {
@@ -67,14 +90,7 @@ public static class AkkaConfig
             exit-clr = off
             run-by-clr-shutdown-hook = off
             default-phase-timeout = 2s
-            phases {
-              # A node without a cluster majority would wait for the others to see it leave; nothing depends on it.
-              cluster-leave.timeout = 1s
-              cluster-exiting.timeout = 1s
-              cluster-exiting-done.timeout = 1s
-              cluster-shutdown.timeout = 1s
-              actor-system-terminate.timeout = 5s
-            }
+            phases.actor-system-terminate.timeout = 5s
           }
         }
         """;
@@ -105,12 +121,16 @@ public static class AkkaConfig
         """;
 
     private static string Remote(NodeSettings settings) => $$"""
+        akka.actor.provider = remote
         akka.remote {
           log-remote-lifecycle-events = off
-          # Nobody stops actors of this node from outside or looks around in it (see PeerFilter.cs, too). Nodes address
-          # each other's actors directly; only Akka.Cluster selects by path.
+          # Nobody stops actors of this node from outside or looks around in it (see PeerFilter.cs, too).
           untrusted-mode = on
-          trusted-selection-paths = ["/system/cluster/core/daemon", "/system/cluster/heartbeatReceiver"]
+          # No actor watches one of another node, so these timers would only wake an idle node.
+          watch-failure-detector {
+            heartbeat-interval = 1m
+            unreachable-nodes-reaper-interval = 1m
+          }
           # A peer that was down is tried again soon: its first heartbeat decides how fast it heals.
           retry-gate-closed-for = 100ms
           # Each side writes to a connection of its own. To share one goes wrong when both connect at once and one of
@@ -137,23 +157,7 @@ public static class AkkaConfig
         }
         """;
 
-    /// <summary>It runs beside the protocol, and nothing depends on it. It joins sooner than Akka's
-    /// defaults would.</summary>
-    private static string Cluster(NodeSettings settings) => $$"""
-        akka.actor.provider = cluster
-        akka.cluster {
-          seed-nodes = [{{string.Join(", ", settings.Members.Select(m => $"\"{m.Address}\""))}}]
-          # Akka's default downs the smaller side of a cut. Who may commit is decided by views, never here.
-          downing-provider-class = ""
-          run-coordinated-shutdown-when-down = off
-          log-info = off
-          seed-node-timeout = 1s
-          retry-unsuccessful-join-after = 500ms
-          periodic-tasks-initial-delay = 200ms
-        }
-        """;
-
-    // Storage and the network name their own classes in these files, so that this namespace does not depend on them.
+    // Other namespaces name their own classes in these files, so that this one does not depend on them.
     private static Config Embedded(string name) =>
         ConfigurationFactory.FromResource($"RecoverKV.Actors.{name}", typeof(AkkaConfig).Assembly);
 

@@ -162,7 +162,7 @@ public sealed record NodeSettings
         var read = new SettingsReader(config, Reference);
         var listed = ReadMembers(read);
         var self = ReadSelf(read, listed);
-        var pool = PoolSettings.Read(read, self, listed);
+        var pool = PoolSettings.Read(read, self, listed, config);
         List<Member> members = pool.IsJoining ? [self] : [.. listed.Select(m => m.Node == self.Node ? self : m)];
         var bindHost = read.Host("bind.host", orEmpty: true);
         var bindPort = read.Int("bind.port", 0, 65535);
@@ -242,7 +242,7 @@ public sealed record NodeSettings
         const int least = 16, most = 1024;
         var secret = read.Text("secret");
         if (secret.Length == 0) secret = Environment.GetEnvironmentVariable(SecretVariable) ?? "";
-        var isAlone = !pool.IsJoining && pool.Contacts.Count == 0;
+        var isAlone = !pool.IsJoining && !pool.HasContacts;
         var isLocal = Hosts.IsLoopback(self.Host) && pool.Contacts.All(contact => Hosts.IsLoopback(contact.Host));
         if (secret.Length == 0 && (tls || isAlone || isLocal)) return secret;
         return secret.Length is >= least and <= most

@@ -1,3 +1,4 @@
+using Akka.Configuration;
 using RecoverKV.Client.Connection;
 
 namespace RecoverKV.Actors.Configuration;
@@ -17,8 +18,17 @@ internal sealed record PoolSettings
     /// <summary>The node's failure domain; empty if it has none.</summary>
     public required string Zone { get; init; }
 
+    /// <summary>How the node finds further contacts.</summary>
+    public required DiscoverySettings Discovery { get; init; }
+
+    /// <summary>How long a member may be unreachable before a spare replaces it; null if none does.</summary>
+    public required TimeSpan? AutoReplaceAfter { get; init; }
+
+    /// <summary>Whether the settings lead to any other node.</summary>
+    public bool HasContacts => Contacts.Count > 0 || Discovery.Method != DiscoverySettings.List;
+
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
-    internal static PoolSettings Read(SettingsReader read, Member self, IReadOnlyList<Member> members)
+    internal static PoolSettings Read(SettingsReader read, Member self, IReadOnlyList<Member> members, Config config)
     {
         var join = read.List("join", "a list of \"host:port\"").Select(text => Address("join", text)).ToList();
         var isSpare = read.Choice("spare", SettingsReader.OnOff);
@@ -29,10 +39,18 @@ internal sealed record PoolSettings
             IsSpare = isSpare,
             Contacts = [.. join.Concat(others).Where(contact => !self.IsAt(contact.Host, contact.Port)).Distinct()],
             Zone = ReadZone(read),
+            Discovery = DiscoverySettings.Read(read, self, config),
+            AutoReplaceAfter = read.Text("auto-replace-after").ToLowerInvariant() is "off" or "false" or "no"
+                ? null
+                : read.Duration("auto-replace-after", mostHours: 24 * 365, alternative: ", or off"),
         };
         if (join.Count > 0 && settings.Contacts.Count == 0)
             throw InvalidSettingsException.Expected(
                 "recoverkv.join", "this node's own address", "the address of a node of the running cluster");
+        if (isSpare && !settings.HasContacts)
+            throw InvalidSettingsException.Expected(
+                "recoverkv.join", "", "the address of a node of the running cluster",
+                "A spare finds its cluster through recoverkv.join (--join) or recoverkv.discovery.");
         return settings;
     }
 

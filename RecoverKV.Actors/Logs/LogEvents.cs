@@ -32,11 +32,18 @@ internal static class LogEvents
     public static readonly LogEventType ClusterLimitsAdopted = new(2011, nameof(ClusterLimitsAdopted), Information);
     public static readonly LogEventType PartitionInEffect = new(2012, nameof(PartitionInEffect), Warning);
 
-    // Joining and the pool
+    // Membership and the pool
     public static readonly LogEventType MembershipChanged = new(2100, nameof(MembershipChanged), Information);
     public static readonly LogEventType NodeRemoved = new(2101, nameof(NodeRemoved), Warning);
     public static readonly LogEventType JoinDelayed = new(2200, nameof(JoinDelayed), Warning);
     public static readonly LogEventType JoinAccepted = new(2201, nameof(JoinAccepted), Information);
+    public static readonly LogEventType DiscoveryFailed = new(2202, nameof(DiscoveryFailed), Warning);
+    public static readonly LogEventType PoolJoined = new(2210, nameof(PoolJoined), Information);
+    public static readonly LogEventType PoolMemberDowned = new(2211, nameof(PoolMemberDowned), Information);
+    public static readonly LogEventType PoolFailed = new(2212, nameof(PoolFailed), Warning);
+    public static readonly LogEventType ReplacementStarted = new(2220, nameof(ReplacementStarted), Warning);
+    public static readonly LogEventType ReplacementCancelled = new(2221, nameof(ReplacementCancelled), Warning);
+    public static readonly LogEventType ReplacementDelayed = new(2222, nameof(ReplacementDelayed), Warning);
 
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);

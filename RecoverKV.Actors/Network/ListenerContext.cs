@@ -24,6 +24,9 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     public static ListenerContext? Of(ActorSystem system) =>
         system.Settings.Setup.Get<ListenerContext>() is { HasValue: true } context ? context.Value : null;
 
+    /// <summary>The node's settings.</summary>
+    public NodeSettings Settings => settings;
+
     /// <summary>This node's id.</summary>
     public string Self => settings.Self.Node.Name;
 
@@ -42,6 +45,10 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
 
     /// <summary>The members of the pool, for the node's status.</summary>
     public IReadOnlyList<PoolMember> Pool { get; set; } = [];
+
+    /// <summary>Takes the incoming connections of the pool, each with the peer's id; null while the pool's actor system
+    /// is not running.</summary>
+    public Action<PeerConnection, string>? AcceptForPool { get; set; }
 
     /// <summary>What connections are encrypted with; null if they are not.</summary>
     public NodeCredentials? Tls { get; } = settings.Tls.On

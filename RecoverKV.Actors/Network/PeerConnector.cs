@@ -6,7 +6,7 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
 
-/// <summary>An outgoing connection on which both nodes have authenticated.</summary>
+/// <summary>A connection on which both nodes have authenticated.</summary>
 internal sealed record PeerConnection(Socket Socket, Stream Stream, FrameReader Incoming);
 
 /// <summary>Opens connections to other nodes and authenticates both sides. Thread-safe.</summary>

@@ -7,34 +7,37 @@ namespace RecoverKV.Actors.Network;
 /// handshake. The listed nodes are those that the view records, or else the configured ones. Other nodes are known by
 /// the address that they announced, so that a joining node can answer its sequencer. Thread-safe.
 /// </summary>
-/// <param name="configured">The nodes of <c>recoverkv.members</c>.</param>
-internal sealed class PeerDirectory(IReadOnlyList<Member> configured)
+internal sealed class PeerDirectory
 {
     /// <summary>How many announced addresses are kept. The oldest is forgotten first.</summary>
     internal const int MaxAnnounced = 32;
 
     private readonly Lock _gate = new();
-    private volatile IReadOnlyList<Member> _listed = configured;
+    private readonly IReadOnlyList<Member> _configured;
+    private volatile IReadOnlyList<Member> _listed;
     private volatile Member[] _announced = [];
-    private volatile bool _isRecorded;
     private int _version;
+
+    /// <param name="configured">The nodes of <c>recoverkv.members</c>.</param>
+    public PeerDirectory(IReadOnlyList<Member> configured) => _listed = _configured = configured;
 
     /// <summary>Changes whenever an address does, so that callers may cache what they have found.</summary>
     public int Version => Volatile.Read(ref _version);
 
     /// <summary>Whether the view records the nodes, so that <c>recoverkv.members</c> no longer applies.</summary>
-    public bool IsRecorded => _isRecorded;
+    public bool IsRecorded => !ReferenceEquals(_listed, _configured);
 
-    /// <summary>The replica has accepted a view that records these nodes. They replace the configured ones. A node
-    /// that is no longer listed keeps its address as an announced one, so that it can be told of its removal.</summary>
+    /// <summary>The replica has accepted a view. A node that is no longer listed keeps its address as an announced
+    /// one, so that it can be told of its removal.</summary>
+    /// <param name="nodes">The nodes that the view records, or the configured list if it records none.</param>
     public void UseRecorded(IReadOnlyList<Member> nodes)
     {
         lock (_gate)
         {
-            if (_isRecorded && nodes.SequenceEqual(_listed)) return;
+            var isSame = nodes.SequenceEqual(_listed);
             foreach (var former in _listed.Where(old => nodes.All(m => m.Node != old.Node))) Remember(former);
-            (_listed, _isRecorded) = (nodes, true);
-            Interlocked.Increment(ref _version);
+            _listed = nodes;
+            if (!isSame) Interlocked.Increment(ref _version);
         }
     }
 
@@ -46,7 +49,7 @@ internal sealed class PeerDirectory(IReadOnlyList<Member> configured)
         {
             if (_listed.FirstOrDefault(m => m.Node == peer.Node) is { } listed)
                 return listed.IsWhere(peer) ? null
-                    : !_isRecorded ? $"recoverkv.members on this node has {listed}"
+                    : !IsRecorded ? $"recoverkv.members on this node has {listed}"
                     : $"the cluster has {listed}; if the node has moved, run `recoverkv member update {peer.Node} "
                         + $"{peer.Endpoint}`";
             var isNew = !_announced.Contains(peer);
@@ -63,7 +66,7 @@ internal sealed class PeerDirectory(IReadOnlyList<Member> configured)
     public Member? Find(string host, int port) => Find(m => m.IsAt(host, port));
 
     /// <summary>Whether it is a problem if this node cannot be reached. It is not for a removed node.</summary>
-    public bool IsExpected(Member peer) => !_isRecorded || _listed.Contains(peer);
+    public bool IsExpected(Member peer) => !IsRecorded || _listed.Contains(peer);
 
     private Member? Find(Func<Member, bool> matches)
     {

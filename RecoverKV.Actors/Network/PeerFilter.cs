@@ -5,18 +5,22 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Network;
 
 /// <summary>
-/// What a peer may say over its connection: the messages between replicas, in its own name; what Akka.Cluster's own
-/// actors say to each other; and the signs of Akka's protocol. Anything else that Akka.Remote would take (orders to
-/// actors and to the cluster, deployment, watches, messages to other actors) is dropped before any of it is decoded.
-/// Used on a strand.
+/// What a peer may send over a connection, besides the control frames of Akka's protocol: to the replica, the messages
+/// between replicas, in its own name; to the pool, the messages between Akka.Cluster's own actors. Anything else that
+/// Akka.Remote would take (commands to actors and to the cluster, deployment, watches, messages to other actors) is
+/// dropped before any of it is decoded. Used on a strand.
 /// </summary>
 /// <param name="peer">The id that the peer has proven to have.</param>
-/// <param name="peers">Checks and learns the address that the peer announces.</param>
+/// <param name="peers">Checks and learns the address that the peer announces; null on a connection of the pool.
+/// </param>
 /// <param name="complain">Told, in words, what was dropped.</param>
-internal sealed class PeerFilter(string peer, PeerDirectory peers, Action<string> complain)
+internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<string> complain)
 {
     /// <summary>Akka's identifiers of serializers: Akka.Cluster's messages, and messages by a path of names.</summary>
     private const int ClusterMessages = 5, Selection = 6;
+
+    /// <summary>An older release gossips over the replica's connection. That is dropped, but it is no fault.</summary>
+    private const string Unreported = "";
 
     private const long NoSequenceNumber = -1;
 
@@ -42,7 +46,8 @@ internal sealed class PeerFilter(string peer, PeerDirectory peers, Action<string
         try
         {
             var what = Refused(frame);
-            if (what is not null) complain($"Dropped a message from {peer} that peers are not allowed to send: {what}");
+            if (what is { Length: > 0 })
+                complain($"Dropped a message from {peer} that peers are not allowed to send: {what}");
             return what is null;
         }
         catch (FormatException)
@@ -86,7 +91,7 @@ internal sealed class PeerFilter(string peer, PeerDirectory peers, Action<string
             var address = $"{Short(Encoding.UTF8.GetBytes(host))}:{port}";
             if (Member.Parse($"{peer}@{host}:{port}") is not { } member)
                 return $"it announces the invalid address {address}";
-            if (peers.Announce(member) is { } why) return $"it announces the address {address}, but {why}";
+            if (peers?.Announce(member) is { } why) return $"it announces the address {address}, but {why}";
         }
 
         return null;
@@ -147,13 +152,14 @@ internal sealed class PeerFilter(string peer, PeerDirectory peers, Action<string
 
         var path = PathOf(recipient.Span);
         var (bytes, serializer, manifest) = Payload(message);
-        if (serializer == PeerMessages && path.SequenceEqual("/user/node"u8)) return RefusedSpeaker(bytes);
+        if (peers is not null && serializer == PeerMessages && path.SequenceEqual("/user/node"u8))
+            return RefusedSpeaker(bytes);
         var isForCluster = path.StartsWith("/system/cluster/"u8);
         if (serializer == Selection && path.SequenceEqual("/"u8))
             (isForCluster, (bytes, serializer, manifest)) = (true, Payload(Field(bytes, 1)));
-        return isForCluster && serializer == ClusterMessages && Words.Contains(Encoding.ASCII.GetString(manifest.Span))
-            ? null
-            : $"a message to {Short(path)} (serializer {serializer}, manifest '{Short(manifest.Span)}')";
+        if (isForCluster && serializer == ClusterMessages && Words.Contains(Encoding.ASCII.GetString(manifest.Span)))
+            return peers is null ? null : Unreported;
+        return $"a message to {Short(path)} (serializer {serializer}, manifest '{Short(manifest.Span)}')";
     }
 
     /// <summary>Each message has a header, which says who speaks. Of several a reader may take the first or the

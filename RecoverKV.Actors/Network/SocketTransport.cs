@@ -270,6 +270,10 @@ internal sealed class SocketTransport : Transport
                 listener.Notify(
                     new InboundAssociation(Link(socket, stream, incoming, remote, request.From, from: from)));
             }
+            else if (request.Role == Role.Pool && _context.AcceptForPool is { } accept)
+            {
+                accept(new PeerConnection(socket, stream, incoming), request.From);
+            }
             else if (request.Role == Role.Lane
                 && _fromPeers.TryGetValue(new IPEndPoint(from.Address, request.Port), out var link)
                 && link.Peer == request.From)

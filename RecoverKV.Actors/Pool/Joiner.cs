@@ -15,28 +15,27 @@ namespace RecoverKV.Actors.Pool;
 /// <param name="settings">The node's settings.</param>
 /// <param name="context">Receives the problem for the node's status.</param>
 /// <param name="view">The replica's view; null until it has started.</param>
-/// <param name="findContacts">Probes the node's contacts.</param>
+/// <param name="contacts">Finds the node's contacts.</param>
 /// <param name="log">The node's log.</param>
 internal sealed class Joiner(
-    NodeSettings settings, ListenerContext context, Func<ClusterView?> view, Func<Task<Probed>> findContacts,
+    NodeSettings settings, ListenerContext context, Func<ClusterView?> view, Contacts contacts,
     Action<LoggedEvent> log)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), MaxPause = TimeSpan.FromSeconds(2);
 
     // The sequencer normally connects within a heartbeat.
-    private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(5);
-
-    private const long LogInterval = 60_000;
+    private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(5), Poll = TimeSpan.FromMilliseconds(250);
 
     // Nodes that are started together do not find each other at once.
     private readonly long _quietUntil = Environment.TickCount64 + 1_000;
-    private (string? Problem, long At) _logged;
+    private readonly RepeatedProblem _problems = new(LogEvents.JoinDelayed, log);
 
     private bool HasView => view() is { Epoch: > 0 };
 
     public async Task RunAsync(CancellationToken stop)
     {
         while (view() is null) await Task.Delay(FirstPause, stop).ConfigureAwait(false);
+        if (!settings.Pool.HasContacts) return;
         for (var pause = FirstPause; !HasView; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
             if (await TryJoinAsync(stop).ConfigureAwait(false) is not { } problem) break;
@@ -46,7 +45,8 @@ internal sealed class Joiner(
 
         context.JoinProblem = null;
         if (settings.Pool.IsSpare) return;
-        await Task.Delay(ContactTimeout, stop).ConfigureAwait(false);
+        for (var waited = TimeSpan.Zero; waited < ContactTimeout && !HasView; waited += Poll)
+            await Task.Delay(Poll, stop).ConfigureAwait(false);
         Report($"this node has been added, but the sequencer has not connected to {settings.Self.Endpoint}; check "
             + "that the other nodes can reach this address (recoverkv.address)");
     }
@@ -54,7 +54,7 @@ internal sealed class Joiner(
     /// <summary>Returns what prevented it, or null on success.</summary>
     private async Task<string?> TryJoinAsync(CancellationToken stop)
     {
-        var found = await findContacts().ConfigureAwait(false);
+        var found = await contacts.FindAsync([], stop).ConfigureAwait(false);
         var nodes = found.Nodes.Where(node => node.IsInCluster).ToList();
         if (nodes.Count == 0)
             return found.Failures.Count > 0 ? string.Join("; ", found.Failures.Take(3))
@@ -62,10 +62,10 @@ internal sealed class Joiner(
         // Adding itself to the wrong cluster could not be undone without the operator.
         if (!settings.Pool.IsSpare && nodes.Find(node => node.Cluster != nodes[0].Cluster) is { } other)
             return $"its contacts {nodes[0].Member} and {other.Member} belong to different clusters";
+        var endpoints = nodes.Where(node => node.Cluster == nodes[0].Cluster).Select(node => node.Member.Endpoint);
         try
         {
-            var client = await RecoverKvClient.ConnectAsync(nodes.Select(node => node.Member.Endpoint), Options(), stop)
-                .ConfigureAwait(false);
+            var client = await RecoverKvClient.ConnectAsync(endpoints, Options(), stop).ConfigureAwait(false);
             await using (client.ConfigureAwait(false)) return await AddAsync(client, stop).ConfigureAwait(false);
         }
         catch (Exception e) when (e is RecoverKvException or ArgumentException)
@@ -109,11 +109,7 @@ internal sealed class Joiner(
     private void Report(string problem)
     {
         if (HasView) return;
-        problem = LogSanitizer.Clean(problem, 900);
-        context.JoinProblem = $"cannot join: {problem}";
-        var now = Environment.TickCount64;
-        if (now < _quietUntil || problem == _logged.Problem && now - _logged.At < LogInterval) return;
-        _logged = (problem, now);
-        log(new LoggedEvent(LogEvents.JoinDelayed, $"Cannot join the cluster yet: {problem}"));
+        context.JoinProblem = $"cannot join: {LogSanitizer.Clean(problem, 900)}";
+        if (Environment.TickCount64 >= _quietUntil) _problems.Report($"Cannot join the cluster yet: {problem}");
     }
 }

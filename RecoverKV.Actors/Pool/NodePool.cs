@@ -1,29 +1,108 @@
-using RecoverKV.Actors.Configuration;
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Pool;
 
-/// <summary>A node's part in the pool. It runs beside the replica, which never waits for it.</summary>
+/// <summary>
+/// A node's part in the pool: it joins its cluster if it is new, and then once a second keeps its place in the pool,
+/// downs unreachable nodes and replaces members. It runs beside the replica, which never waits for it.
+/// </summary>
 internal sealed class NodePool : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _stop = new();
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1), FailurePause = TimeSpan.FromSeconds(10);
 
-    public NodePool(NodeSettings settings, ListenerContext context, Func<ClusterView?> view, NodeLogger log)
+    private readonly CancellationTokenSource _stop = new();
+    private readonly ListenerContext _context;
+    private readonly Func<ClusterView?> _view;
+    private readonly OwnGateway _gateway;
+    private readonly Action<LoggedEvent> _log;
+    private readonly Joiner? _joiner;
+    private readonly ReplacementController? _controller;
+    private readonly DowningPolicy _downing = new();
+    private readonly PoolRoll _roll = new();
+    private readonly Task _running;
+    private volatile string? _sequencer;
+
+    /// <summary>Starts it.</summary>
+    /// <param name="system">The node's actor system.</param>
+    /// <param name="view">The view that the replica has accepted; null until it has started.</param>
+    /// <param name="gateway">The node's gateway.</param>
+    public NodePool(ActorSystem system, Func<ClusterView?> view, OwnGateway gateway)
     {
-        context.Identity = () => NodeIdentity.Of(settings.Self, view());
-        if (!settings.Pool.IsJoining || settings.Pool.Contacts.Count == 0) return;
-        var contacts = new Contacts(context);
-        var joiner = new Joiner(
-            settings, context, view, () => contacts.ProbeAsync(settings.Pool.Contacts), log.For(nameof(Joiner)));
-        var stop = _stop.Token;
-        _ = Task.Run(() => joiner.RunAsync(stop), stop);
+        (_context, _view, _gateway) = (ListenerContext.Of(system)!, view, gateway);
+        _log = Logging.GetLogger(system, this).Write;
+        var settings = _context.Settings;
+        var contacts = new Contacts(system, _log);
+        Membership = new PoolMembership(_context, contacts, NodeLogger.Of(system), _log);
+        if (settings.Pool.IsJoining) _joiner = new Joiner(settings, _context, view, contacts, _log);
+        if (settings.Pool.AutoReplaceAfter is { } after)
+            _controller = new ReplacementController(after, gateway, contacts, _log);
+        _context.Identity = () => NodeIdentity.Of(settings.Self, view()) with
+        {
+            IsSequencer = _sequencer == _context.Self,
+            IsInPool = Membership.IsInPool,
+        };
+        _running = Task.Run(() => RunAsync(_stop.Token));
     }
+
+    public PoolMembership Membership { get; }
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Membership.DisposeAsync().ConfigureAwait(false);
         _stop.Dispose();
+    }
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        var failures = new RepeatedProblem(LogEvents.PoolFailed, _log);
+        var clock = Stopwatch.StartNew();
+        var joiner = _joiner;
+        while (true)
+        {
+            try
+            {
+                // A spare enters the pool only when it has passed the joiner's checks.
+                if (joiner is not null) await joiner.RunAsync(stop).ConfigureAwait(false);
+                joiner = null;
+                // The first pause also leaves the CPU to a replica that is starting.
+                await Task.Delay(Interval, stop).ConfigureAwait(false);
+                await StepAsync(clock.Elapsed, stop).ConfigureAwait(false);
+            }
+            catch (Exception e) when (!stop.IsCancellationRequested)
+            {
+                failures.Report($"The pool failed and will be started again: {e.GetBaseException().Message}");
+                await Membership.DisposeAsync().ConfigureAwait(false);
+                _context.Pool = [];
+                await Task.Delay(FailurePause, stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task StepAsync(TimeSpan now, CancellationToken stop)
+    {
+        if (_view() is not { } accepted) return;
+        var current = await _gateway.AskAsync<ClusterView>(new ClusterViewRequest(0), stop).ConfigureAwait(false);
+        var view = current is { Epoch: > 0 } ? current : accepted with { Sequencer = null };
+        _sequencer = view.Sequencer;
+        await Membership.StepAsync(now, view, stop).ConfigureAwait(false);
+
+        var members = Membership.IsInPool ? Membership.System!.Members : [];
+        _context.Pool = _roll.Update(view, members);
+        foreach (var member in _downing.Decide(now, _context.Self, view, Membership.IsAnchor ? members : []))
+        {
+            Membership.System!.Down(member);
+            _log(new LoggedEvent(LogEvents.PoolMemberDowned, $"Taking the unreachable {member.Node} out of the pool"));
+        }
+
+        if (_controller is null) return;
+        await _controller.StepAsync(now, view.Sequencer == _context.Self ? view : null, _context.Pool, stop)
+            .ConfigureAwait(false);
     }
 }

@@ -81,7 +81,7 @@ internal enum NodeStanding
 /// <param name="Lag">How many committed writes it has not acknowledged. Only the sequencer knows this.</param>
 internal readonly record struct MemberFigures(string Node, bool IsInSync, long? Lag);
 
-/// <summary>A node of the pool, as gossip describes it. Nodes of release 334899b are not in the pool.</summary>
+/// <summary>A node of the pool, as gossip describes it. Nodes of older releases are not in the pool.</summary>
 /// <param name="Node">Its id.</param>
 /// <param name="Address">Its address, as "host:port".</param>
 /// <param name="Zone">Its zone; empty if it has none.</param>

@@ -74,15 +74,24 @@ internal sealed class TestCluster : IAsyncDisposable
 
     // ---- Nodes
 
-    /// <summary>A further node, which joins through the running ones once it is started. It has no TLS.</summary>
+    /// <summary>A further node, which joins through the running ones once it is started.</summary>
     public TestNode NewJoiner(string name, string settings = "")
     {
         var (port, data) = (Ports.Next(), Path.Combine(_folder.FullName, name));
         var contacts = string.Join(", ", Nodes.Where(n => n.IsRunning).Select(n => $"\"{n.Endpoint}\""));
         var joins = $$"""recoverkv { members = [], address = "127.0.0.1:{{port}}", join = [{{contacts}}] }""";
-        var node = new TestNode(
-            name, port, data, Config(name, port, _members, data, $"{_settings}\n{joins}\n{settings}"));
+        Tls?.Add(name);
+        var all = $"{_settings}\n{Tls?.Hocon(name)}\n{joins}\n{settings}";
+        var node = new TestNode(name, port, data, Config(name, port, _members, data, all));
         Nodes = [.. Nodes, node];
+        return node;
+    }
+
+    /// <summary>Starts such a node.</summary>
+    public async Task<TestNode> StartJoinerAsync(string name, string settings = "")
+    {
+        var node = NewJoiner(name, settings);
+        await node.StartAsync();
         return node;
     }
 
@@ -258,7 +267,6 @@ internal sealed class TestCluster : IAsyncDisposable
 
     private static Config Config(string node, int port, string members, string data, string settings)
     {
-        var seeds = members.Split(", ").Select(m => $"\"{Links.Protocol}://recoverkv@{m.Trim('"').Split('@')[1]}\"");
         var config = ConfigurationFactory.ParseString($$"""
             recoverkv {
               node = {{node}}
@@ -276,7 +284,6 @@ internal sealed class TestCluster : IAsyncDisposable
             }
             # A crash does not wait for messages to go out.
             akka.remote.flush-wait-on-shutdown = 50ms
-            akka.cluster.seed-nodes = [{{string.Join(", ", seeds)}}]
             """);
         return ConfigurationFactory.ParseString(settings).WithFallback(config)
             .WithFallback(ConfigurationFactory.ParseString(

@@ -33,6 +33,9 @@ internal sealed class TestTls
         _folder.MakeClient(CertificateFolder.Client, days: 30);
     }
 
+    /// <summary>Issues the certificate of a further node.</summary>
+    public void Add(string node) => _folder.MakeNode(node, [], days: 30);
+
     /// <summary>The settings of a node.</summary>
     public string Hocon(string node) => $$"""
         recoverkv {

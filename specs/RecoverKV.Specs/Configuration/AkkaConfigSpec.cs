@@ -20,7 +20,7 @@ public partial class AkkaConfigSpec
             """));
         Assert.Equal(TimeSpan.FromSeconds(7), config.GetTimeSpan("akka.remote.retry-gate-closed-for"));
         Assert.Empty(config.GetStringList("akka.loggers"));
-        Assert.Equal("cluster", config.GetString("akka.actor.provider"));
+        Assert.Equal("remote", config.GetString("akka.actor.provider"));
     }
 
     [Fact]
@@ -73,8 +73,17 @@ public partial class AkkaConfigSpec
         AkkaConfig.Of(Load("")).GetString($"akka.actor.deployment./{GatewayActor.Name}.dispatcher"));
 
     [Fact]
-    public void Nobody_is_downed_by_Akka() =>
-        Assert.Equal("", AkkaConfig.Of(Load("")).GetString("akka.cluster.downing-provider-class"));
+    public void The_pool_takes_the_users_cluster_settings_except_for_seeds_and_downing()
+    {
+        var pool = AkkaConfig.OfPool(
+            Load("""
+                akka.cluster { gossip-interval = 7s, downing-provider-class = Other, seed-nodes = ["akka.tcp://a@b:1"] }
+                """),
+            roles: []);
+        Assert.Equal(TimeSpan.FromSeconds(7), pool.GetTimeSpan("akka.cluster.gossip-interval"));
+        Assert.Equal("", pool.GetString("akka.cluster.downing-provider-class"));
+        Assert.Empty(pool.GetStringList("akka.cluster.seed-nodes"));
+    }
 
     [Fact]
     public void The_reference_is_the_file_that_users_see() => Assert.Equal(

@@ -37,6 +37,7 @@ public class NodeSettingsSpec
                 Self = self,
                 Nodes = options.Nodes,
                 Agreed = options.Agreed,
+                Addresses = options.Addresses,
                 Run = 7,
                 Seed = 8,
                 MemoryQuota = options.MemoryQuota,
@@ -86,6 +87,12 @@ public class NodeSettingsSpec
     {
         { "durability", "full", "os", s => s.Durability },
         { "spare", "off", "on", s => s.Pool.IsSpare },
+        { "auto-replace-after", "off", "10m", s => s.Pool.AutoReplaceAfter ?? TimeSpan.Zero },
+        { "discovery.port", "0", "4059", s => s.Pool.Discovery.Port },
+        {
+            "discovery.kubernetes.credentials", "/var/run/secrets/kubernetes.io/serviceaccount", "/other",
+            s => s.Pool.Discovery.KubernetesCredentials
+        },
         { "chaos", "off", "on", s => s.Chaos },
         { "on-partition", "consistent", "available", s => Protocol(s).ServesAlone },
         { "grpc.enabled", "off", "on", s => s.Grpc.Enabled },
@@ -163,7 +170,8 @@ public class NodeSettingsSpec
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
             "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
-            "zone"]).Order());
+            "zone", "discovery.method", "discovery.service", "discovery.kubernetes.url",
+            "discovery.kubernetes.namespace"]).Order());
 
     [Fact]
     public void History_takes_a_quarter_of_the_quota_at_most() => Assert.Equal(

@@ -191,7 +191,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
             AkkaFrames.Instruction(AkkaFrames.HeartbeatCommand),
             AkkaFrames.To("/user/node", AkkaFrames.InTheNameOf("b")),
             new HandshakeResponse(HandshakeRequest.Version).Encode(),
-            (strange with { Role = 0 }).Encode(), (strange with { Role = (Role)4 }).Encode(),
+            (strange with { Role = 0 }).Encode(), (strange with { Role = (Role)6 }).Encode(),
             (strange with { Port = 65536 }).Encode(),
             [.. strange.Encode(), 0xff],
         })
@@ -252,7 +252,8 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     public async Task Where_there_is_no_secret_there_are_no_peers()
     {
         var alone = new Neighbours("a");
-        var context = new ListenerContext(alone.Settings("a", secret: ""));
+        var context = new ListenerContext(alone.Settings(
+            "a", secret: "", more: "address = \"db.example:4051\", tls.mode = off"));
         var system = Neighbours.System(context);
         var transport = alone.Transport(system, "a");
         var (_, listener) = await transport.Listen();

@@ -26,7 +26,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
     ];
 
     private readonly List<string> _complaints = [];
-    private readonly PeerFilter _filter;
+    private readonly PeerFilter _filter, _ofPool;
     private readonly ActorSystem _system = ActorSystem.Create("specs", ConfigurationFactory.ParseString("""
         akka {
           loglevel = OFF
@@ -36,7 +36,11 @@ public sealed class PeerFilterSpec : IAsyncLifetime
         }
         """));
 
-    public PeerFilterSpec() => _filter = new PeerFilter("b", new PeerDirectory([Peer]), _complaints.Add);
+    public PeerFilterSpec()
+    {
+        _filter = new PeerFilter("b", new PeerDirectory([Peer]), _complaints.Add);
+        _ofPool = new PeerFilter("b", peers: null, _complaints.Add);
+    }
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -106,13 +110,17 @@ public sealed class PeerFilterSpec : IAsyncLifetime
         AssertDropped(AkkaFrames.To(path, AkkaFrames.InTheNameOf("b")), "a message to");
 
     [Fact]
-    public void What_the_actors_of_the_cluster_say_to_each_other_passes()
+    public void What_the_actors_of_the_cluster_say_to_each_other_passes_to_the_pool_only()
     {
         foreach (var word in Words)
         {
             var payload = AkkaFrames.Payload(AkkaFrames.ClusterMessages, word, [1, 2, 3]);
-            AssertPasses(AkkaFrames.To(Daemon, payload));
-            AssertPasses(AkkaFrames.Select(payload, "system", "cluster", "core", "daemon"));
+            byte[][] frames =
+                [AkkaFrames.To(Daemon, payload), AkkaFrames.Select(payload, "system", "cluster", "core", "daemon")];
+            Assert.All(frames, frame => Assert.True(_ofPool.LetsPass(frame)));
+            // An older release sends them to the replica's system, which is no reason to complain.
+            Assert.All(frames, frame => Assert.False(_filter.LetsPass(frame)));
+            Assert.Empty(_complaints);
             AssertDropped(AkkaFrames.To("/user/node", payload), "/user/node");
             AssertDropped(AkkaFrames.To("/system/clusters", payload), "/system/clusters");
             AssertDropped(AkkaFrames.To("/system/cluster", payload), "/system/cluster");
@@ -144,6 +152,8 @@ public sealed class PeerFilterSpec : IAsyncLifetime
             AssertDropped(AkkaFrames.To(path, payload), what);
         AssertDropped(AkkaFrames.Select(payload, "system", "cluster", "core", "daemon"), what);
         AssertDropped(AkkaFrames.Select(payload, "user", "node"), what);
+        Assert.False(_ofPool.LetsPass(AkkaFrames.To(Daemon, payload)));
+        Assert.False(_ofPool.LetsPass(AkkaFrames.Select(payload, "system", "cluster", "core", "daemon")));
     }
 
     [Fact]
@@ -253,10 +263,12 @@ public sealed class PeerFilterSpec : IAsyncLifetime
             {
                 var frame = new Maker(new Random(seed)).Frame();
                 _complaints.Clear();
-                if (!_filter.LetsPass(frame)) return;
+                var filter = seed % 2 == 0 ? _filter : _ofPool;
+                if (!filter.LetsPass(frame)) return;
                 var (kind, origin, path, payload) = Read(frame);
                 passed[kind] = passed.GetValueOrDefault(kind) + 1;
-                if (kind == "Associate") Assert.Equal((Peer.Host, Peer.Port), (origin!.Host, origin.Port));
+                if (kind == "Associate" && filter == _filter)
+                    Assert.Equal((Peer.Host, Peer.Port), (origin!.Host, origin.Port));
                 if (kind != "Message") return;
                 var (serializer, manifest, bytes) = payload;
                 if (serializer == PeerSerializer.Id && path == "/user/node")

@@ -4,7 +4,6 @@ using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Cluster;
 using Akka.Configuration;
 using Akka.Dispatch.SysMsg;
 using Akka.Event;
@@ -23,9 +22,9 @@ using RecoverKV.Specs.Network;
 namespace RecoverKV.Specs.Serialization;
 
 /// <summary>
-/// Two nodes with their full configuration over real connections: Akka.Cluster works, the messages that have a codec
-/// arrive, and no other is sent or taken. Messages of one sender arrive in order, so what did not arrive before the
-/// next known one was refused.
+/// Two nodes with their full configuration over real connections: the messages that have a codec arrive, and no other
+/// is sent or taken. Messages of one sender arrive in order, so what did not arrive before the next known one was
+/// refused.
 /// </summary>
 public sealed class ClosedSerializationSpec : IAsyncLifetime
 {
@@ -49,28 +48,6 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         }
 
         _folder.Dispose();
-    }
-
-    /// <summary>All that they say to each other for that passes.</summary>
-    [Fact]
-    public async Task A_cluster_forms_and_a_node_leaves_it()
-    {
-        const string aloud = "akka { loglevel = WARNING, loggers = [] }";
-        var (one, two) = (Start("node1", aloud), Start("node2", aloud));
-        var warnings = Channel.CreateUnbounded<object>();
-        foreach (var system in new[] { one, two })
-        {
-            system.EventStream.Subscribe(
-                system.ActorOf(Props.Create(() => new Recorder(warnings.Writer))), typeof(Warning));
-        }
-
-        await Task.WhenAll(BothUpAsync(one), BothUpAsync(two));
-        var removed = RemovedAsync(two, "node1");
-        await CoordinatedShutdown.Get(one).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance)
-            .WaitAsync(Timeout);
-        await removed;
-        while (warnings.Reader.TryRead(out var warning))
-            Assert.DoesNotContain("dropped", ((Warning)warning).Message.ToString(), StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>The other node is the spec, which sees all that comes.</summary>
@@ -117,9 +94,7 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
     public async Task A_node_takes_only_what_has_a_codec_and_is_its_peers_to_say()
     {
         var (insider, node) = (StartInsider(), StartRecording());
-        await Task.WhenAll(BothUpAsync(insider), BothUpAsync(node));
         var target = await ConnectAsync(insider);
-        var leaving = LeavingAsync(node);
 
         var made = _foreignMade;
         var messages = ForeignMessages();
@@ -147,21 +122,11 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
             ((IInternalActorRef)other).SendSystemMessage(new Terminate());
         }
 
-        foreach (var order in new[] { "Leave", "Down" })
-        {
-            // Akka.Cluster has these for itself.
-            var type = typeof(Cluster).Assembly.GetType($"Akka.Cluster.ClusterUserAction+{order}", throwOnError: true)!;
-            Resolve(insider, Daemon).Tell(Activator.CreateInstance(type, Address.Parse(Target))!);
-        }
-
         target.Tell(Last);
         Assert.Equal(Last, await NextAsync());
         Assert.Equal(making, _foreignMade - made);
         Assert.False(Intruder.WasStarted);
         Assert.False(_elsewhere.Reader.TryRead(out _));
-        // The one that leaves is the one that says so itself, after all that.
-        Cluster.Get(insider).Leave(Cluster.Get(insider).SelfAddress);
-        Assert.Equal(_members["node1"].Port, (await leaving.WaitAsync(Timeout)).Port);
         Assert.False(node.WhenTerminated.IsCompleted);
     }
 
@@ -305,28 +270,6 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
         }
     }
 
-    private static Task<Address> BothUpAsync(ActorSystem system)
-    {
-        var up = new HashSet<Address>();
-        return SeenAsync(system, e => e is ClusterEvent.MemberUp && up.Add(e.Member.Address) && up.Count == 2);
-    }
-
-    private Task<Address> RemovedAsync(ActorSystem system, string node) =>
-        SeenAsync(system, e => e is ClusterEvent.MemberRemoved && e.Member.Address.Port == _members[node].Port);
-
-    /// <summary>Who is the first that goes, or is taken away.</summary>
-    private static Task<Address> LeavingAsync(ActorSystem system) => SeenAsync(
-        system, e => e is ClusterEvent.MemberLeft or ClusterEvent.MemberExited
-            or ClusterEvent.MemberDowned or ClusterEvent.MemberRemoved);
-
-    /// <summary>Ends with the first such event's member.</summary>
-    private static Task<Address> SeenAsync(ActorSystem system, Predicate<ClusterEvent.IMemberEvent> wanted)
-    {
-        var seen = new TaskCompletionSource<Address>(TaskCreationOptions.RunContinuationsAsynchronously);
-        system.ActorOf(Props.Create(() => new Watch(wanted, seen)));
-        return seen.Task.WaitAsync(Timeout);
-    }
-
     /// <summary>One of Akka's own, which know no settings.</summary>
     private abstract class Open(ExtendedActorSystem system, Config settings, Serializer akkas) : Serializer(system)
     {
@@ -367,19 +310,5 @@ public sealed class ClosedSerializationSpec : IAsyncLifetime
     private sealed class First : ReceiveActor
     {
         public First(TaskCompletionSource<object> first) => ReceiveAny(message => first.TrySetResult(message));
-    }
-
-    private sealed class Watch : ReceiveActor
-    {
-        public Watch(Predicate<ClusterEvent.IMemberEvent> wanted, TaskCompletionSource<Address> seen)
-        {
-            Receive<ClusterEvent.IMemberEvent>(e =>
-            {
-                if (wanted(e)) seen.TrySetResult(e.Member.Address);
-            });
-            Cluster.Get(Context.System).Subscribe(
-                Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
-                typeof(ClusterEvent.IMemberEvent));
-        }
     }
 }

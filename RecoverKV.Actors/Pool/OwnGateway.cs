@@ -1,0 +1,26 @@
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Pool;
+
+/// <summary>The pool's requests to its own node. Each has a connection of its own, so replies need no ids.</summary>
+/// <param name="connect">Connects to the gateway, given the receiver of replies.</param>
+internal sealed class OwnGateway(Func<Action<IClientMessage>, LocalConnection> connect)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>The reply; null if there is none in time.</summary>
+    public async Task<T?> AskAsync<T>(IClientMessage request, CancellationToken stop) where T : class
+    {
+        var reply = new TaskCompletionSource<IClientMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        connect(message => reply.TrySetResult(message)).Send(request);
+        try
+        {
+            return await reply.Task.WaitAsync(Timeout, stop).ConfigureAwait(false) as T;
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+    }
+}

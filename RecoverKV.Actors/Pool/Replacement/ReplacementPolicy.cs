@@ -1,0 +1,79 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Pool;
+
+/// <summary>What the controller should do about an unreachable member.</summary>
+/// <param name="Request">The change, conditional on the view; null if none is possible.</param>
+/// <param name="Reason">Why, for the log.</param>
+internal sealed record ReplacementStep(MembershipRequest? Request, string Reason);
+
+/// <summary>Decides when a spare replaces a member. It has no clock and does no I/O.</summary>
+/// <param name="after">The value of <c>auto-replace-after</c>.</param>
+internal sealed class ReplacementPolicy(TimeSpan after)
+{
+    private readonly Absences _absences = new();
+
+    // Only these are cancelled when the member returns, because an operator may replace a healthy member.
+    private readonly HashSet<(string Spare, string Member)> _started = [];
+
+    /// <summary>The nodes of a view that may be down. An in-sync member never is.</summary>
+    public static IEnumerable<NodeAddress> Suspects(ClusterView view) =>
+        view.Nodes.Where(node => !node.InSync).Concat(view.Learners.Where(node => node.Replaces is not null));
+
+    /// <summary>The next step, or null if nothing is due.</summary>
+    /// <param name="now">The local clock.</param>
+    /// <param name="view">The view of a sequencer that is in service.</param>
+    /// <param name="pool">The pool, which supplies the zones.</param>
+    /// <param name="running">The suspects that are known to run.</param>
+    /// <param name="spares">The spares that are known to run and to have no view.</param>
+    public ReplacementStep? Decide(
+        TimeSpan now, ClusterView view, IReadOnlyList<PoolMember> pool, IReadOnlySet<string> running,
+        IReadOnlyList<PoolMember> spares)
+    {
+        _absences.Observe(now, Suspects(view).Select(node => node.Node).Where(node => !running.Contains(node)));
+        _started.RemoveWhere(s => !view.Learners.Any(learner => (learner.Node, learner.Replaces) == s));
+        var free = spares.Where(spare => !view.Nodes.Concat(view.Learners).Any(
+            node => node.Node == spare.Node || $"{node.Host}:{node.Port}" == spare.Address)).ToList();
+        return view.Learners.Select(learner => Cancel(view, learner, free.Count > 0)).FirstOrDefault(s => s is not null)
+            ?? view.Nodes.Select(member => Replace(view, member, pool, free)).FirstOrDefault(s => s is not null);
+    }
+
+    /// <summary>This node is not the sequencer, so it does not know who is absent.</summary>
+    public void Pause() => _absences.Observe(default, []);
+
+    private ReplacementStep? Cancel(ClusterView view, NodeAddress learner, bool hasOtherSpare)
+    {
+        if (learner.Replaces is not { } member) return null;
+        var isOwn = _started.Contains((learner.Node, member));
+        var reason = isOwn && view.Nodes.Any(node => node.Node == member && node.InSync) ? $"{member} is in-sync again"
+            : _absences.Lasts(learner.Node, after) && (isOwn || hasOtherSpare && _absences.Lasts(member, after))
+                ? $"{learner.Node} is unreachable"
+            : null;
+        return reason is null ? null : new ReplacementStep(
+            Request(MembershipAction.Remove, view) with { Node = learner.Node },
+            $"Cancelling the replacement of {member} by {learner.Node}: {reason}");
+    }
+
+    private ReplacementStep? Replace(
+        ClusterView view, NodeAddress member, IReadOnlyList<PoolMember> pool, List<PoolMember> spares)
+    {
+        if (!_absences.Lasts(member.Node, after) || view.Learners.Any(node => node.Replaces == member.Node))
+            return null;
+        var problem = $"{member.Node} has been unreachable for longer than recoverkv.auto-replace-after";
+        var zone = pool.FirstOrDefault(node => node.Node == member.Node)?.Zone;
+        var spare = spares.OrderByDescending(s => s.Zone == zone).ThenBy(s => s.Node, StringComparer.Ordinal)
+            .FirstOrDefault();
+        if (spare is null) return new ReplacementStep(null, $"{problem}, but the pool has no spare");
+        _started.Add((spare.Node, member.Node));
+        var request = Request(MembershipAction.Replace, view) with
+        {
+            Node = spare.Node,
+            Address = spare.Address,
+            Replaces = member.Node,
+        };
+        return new ReplacementStep(request, $"{problem}; replacing it by {spare.Node}@{spare.Address}");
+    }
+
+    private static MembershipRequest Request(MembershipAction action, ClusterView view) =>
+        new(0, action) { Version = view.MembershipVersion, Cluster = view.Cluster };
+}

@@ -1,0 +1,39 @@
+using RecoverKV.Client.Contracts;
+using RecoverKV.MultiNode.Specs.Harness;
+
+namespace RecoverKV.MultiNode.Specs.Pool;
+
+/// <summary>A node that starts with only its name, its address and a contact.</summary>
+public sealed class JoinSpec : MultiNodeSpec
+{
+    [Fact]
+    public async Task Two_nodes_join_a_single_node_over_TLS_at_the_same_time()
+    {
+        var cluster = await StartClusterAsync(1, tls: true);
+
+        await cluster.StartJoinerAsync("n2");
+        await cluster.StartJoinerAsync("n3");
+
+        await cluster.WaitUntilAsync("all three are in-sync members", statuses => cluster.Nodes.All(
+            node => statuses.IsAlive(node) && statuses[node]!.Figures!.Members.Count(m => m.IsInSync) == 3));
+    }
+
+    [Fact]
+    public async Task A_node_that_could_not_catch_up_says_why_and_does_not_add_itself()
+    {
+        var cluster = await StartClusterAsync(1, tls: false);
+        (string Name, string Settings, string Reason)[] misfits =
+        [
+            ("secret", "recoverkv.secret = \"not that of the cluster\"", "the cluster secret does not match"),
+            ("frames", "recoverkv.frame-size = 8MiB", "frame-size is 8MiB on this node, but 4MiB in the cluster"),
+            ("lost", $"recoverkv.join = [\"127.0.0.1:{Ports.Next()}\"]", "cannot join: cannot reach 127.0.0.1:"),
+        ];
+
+        foreach (var (name, settings, _) in misfits) await cluster.StartJoinerAsync(name, settings);
+
+        var all = await cluster.WaitUntilAsync("each gives its reason", statuses => misfits.All(
+            m => statuses[cluster[m.Name]]?.Reason?.Contains(m.Reason, StringComparison.Ordinal) == true));
+        Assert.All(misfits, m => Assert.Equal(NodeStanding.Waiting, all[cluster[m.Name]]!.Figures!.Standing));
+        Assert.Equal(0, cluster["n1"].Run!.View!.MembershipVersion);
+    }
+}
