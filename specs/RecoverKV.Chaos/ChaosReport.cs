@@ -70,6 +70,14 @@ internal static class ChaosReport
                 : "the search gave up on part of the history; only the uid checks cover that part");
         Row("Digest comparisons between replicas", Number(result.Compared));
         Row("Faults injected", Number(result.Faults.Count));
+        if (result.Kinds.Any(kind => kind.IsChange()))
+        {
+            Row(
+                "Nodes added, removed and replaced, and moves of the sequencer",
+                string.Join(", ", Enum.GetValues<FaultKind>().Where(kind => kind.IsChange())
+                    .Select(kind => Number(result.Faults.Count(fault => fault.Kinds[0] == kind)))));
+        }
+
         Row("Node starts", Number(result.Starts));
         Row("Checkpoints, state transfers", $"{Number(result.Checkpoints)}, {Number(result.Transfers)}");
         Row("Damaged data directories that a node refused and the test removed", Number(result.FoldersMoved));
@@ -90,7 +98,7 @@ internal static class ChaosReport
             "| Fault | Count | Writes: median | max | Reads: median | max | Recovery: median | max |\n"
             + "|---|---|---|---|---|---|---|---|\n");
         var stops = ServiceStops.Of(result.Faults, result.History).ToList();
-        var groups = stops.GroupBy(s => s.Fault.Kinds.Count > 1 ? "two faults at once" : s.Fault.Kinds[0].Describe())
+        var groups = stops.GroupBy(s => Describe(s.Fault))
             .OrderBy(g => g.First().Fault.Kinds.Count).ThenBy(g => g.First().Fault.Kinds[0]);
         foreach (var group in groups)
         {
@@ -104,6 +112,13 @@ internal static class ChaosReport
 
         return table.ToString();
     }
+
+    private static string Describe(FaultRecord fault) => fault.Kinds switch
+    {
+        [var kind] => kind.Describe(),
+        [var kind, _] when kind.IsChange() => $"{kind.Describe()} during a fault",
+        _ => "two faults at once",
+    };
 
     private static void RowsOf(ChaosOptions options, CoordinationResult result, Action<string[]> row)
     {

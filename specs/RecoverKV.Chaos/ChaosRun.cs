@@ -28,6 +28,9 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         options.Folder
             ?? Path.Combine(Path.GetTempPath(), $"recoverkv-chaos-{Environment.ProcessId}-{Guid.NewGuid():N}"));
 
+    /// <summary>How many nodes can be added to the first ones.</summary>
+    private int Outside => Wanted(FaultKind.AddNode) || Wanted(FaultKind.ReplaceNode) ? 2 : 0;
+
     public async Task<ChaosResult> RunAsync(CancellationToken cancellation)
     {
         Directory.CreateDirectory(_folder);
@@ -45,7 +48,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Wanted(FaultKind.ClockJump) ? FakeTime.Library : null,
             Wanted(FaultKind.SlowDisk) ? await SlowDisk.CompileAsync(_folder) : null);
         await using var cluster = await ChaosCluster.StartAsync(
-            options.Nodes, _folder, network, preloads, options.Tls, ForgetsSoon, etcd: options.EtcdClients > 0);
+            options.Nodes, _folder, network, preloads, options.Tls, ForgetsSoon, etcd: options.EtcdClients > 0,
+            Outside);
         var kinds = Injector.Possible(cluster).Where(Wanted).ToList();
         if (kinds.Count == 0) throw new ChaosException("this machine can do none of these faults");
         await output.WriteLineAsync(
@@ -107,9 +111,9 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Decided = decided,
             Compared = cluster.Compared,
             FoldersMoved = nemesis.FoldersMoved,
-            Starts = cluster.Nodes.Sum(n => n.Starts),
-            Checkpoints = cluster.Nodes.Sum(n => n.Checkpoints),
-            Transfers = cluster.Nodes.Sum(n => n.Transfers),
+            Starts = cluster.All.Sum(n => n.Starts),
+            Checkpoints = cluster.All.Sum(n => n.Checkpoints),
+            Transfers = cluster.All.Sum(n => n.Transfers),
             Coordination = coordination,
         };
     }
@@ -123,7 +127,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         if (options.Namespaces == true && !possible)
             throw new ChaosException(
                 "network namespaces cannot be made here: they need root, and the programs ip and tc");
-        return possible ? await NamespaceNetwork.CreateAsync(options.Nodes) : new LoopbackNetwork(options.Nodes);
+        var nodes = options.Nodes + Outside;
+        return possible ? await NamespaceNetwork.CreateAsync(nodes) : new LoopbackNetwork(nodes);
     }
 
     /// <summary>Without writes, all replicas come to the same uid and have the same digest.</summary>
@@ -143,6 +148,6 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
     /// <summary>The disks in memory go with the run; what is on them may explain a violation.</summary>
     private static async Task KeepDataAsync(ChaosCluster cluster)
     {
-        foreach (var node in cluster.Nodes) await Commands.TryAsync("cp", "-r", node.Folder, node.Folder + ".kept");
+        foreach (var node in cluster.All) await Commands.TryAsync("cp", "-r", node.Folder, node.Folder + ".kept");
     }
 }

@@ -6,6 +6,7 @@ using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.Figures;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
+using RecoverKV.Chaos.Membership;
 using RecoverKV.Chaos.CrashPoints;
 using RecoverKV.Chaos.Size;
 using RecoverKV.Simulation;
@@ -51,7 +52,7 @@ internal static partial class Program
         {
             ("watch", WatchProcess.RunAsync), ("watch-keys", WatcherProcess.RunAsync),
             ("hold-leases", LeaseProcess.RunAsync), ("hold-lock", LockProcess.RunAsync),
-            ("watch-etcd", EtcdWatcherProcess.RunAsync),
+            ("watch-etcd", EtcdWatcherProcess.RunAsync), ("probe", NodeProbe.RunAsync),
         })
         {
             var companion = new Command(name) { Contact };

@@ -17,10 +17,12 @@ internal sealed class ChaosCluster : IAsyncDisposable
     private volatile Sample _last = new(0, []);
     private readonly ConcurrentQueue<Sample> _samples = new();
     private readonly string _settings;
+    private volatile IReadOnlyList<ChaosNode> _nodes = [];
+    private bool _servesEtcd;
 
     private ChaosCluster(
         IChaosNetwork network, Disks disks, Preloads preloads, ChaosTls? tls, List<ChaosNode> nodes, string settings) =>
-        (Network, Disks, Preloads, Tls, Nodes, _settings) = (network, disks, preloads, tls, nodes, settings);
+        (Network, Disks, Preloads, Tls, All, _settings) = (network, disks, preloads, tls, nodes, settings);
 
     public IChaosNetwork Network { get; }
 
@@ -31,7 +33,13 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Null: connections are not encrypted.</summary>
     public ChaosTls? Tls { get; }
 
-    public IReadOnlyList<ChaosNode> Nodes { get; }
+    /// <summary>The members, and during a change also the node that joins or leaves.</summary>
+    public IReadOnlyList<ChaosNode> Nodes => _nodes;
+
+    /// <summary>The nodes that have not been added yet, and the removed ones, which keep running.</summary>
+    public IReadOnlyList<ChaosNode> Outside => [.. All.Except(Nodes)];
+
+    public IReadOnlyList<ChaosNode> All { get; }
 
     /// <summary>The name of a node that has the data of another store, which is held against nobody's.</summary>
     public string? Foreign
@@ -52,13 +60,11 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>How often two replicas were compared at the same uid.</summary>
     public long Compared { get; private set; }
 
-    public string[] Contacts =>
-        [.. Nodes.Select(n => string.Create(
-            CultureInfo.InvariantCulture, $"{Network.Host(n.Number)}:{Network.Port(n.Number)}"))];
+    public string[] Contacts => [.. Nodes.Select(n => n.Address)];
 
-    /// <summary>Where the nodes serve etcd's API, if they were started with it.</summary>
+    /// <summary>Where present and future nodes serve etcd's API, if they are started with it.</summary>
     public string[] EtcdEndpoints =>
-        [.. Nodes.Select(n => string.Create(
+        [.. All.Select(n => string.Create(
             CultureInfo.InvariantCulture, $"{Network.Host(n.Number)}:{Network.EtcdPort(n.Number)}"))];
 
     /// <summary>Starts the nodes.</summary>
@@ -69,25 +75,44 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <param name="tls">Whether connections are encrypted.</param>
     /// <param name="settings">Further lines of each one's configuration.</param>
     /// <param name="etcd">Whether they serve etcd's API.</param>
+    /// <param name="outside">How many more can be added later.</param>
     public static async Task<ChaosCluster> StartAsync(
         int count, string folder, IChaosNetwork network, Preloads preloads, bool tls, string settings = "",
-        bool etcd = false)
+        bool etcd = false, int outside = 0)
     {
-        var folders = Enumerable.Range(1, count).Select(n => Path.Combine(folder, $"node{n}")).ToList();
+        var folders = Enumerable.Range(1, count + outside).Select(n => Path.Combine(folder, $"node{n}")).ToList();
         var disks = await Disks.CreateAsync(folders);
-        var certificates = tls ? new ChaosTls(folder, network, count) : null;
+        var certificates = tls ? new ChaosTls(folder, network, folders.Count) : null;
         var cluster = new ChaosCluster(
             network, disks, preloads, certificates,
             [.. folders.Select((f, i) => new ChaosNode(i + 1, f, network, preloads))], settings);
+        (cluster._nodes, cluster._servesEtcd) = ([.. cluster.All.Take(count)], etcd);
         foreach (var node in cluster.Nodes)
         {
-            File.WriteAllText(node.ConfigFile, cluster.ConfigOf(node) + (etcd ? cluster.EtcdConfigOf(node) : ""));
+            cluster.Configure(node, $"members = {List(cluster.Nodes.Select(n => $"{n.Name}@{n.Address}"))}");
             node.Start();
         }
 
         cluster.Watch();
         return cluster;
     }
+
+    /// <summary>Prepares a node from <see cref="Outside"/> to be added, and leaves it stopped.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="keepsData">Whether it keeps the data of its earlier membership.</param>
+    /// <param name="joinsItself">Whether it asks to be added. Otherwise it waits as a spare.</param>
+    public async Task AdmitAsync(ChaosNode node, bool keepsData, bool joinsItself)
+    {
+        await node.KillAsync();
+        var data = Path.Combine(node.Folder, "data");
+        if (!keepsData && Directory.Exists(data)) Directory.Delete(data, recursive: true);
+        var others = List(All.Except([node]).Select(n => n.Address));
+        Configure(node, $"address = \"{node.Address}\", join = {others}, spare = {(joinsItself ? "off" : "on")}");
+        _nodes = [.. Nodes, node];
+    }
+
+    /// <summary>A node has been removed.</summary>
+    public void Dismiss(ChaosNode node) => _nodes = [.. Nodes.Except([node])];
 
     /// <summary>Waits for a state that a sample shows which was taken from now on.</summary>
     /// <returns>The sample; null if there was none within the time.</returns>
@@ -108,9 +133,9 @@ internal sealed class ChaosCluster : IAsyncDisposable
         return null;
     }
 
-    /// <summary>All are ALIVE, in the runs that we started.</summary>
+    /// <summary>The cluster has exactly the expected nodes, and all are running and ALIVE.</summary>
     public bool IsWell(Sample sample) => sample.Nodes.Length == Nodes.Count
-        && Nodes.All(n => n.IsRunning && sample.Nodes.Single(s => s.Node == n.Name) is { Mode: NodeMode.Alive });
+        && Nodes.All(n => n.IsRunning && sample.Nodes.Any(s => s.Node == n.Name && s.Mode == NodeMode.Alive));
 
     /// <summary>The sequencer, as far as known.</summary>
     public ChaosNode? Sequencer => Nodes.FirstOrDefault(n => Last.Nodes.Any(s => s.Node == n.Name && s.IsSequencer));
@@ -123,7 +148,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             await _watch.DisposeAsync();
         }
 
-        foreach (var node in Nodes)
+        foreach (var node in All)
         {
             await node.KillAsync();
             node.Dispose();
@@ -132,23 +157,22 @@ internal sealed class ChaosCluster : IAsyncDisposable
         await Disks.DisposeAsync();
     }
 
-    private string ConfigOf(ChaosNode node)
-    {
-        var members = string.Join(", ", Nodes.Select(n => string.Create(
-            CultureInfo.InvariantCulture, $"\"{n.Name}@{Network.Host(n.Number)}:{Network.Port(n.Number)}\"")));
-        return $$"""
-            recoverkv {
-              node = {{node.Name}}
-              members = [{{members}}]
-              data = "{{node.Folder}}/data"
-              {{(Tls is null ? "secret = \"of the cluster under chaos\"" : "")}}
-              {{TlsOf(node)}}
-              chaos = on
-              {{_settings}}
-            }
+    private static string List(IEnumerable<string> items) => $"[\"{string.Join("\", \"", items)}\"]";
 
-            """;
-    }
+    private void Configure(ChaosNode node, string membership) => File.WriteAllText(
+        node.ConfigFile,
+        $$"""
+        recoverkv {
+          node = {{node.Name}}
+          {{membership}}
+          data = "{{node.Folder}}/data"
+          {{(Tls is null ? "secret = \"of the cluster under chaos\"" : "")}}
+          {{TlsOf(node)}}
+          chaos = on
+          {{_settings}}
+        }
+        {{(_servesEtcd ? EtcdConfigOf(node) : "")}}
+        """);
 
     private string EtcdConfigOf(ChaosNode node) => $$"""
         recoverkv.etcd {

@@ -17,6 +17,9 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
 
     public string Name { get; } = string.Create(CultureInfo.InvariantCulture, $"node{number}");
 
+    public string Address =>
+        string.Create(CultureInfo.InvariantCulture, $"{network.Host(number)}:{network.Port(number)}");
+
     /// <summary>Where it keeps its data; a disk of its own where that can be made.</summary>
     public string Folder => folder;
 
@@ -85,7 +88,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     {
         if (_process is null) return;
         _killed = true;
-        Signals.Send(Pid, Signals.Kill);
+        if (IsRunning) Signals.Send(Pid, Signals.Kill);
         await _process.WaitForExitAsync();
     }
 
@@ -94,7 +97,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     {
         if (_process is null) return;
         _killed = true;
-        Signals.Send(Pid, Signals.Terminate);
+        if (IsRunning) Signals.Send(Pid, Signals.Terminate);
         using var end = new CancellationTokenSource(timeout);
         await _process.WaitForExitAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await KillAsync();

@@ -8,8 +8,8 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Chaos.Etcd;
 
-/// <summary>A gRPC connection to the etcd port of each node. Calls go round robin, as those of etcd's Go client do, and
-/// are never repeated. Thread-safe.</summary>
+/// <summary>A gRPC connection to the etcd port of each node. Calls go round robin and avoid failed connections, as
+/// those of etcd's Go client do, and are never repeated. Thread-safe.</summary>
 internal sealed class EtcdChannels(string[] endpoints) : IDisposable
 {
     /// <summary>The metadata that makes a node without a leader refuse a call.</summary>
@@ -18,17 +18,33 @@ internal sealed class EtcdChannels(string[] endpoints) : IDisposable
     // For a connection to open, between pings, and for the answer to a ping.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
 
+    private const int BackoffMilliseconds = 3000;
+
     private readonly GrpcChannel[] _channels = [.. endpoints.Select(Connect)];
+    private readonly long[] _avoidedUntil = new long[endpoints.Length];
     private uint _calls = (uint)Environment.ProcessId;
 
     /// <summary>Calls a method of the KV service at the next node.</summary>
     public async Task<TResponse> CallAsync<TResponse>(string name, IMessage request, CallOptions options)
-        where TResponse : class, IMessage<TResponse>, new() =>
-        await Next().AsyncUnaryCall(Method<TResponse>(MethodType.Unary, "KV", name), null, options, request);
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        var node = Next();
+        try
+        {
+            return await _channels[node].CreateCallInvoker()
+                .AsyncUnaryCall(Method<TResponse>(MethodType.Unary, "KV", name), null, options, request);
+        }
+        catch (RpcException e) when (e.Status.DebugException is not null)
+        {
+            // A removed node closes each connection, and every write to it has an unknown outcome.
+            Volatile.Write(ref _avoidedUntil[node], Environment.TickCount64 + BackoffMilliseconds);
+            throw;
+        }
+    }
 
     /// <summary>Opens a watch stream at the next node.</summary>
     public AsyncDuplexStreamingCall<IMessage, Host.Etcd.Api.WatchResponse> Watch(CallOptions options) =>
-        Next().AsyncDuplexStreamingCall(
+        _channels[Next()].CreateCallInvoker().AsyncDuplexStreamingCall(
             Method<Host.Etcd.Api.WatchResponse>(MethodType.DuplexStreaming, "Watch", "Watch"), null, options);
 
     public void Dispose()
@@ -76,5 +92,13 @@ internal sealed class EtcdChannels(string[] endpoints) : IDisposable
             new Marshaller<TResponse>(
                 _ => throw new NotSupportedException(), new MessageParser<TResponse>(() => new()).ParseFrom));
 
-    private CallInvoker Next() => _channels[Interlocked.Increment(ref _calls) % _channels.Length].CreateCallInvoker();
+    private int Next()
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var node = (int)(Interlocked.Increment(ref _calls) % _channels.Length);
+            if (tries > _channels.Length || Volatile.Read(ref _avoidedUntil[node]) <= Environment.TickCount64)
+                return node;
+        }
+    }
 }

@@ -28,6 +28,10 @@ internal enum FaultKind
     ThinLink,
     ForeignFolder,
     SlowDisk,
+    AddNode,
+    RemoveNode,
+    ReplaceNode,
+    MoveSequencer,
 }
 
 internal static class FaultKinds
@@ -60,8 +64,21 @@ internal static class FaultKinds
         FaultKind.ThinLink => "all links limited to 50 Mbit/s, 1 MiB values",
         FaultKind.ForeignFolder => "data directory of another cluster",
         FaultKind.SlowDisk => "fsync takes 0.5 s on one node for 10 s",
+        FaultKind.AddNode => "a node is added",
+        FaultKind.RemoveNode => "a member is removed",
+        FaultKind.ReplaceNode => "a member is replaced",
+        FaultKind.MoveSequencer => "the sequencer is moved",
         _ => kind.ToString(),
     };
+
+    /// <summary>Whether it is an operator's change of the cluster.</summary>
+    public static bool IsChange(this FaultKind kind) =>
+        kind is FaultKind.AddNode or FaultKind.RemoveNode or FaultKind.ReplaceNode or FaultKind.MoveSequencer;
+
+    /// <summary>Whether it may strike during such a change. A node with a full disk may exit, and nobody would restart
+    /// it.</summary>
+    public static bool Disturbs(this FaultKind kind) =>
+        kind.Combines() && kind is not (FaultKind.FullDisk or FaultKind.FullDisks);
 
     /// <summary>Takes data from a node: one at a time, and only while all others are well, as the promises go no
     /// further.</summary>
@@ -70,6 +87,6 @@ internal static class FaultKinds
             or FaultKind.LogLostAlone;
 
     /// <summary>Whether another fault may come at the same time.</summary>
-    public static bool Combines(this FaultKind kind) => !kind.LosesData()
+    public static bool Combines(this FaultKind kind) => !kind.LosesData() && !kind.IsChange()
         && kind is not (FaultKind.LongSilence or FaultKind.ThinLink or FaultKind.ForeignFolder);
 }

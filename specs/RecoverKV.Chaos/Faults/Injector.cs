@@ -229,7 +229,9 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
 
     private async Task<string> CutAsync(List<(int From, int To)> links)
     {
-        await cluster.Network.CutAsync(links);
+        // On loopback, a command cuts the links, and it accepts only the nodes of the view.
+        await cluster.Network.CutAsync(
+            links, [.. cluster.Nodes.Where(n => cluster.Last.Nodes.Any(s => s.Node == n.Name)).Select(n => n.Number)]);
         _heal.Add(cluster.Network.MendAsync);
         return string.Join(' ', links.Select(l => $"{l.From}>{l.To}"))
             + (cluster.Sequencer is { } sequencer ? $" (sequencer {sequencer.Number})" : "");

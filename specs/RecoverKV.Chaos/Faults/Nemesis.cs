@@ -1,6 +1,7 @@
 using System.Globalization;
 using RecoverKV.Chaos.Cluster;
 using RecoverKV.Chaos.Load;
+using RecoverKV.Chaos.Membership;
 
 namespace RecoverKV.Chaos.Faults;
 
@@ -42,11 +43,16 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
         }
     }
 
-    /// <summary>Each kind once, in random order, before any comes again; a long silence only once.</summary>
+    /// <summary>Each fault once and each change twice, in random order, before any comes again; a long silence only
+    /// once.</summary>
     private FaultKind Draw()
     {
         if (_deck.Count == 0)
-            _deck.AddRange(kinds.Where(k => k != FaultKind.LongSilence || !_drawn).OrderBy(_ => random.Next()));
+        {
+            _deck.AddRange(kinds.Where(k => k != FaultKind.LongSilence || !_drawn)
+                .Concat(kinds.Where(k => k.IsChange())).OrderBy(_ => random.Next()));
+        }
+
         _drawn = true;
         var kind = _deck[^1];
         _deck.RemoveAt(_deck.Count - 1);
@@ -57,25 +63,14 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
     {
         var injected = MonotonicClock.Now;
         var faults = new List<FaultKind> { kind };
-        var detail = await _injector.InjectAsync(kind);
-        if (detail is not null)
-        {
-            await HoldAsync();
-            if (kind.Combines() && random.NextDouble() < 0.25)
-            {
-                var other = kinds[random.Next(kinds.Count)];
-                if (other.Combines() && other != kind && other != FaultKind.CleanStop)
-                {
-                    faults.Add(other);
-                    detail += " + " + await _injector.InjectAsync(other);
-                    await HoldAsync();
-                }
-            }
-        }
-
+        await using var change = kind.IsChange() ? await MembershipChange.PrepareAsync(cluster, kind, random) : null;
+        var detail = change is not null ? await DisturbAsync(change, faults)
+            : kind.IsChange() ? null
+            : await InjectAsync(faults);
         await _injector.HealAsync();
         var healed = MonotonicClock.Now;
-        Violation = _injector.Violation;
+        Violation = _injector.Violation ?? (change is null ? null : await change.FinishAsync());
+        if (Violation is not null) Violation += $"; the round was {string.Join(" + ", faults)}: {detail}";
         if (Violation is not null) return false;
         if (!await BecomeWellAsync(faults)) return false;
         if (detail is null) return true;
@@ -85,6 +80,34 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
             $"{DateTime.UtcNow:HH:mm:ss} {string.Join(" + ", faults)}: {detail}; "
             + $"lasted {(healed - injected) / 1e9:F1} s, well after {(record.Well - healed) / 1e9:F1} s"));
         return true;
+    }
+
+    private async Task<string?> InjectAsync(List<FaultKind> faults)
+    {
+        if (await _injector.InjectAsync(faults[0]) is not { } detail) return null;
+        await HoldAsync();
+        if (!faults[0].Combines() || random.NextDouble() >= 0.25) return detail;
+        var other = kinds[random.Next(kinds.Count)];
+        if (!other.Combines() || other == faults[0] || other == FaultKind.CleanStop) return detail;
+        faults.Add(other);
+        detail += " + " + await _injector.InjectAsync(other);
+        await HoldAsync();
+        return detail;
+    }
+
+    /// <summary>Makes a change. Most meet a fault, which begins just before the command or while it runs.</summary>
+    private async Task<string> DisturbAsync(MembershipChange change, List<FaultKind> faults)
+    {
+        var others = kinds.Where(k => k.Disturbs()).ToList();
+        var (isDisturbed, isFaultFirst) = (others.Count > 0 && random.NextDouble() < 0.75, random.Next(3) == 0);
+        if (!isDisturbed || !isFaultFirst) change.Begin();
+        if (!isDisturbed) return change.Detail;
+        if (!isFaultFirst) await Task.Delay(random.Next(1500));
+        faults.Add(others[random.Next(others.Count)]);
+        var detail = $"{change.Detail} + {await _injector.InjectAsync(faults[1])}";
+        if (isFaultFirst) change.Begin();
+        await HoldAsync();
+        return detail;
     }
 
     private Task HoldAsync() => Task.Delay(TimeSpan.FromSeconds(0.2 + 4 * random.NextDouble()));

@@ -28,7 +28,9 @@ internal interface IChaosNetwork : IAsyncDisposable
     string[] AtClients(params string[] command);
 
     /// <summary>Cuts what goes from one node to another. 0 stands for the clients.</summary>
-    Task CutAsync(IReadOnlyCollection<(int From, int To)> links);
+    /// <param name="links">The links.</param>
+    /// <param name="nodes">The members and learners of the cluster.</param>
+    Task CutAsync(IReadOnlyCollection<(int From, int To)> links, IReadOnlyCollection<int> nodes);
 
     /// <summary>Makes everything slow that a node sends.</summary>
     Task ThrottleAsync(int node);

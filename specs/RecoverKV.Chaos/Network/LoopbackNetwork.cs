@@ -9,6 +9,7 @@ namespace RecoverKV.Chaos.Network;
 internal sealed class LoopbackNetwork : IChaosNetwork
 {
     private readonly int[] _ports, _etcdPorts;
+    private readonly HashSet<int> _cut = [];
 
     /// <summary>Free ports, as far as can be known.</summary>
     /// <param name="nodes">How many.</param>
@@ -38,12 +39,13 @@ internal sealed class LoopbackNetwork : IChaosNetwork
 
     public string[] AtClients(params string[] command) => command;
 
-    public async Task CutAsync(IReadOnlyCollection<(int From, int To)> links)
+    public async Task CutAsync(IReadOnlyCollection<(int From, int To)> links, IReadOnlyCollection<int> nodes)
     {
-        foreach (var node in links.Select(l => l.From).Distinct())
+        foreach (var node in links.Select(l => l.From).Intersect(nodes))
         {
-            var reachable = Nodes.Where(other => other != node && !links.Contains((node, other)));
+            var reachable = nodes.Where(other => other != node && !links.Contains((node, other)));
             await PartitionAsync(node, "--reachable", string.Join(',', reachable.Select(Name)));
+            _cut.Add(node);
         }
     }
 
@@ -53,12 +55,11 @@ internal sealed class LoopbackNetwork : IChaosNetwork
 
     public async Task MendAsync()
     {
-        foreach (var node in Nodes) await PartitionAsync(node, "--off");
+        foreach (var node in _cut) await PartitionAsync(node, "--off");
+        _cut.Clear();
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-
-    private IEnumerable<int> Nodes => Enumerable.Range(1, _ports.Length);
 
     private static string Name(int node) => string.Create(CultureInfo.InvariantCulture, $"node{node}");
 

@@ -65,7 +65,7 @@ internal sealed class NamespaceNetwork : IChaosNetwork
 
     public string[] AtClients(params string[] command) => AtNode(0, command);
 
-    public async Task CutAsync(IReadOnlyCollection<(int From, int To)> links)
+    public async Task CutAsync(IReadOnlyCollection<(int From, int To)> links, IReadOnlyCollection<int> nodes)
     {
         foreach (var link in links)
         {
