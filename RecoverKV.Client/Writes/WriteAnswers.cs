@@ -6,6 +6,9 @@ namespace RecoverKV.Client.Writes;
 /// <summary>What the answers of nodes do to open writes (R9).</summary>
 internal sealed partial class WritePipeline
 {
+    /// <summary>Why the state machine rejects a transaction as invalid.</summary>
+    internal const string TooManyKeys = "The transaction accesses more than 100,000 keys.";
+
     // What keeps the store from taking writes, as the sequencer said last.
     private string? _whyRefused;
 
@@ -136,8 +139,7 @@ internal sealed partial class WritePipeline
     private static RecoverKvException Failure(WriteAnswer answer) => answer.Status switch
     {
         WriteStatus.Full => new StoreFullException($"The write was not applied: {answer.Text ?? "the store is full"}."),
-        WriteStatus.Invalid =>
-            new InvalidRequestException(answer.Text ?? "The transaction accesses more than 100,000 keys."),
+        WriteStatus.Invalid => new InvalidRequestException(answer.Text ?? TooManyKeys),
         WriteStatus.LeaseUnknown => new LeaseUnknownException(
             "The write was not applied: the lease does not exist or has expired."),
         WriteStatus.LeaseExists => new LeaseExistsException(

@@ -2,6 +2,7 @@ using Grpc.Core;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Host.Etcd;
 
@@ -116,9 +117,10 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         catch (RecoverKvException e) when (e is InvalidRequestException
             || (e is KeyUnknownException or LeaseUnknownException && ReadsRevision(transaction)))
         {
-            if (!backend.IsNewCluster && !await client.AllNodesSupportAsync(Header.UnboundedVersion, cancellation))
-                throw;
-            return await client.ExecuteAsync(transaction with { IsUnbounded = true }, cancellation);
+            if (backend.IsNewCluster || await client.AllNodesSupportAsync(Header.UnboundedVersion, cancellation))
+                return await client.ExecuteAsync(transaction with { IsUnbounded = true }, cancellation);
+            if (e.Message != WritePipeline.TooManyKeys) throw;
+            throw new InvalidRequestException($"{e.Message} This limit applies until every node has been upgraded.");
         }
     }
 
