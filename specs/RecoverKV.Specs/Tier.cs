@@ -1,8 +1,13 @@
 namespace RecoverKV.Specs;
 
-/// <summary>The trait of the specs that <c>dotnet test</c> leaves out and <c>.ci/run</c> adds.</summary>
+/// <summary>The trait of the specs that <c>dotnet test</c> leaves out.</summary>
 internal static class Tier
 {
     public const string Name = "Tier";
+
+    /// <summary>Run by <c>.ci/run</c>.</summary>
     public const string Slow = "Slow";
+
+    /// <summary>Run by <c>.ci/full</c>.</summary>
+    public const string Full = "Full";
 }
