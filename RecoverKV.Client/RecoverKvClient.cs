@@ -393,6 +393,10 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     public Task<string> CheckpointAsync(string node, CancellationToken cancellationToken = default) =>
         RunAsync("checkpoint", () => Admin.CheckpointAsync(node, cancellationToken));
 
+    /// <inheritdoc cref="Connection.Administration.StatusAtOtherContactsAsync"/>
+    internal Task<IEnumerable<NodeStatus>> StatusAtOtherContactsAsync(CancellationToken cancellation) =>
+        ClientCall.Run(() => Admin.StatusAtOtherContactsAsync(cancellation));
+
     /// <inheritdoc cref="Connection.Administration.LedStatusAsync"/>
     internal Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation) =>
         ClientCall.Run(() => Admin.LedStatusAsync(cancellation));

@@ -92,7 +92,18 @@ internal sealed class Administration(
         return new NodeStatus(0, node.Node, node.Host, node.Port, 0, NodeMode.Dead, 0, false, null, 0, 0, 0, 0, why);
     }
 
-    /// <summary>The same, once a node leads; or as it is at the deadline.</summary>
+    /// <summary>The status of the nodes at the contact points that the view does not list.</summary>
+    internal async Task<IEnumerable<NodeStatus>> StatusAtOtherContactsAsync(CancellationToken cancellation)
+    {
+        var statuses = map.Reachability.OtherAddresses(map.Table!)
+            .Select(contact => new NodeRoute("", contact.Host, contact.Port))
+            .Where(route => map.Reachability.Failure(route) is null)
+            .Select(route =>
+                requests.AskAsync<NodeStatus>(route, id => new NodeStatusRequest(id), OrderTimeout, cancellation));
+        return (await Task.WhenAll(statuses).ConfigureAwait(false)).OfType<NodeStatus>();
+    }
+
+    /// <summary>The status of all nodes, once a node leads; or as it is at the deadline.</summary>
     internal async Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation)
     {
         for (var end = End(); ; await requests.Loop.DelayAsync(Timing.Poll, cancellation).ConfigureAwait(false))

@@ -263,6 +263,8 @@ internal static class HelpTopics
 
             The epoch is the sequencer's term. A uid is a position in the log of writes: "uid" shows how far the node's
             log reaches, "committed" how far it is committed, and "gap" how many writes the node is missing.
+
+            The last column marks a learner, with its progress. A second table shows the pool, with any spares.
             """,
             "recoverkv status",
             "recoverkv status --json",

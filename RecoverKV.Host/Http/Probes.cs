@@ -21,6 +21,7 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
     public static string? WhyNotReady(NodeStatus status) => status.Mode == NodeMode.Alive ? null
         : $"{StatusText.Name(status.Mode)}: " + (status.Reason ?? status switch
         {
+            { Figures.Standing: NodeStanding.Learner } => "the node is a learner, and is not promoted yet",
             { Sequencer: null } => "the node knows no sequencer",
             { Mode: NodeMode.Ready } => "the node has no read lease",
             { Gap: > 0 } => FormattableString.Invariant($"the node is catching up, and lacks {status.Gap} writes"),
@@ -35,7 +36,8 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
         routes.MapMethods("/status", Methods, StatusAsync);
     }
 
-    // A restart helps only a node that is stuck. One that is starting, catching up or without a quorum is live.
+    // A restart helps only a node that is stuck. One that is starting, catching up, without a quorum or no member is
+    // live.
     private async Task LiveAsync(HttpContext http) =>
         await RespondAsync(http, await StatusAsync() is null && node.IsRunning ? NoStatus : null);
 
@@ -51,7 +53,7 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
         }
 
         http.Response.ContentType = "application/json";
-        await http.Response.WriteAsync(StatusText.Json(status), http.RequestAborted);
+        await http.Response.WriteAsync(StatusJson.OfSelf(status), http.RequestAborted);
     }
 
     private async ValueTask<NodeStatus?> StatusAsync() => node.IsRunning ? await gateway.StatusAsync() : null;

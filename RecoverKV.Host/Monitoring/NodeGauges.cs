@@ -21,6 +21,7 @@ internal sealed class NodeGauges : IDisposable
         (_node, _meter, _gateway) = (node, meter, new GatewayLink(node));
         AddRole();
         AddReplication();
+        AddPool();
         AddData();
         meter.CreateObservableGauge(
             "recoverkv.certificate.expiry.timestamp", ObserveCertificate, "s",
@@ -47,6 +48,11 @@ internal sealed class NodeGauges : IDisposable
                 mode == (_status?.Mode ?? NodeMode.Zombie) ? 1 : 0, NodeMetrics.Label("mode", mode))),
             null, "1 for the mode that the node is in.");
         _meter.CreateObservableGauge(
+            "recoverkv.standing",
+            () => _status?.Figures is not { } figures ? [] : Enum.GetValues<NodeStanding>().Select(standing =>
+                new Measurement<int>(Flag(standing == figures.Standing), NodeMetrics.Label("standing", standing))),
+            null, "1 for what the node is in its cluster.");
+        _meter.CreateObservableGauge(
             "recoverkv.is_sequencer", () => Flag(_status?.IsSequencer is true), null,
             "Whether this node is the sequencer.");
         _meter.CreateObservableGauge(
@@ -59,6 +65,7 @@ internal sealed class NodeGauges : IDisposable
         Add("epoch", null, "The epoch of the node's view.", (s, _) => s.Epoch);
         Add("members", null, "The members of the view.", (_, f) => f.Members.Count);
         Add("members.in_sync", null, "The in-sync members of the view.", (_, f) => f.Members.Count(m => m.IsInSync));
+        Add("learners", null, "The learners of the view.", (_, f) => f.Learners.Count);
         Add("uid.committed", null, "The last write that the node knows to be committed.", (s, _) => s.CommittedUid);
         Add("uid.applied", null, "The last write that the node has applied.", (s, _) => s.AppliedUid);
         Add("gap.writes", null, "Committed writes that the node lacks.", (s, _) => s.Gap);
@@ -66,11 +73,27 @@ internal sealed class NodeGauges : IDisposable
             (_, f) => Flag(f.TransferProgress is not null));
         Add("transfer.progress.ratio", null, "How much of that state it has; 0 without a transfer.",
             (_, f) => f.TransferProgress ?? 0);
+        AddLag("member", figures => figures.Members);
+        AddLag("learner", figures => figures.Learners);
+    }
+
+    private void AddLag(string kind, Func<NodeFigures, IEnumerable<MemberFigures>> nodes) =>
         _meter.CreateObservableGauge(
-            "recoverkv.member.lag.writes",
-            () => (_status?.Figures?.Members ?? []).Where(member => member.Lag is not null).Select(member =>
-                new Measurement<long>(member.Lag!.Value, new KeyValuePair<string, object?>("member", member.Node))),
-            null, "Committed writes that a member has not acknowledged. Only the sequencer reports it.");
+            $"recoverkv.{kind}.lag.writes",
+            () => (_status?.Figures is { } figures ? nodes(figures) : []).Where(node => node.Lag is not null).Select(
+                node => new Measurement<long>(node.Lag!.Value, new KeyValuePair<string, object?>(kind, node.Node))),
+            null, $"Committed writes that a {kind} has not acknowledged. Only the sequencer reports it.");
+
+    private void AddPool()
+    {
+        Add("pool.spares", null, "The reachable spares of the pool.",
+            (_, f) => f.Pool.Count(member => member is { IsSpare: true, IsReachable: true }));
+        _meter.CreateObservableGauge(
+            "recoverkv.pool.reachable",
+            () => (_status?.Figures?.Pool ?? []).Select(member => new Measurement<int>(
+                Flag(member.IsReachable), new("node", member.Node), new("zone", member.Zone),
+                new("version", member.Version), new("spare", member.IsSpare ? "true" : "false"))),
+            null, "Whether a node of the pool is reachable.");
     }
 
     private void AddData()

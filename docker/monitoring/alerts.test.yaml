@@ -58,6 +58,39 @@ tests:
           - { labels: '{alertname="RecoverKVNodeDown"}', value: 2 }
           - { labels: '{alertname="RecoverKVNoQuorum"}', value: 1 }
 
+  - name: learners, spares and removed nodes raise none of the alerts for members
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x70
+      - series: recoverkv_is_sequencer{job="recoverkv", instance="a"}
+        values: 1x70
+      - series: recoverkv_learners{job="recoverkv", instance="a"}
+        values: 1x70
+      - series: up{job="recoverkv", instance="learner"}
+        values: 1 0x70
+      - series: recoverkv_standing{job="recoverkv", instance="learner", standing="member"}
+        values: 0 stale
+      - series: recoverkv_standing{job="recoverkv", instance="spare", standing="member"}
+        values: 0x70
+      - series: recoverkv_mode{job="recoverkv", instance="spare", mode="zombie"}
+        values: 1x70
+      - series: recoverkv_has_sequencer{job="recoverkv", instance="spare"}
+        values: 0x70
+      - series: up{job="recoverkv", instance="promoted"}
+        values: 1x40 0x30
+      - series: recoverkv_standing{job="recoverkv", instance="promoted", standing="member"}
+        values: 0x35 1x4 stale
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNodeDown"}', value: 1 }
+          - { labels: '{alertname="RecoverKVLearnerNotPromoted"}', value: 1 }
+
   - name: a node that is left alone has no quorum
     interval: 1m
     input_series:

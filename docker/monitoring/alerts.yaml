@@ -3,8 +3,12 @@
 groups:
   - name: recoverkv-availability
     rules:
+      # The cluster does not depend on learners, spares and removed nodes. A node that is down reports no standing, so
+      # its last one counts.
       - alert: RecoverKVNodeDown
-        expr: up{job=~".*recoverkv.*"} == 0
+        expr: >-
+          up{job=~".*recoverkv.*"} == 0
+          unless on (job, instance) last_over_time(recoverkv_standing{standing="member"}[7d]) == 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -25,7 +29,7 @@ groups:
           runbook: docs/recovery.md#symptoms-and-actions
 
       - alert: RecoverKVNoSequencer
-        expr: recoverkv_has_sequencer == 0
+        expr: recoverkv_has_sequencer == 0 unless on (job, instance) recoverkv_standing{standing="member"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -34,7 +38,7 @@ groups:
           runbook: docs/recovery.md#symptoms-and-actions
 
       - alert: RecoverKVNodeOutOfSync
-        expr: recoverkv_mode{mode="zombie"} == 1
+        expr: recoverkv_mode{mode="zombie"} == 1 unless on (job, instance) recoverkv_standing{standing="member"} == 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -50,6 +54,15 @@ groups:
           summary: "{{ $labels.member }} lacks {{ $value | humanize }} writes and is not catching up."
           action: Start the member if it is down. Otherwise check its disk, CPU and network, or reduce the write load.
           runbook: docs/recovery.md#symptoms-and-actions
+
+      - alert: RecoverKVLearnerNotPromoted
+        expr: max by (job) (recoverkv_learners and on (job, instance) recoverkv_is_sequencer == 1) > 0
+        for: 1h
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.job }} has had a learner for an hour."
+          action: Find it with `recoverkv status`. Start it, correct its address or remove it, unless it makes progress.
+          runbook: docs/operations.md#monitor-the-cluster
 
       # A rolling restart of five nodes stays below this threshold.
       - alert: RecoverKVFrequentSequencerChanges

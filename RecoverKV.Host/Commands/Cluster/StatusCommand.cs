@@ -19,21 +19,35 @@ internal static class StatusCommand
         var command = context.NewCommand("status", "Show the state of each node",
             async (parsed, client, cancellation) =>
             {
-                var status = await client.GetStatusAsync(cancellation);
-                var nodes = status.Nodes;
-                if (parsed.GetValue(node) is { } name) nodes = [Find(status, name)];
-                context.Terminal.Out.Write(parsed.GetValue(json) ? StatusText.Json(nodes) : StatusText.Table(nodes));
-                return parsed.GetValue(node) is null || nodes[0].Mode == NodeMode.Alive
-                    ? ExitCode.Done
-                    : ExitCode.Negative;
+                var (overview, asJson) = (await AskAsync(client, cancellation), parsed.GetValue(json));
+                if (parsed.GetValue(node) is not { } name)
+                {
+                    context.Terminal.Out.Write(
+                        asJson ? StatusJson.OfCluster(overview) : StatusText.OfCluster(overview));
+                    return ExitCode.Done;
+                }
+
+                var one = Find([.. overview.Nodes, .. overview.Others], name);
+                context.Terminal.Out.Write(
+                    asJson ? StatusJson.OfNode(one, overview) : StatusText.OfNode(one, overview));
+                return one.Mode == NodeMode.Alive ? ExitCode.Done : ExitCode.Negative;
             });
         command.Add(node);
         command.Add(json);
         return command;
     }
 
-    private static NodeStatus Find(ClusterStatus status, string name) =>
-        status.Nodes.FirstOrDefault(n => n.Node == name)
+    private static async Task<StatusOverview> AskAsync(RecoverKvClient client, CancellationToken cancellation)
+    {
+        var nodes = (await client.GetStatusAsync(cancellation)).Nodes;
+        var others = (await client.StatusAtOtherContactsAsync(cancellation))
+            .Where(other => other.Figures?.Standing is NodeStanding.Removed or NodeStanding.Waiting)
+            .ExceptBy(nodes.Select(node => node.Node), other => other.Node);
+        return new StatusOverview(nodes) { Others = [.. others] };
+    }
+
+    private static NodeStatus Find(IReadOnlyList<NodeStatus> nodes, string name) =>
+        nodes.FirstOrDefault(n => n.Node == name)
         ?? throw new UsageException(
-            $"unknown node \"{name}\"; the nodes are {string.Join(", ", status.Nodes.Select(n => n.Node))}");
+            $"unknown node \"{name}\"; the nodes are {string.Join(", ", nodes.Select(n => n.Node))}");
 }

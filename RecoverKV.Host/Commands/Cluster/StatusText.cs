@@ -1,22 +1,16 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>The state of the nodes as text: a table for people, JSON for programs.</summary>
+/// <summary>The state of the nodes as tables for people.</summary>
 internal static class StatusText
 {
-    private static readonly JsonSerializerOptions Indented = new()
-    {
-        WriteIndented = true,
-        NewLine = "\n",
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-    };
-
     private static readonly string[] Heading =
         ["node", "address", "pid", "mode", "epoch", "uid", "committed", "gap", "keys", "revision", ""];
+
+    private static readonly string[] PoolHeading = ["pool", "address", "zone", "version", "reachable", "role"];
 
     /// <summary>The name of a mode, as everywhere in the documentation.</summary>
     public static string Name(NodeMode mode) => mode switch
@@ -27,11 +21,22 @@ internal static class StatusText
         _ => "DEAD",
     };
 
-    /// <summary>A table of plain text, one line per node.</summary>
-    public static string Table(IReadOnlyList<NodeStatus> nodes)
+    /// <summary>The name of a standing, as in JSON and metrics.</summary>
+    public static string Name(NodeStanding standing) => standing.ToString().ToLowerInvariant();
+
+    /// <summary>A table with a line per node, and one with the pool if that is known.</summary>
+    public static string OfCluster(StatusOverview overview) => Table([.. overview.Nodes, .. overview.Others], overview)
+        + (overview.Pool.Count == 0 ? "" : "\n" + Align([PoolHeading, .. overview.Pool.Select(m => Row(m, overview))]));
+
+    /// <summary>A table with the line of one node.</summary>
+    public static string OfNode(NodeStatus node, StatusOverview overview) => Table([node], overview);
+
+    private static string Table(IEnumerable<NodeStatus> nodes, StatusOverview overview) => Align(
+        [Heading, .. nodes.Select(n => Row(n, overview))], isNumber: column => column is 2 or (>= 4 and <= 9));
+
+    private static string Align(List<string[]> table, Func<int, bool>? isNumber = null)
     {
-        var store = MajorityCluster(nodes);
-        List<string[]> rows = [Heading, .. nodes.Select(n => Array.ConvertAll(Row(n, store), Failures.OneLine))];
+        var rows = table.ConvertAll(row => Array.ConvertAll(row, Failures.OneLine));
         var text = new StringBuilder();
         foreach (var row in rows)
         {
@@ -39,7 +44,7 @@ internal static class StatusText
             for (var i = 0; i < row.Length; i++)
             {
                 var width = rows.Max(r => r[i].Length);
-                line.Append(i is 2 or (>= 4 and <= 9) ? row[i].PadLeft(width) : row[i].PadRight(width)).Append("  ");
+                line.Append(isNumber?.Invoke(i) is true ? row[i].PadLeft(width) : row[i].PadRight(width)).Append("  ");
             }
 
             text.Append(line.ToString().TrimEnd()).Append('\n');
@@ -48,54 +53,32 @@ internal static class StatusText
         return text.ToString();
     }
 
-    /// <summary>An object whose <c>nodes</c> has one object per node.</summary>
-    public static string Json(IReadOnlyList<NodeStatus> nodes) =>
-        JsonSerializer.Serialize(new { Nodes = nodes.Select(Fields) }, Indented) + "\n";
-
-    /// <summary>The object of one node.</summary>
-    public static string Json(NodeStatus node) => JsonSerializer.Serialize(Fields(node), Indented) + "\n";
-
-    private static object Fields(NodeStatus n) => new
+    private static string Remark(NodeStatus n, StatusOverview overview)
     {
-        Id = n.Node,
-        Address = $"{n.Host}:{n.Port}",
-        Pid = n.ProcessId,
-        Mode = Name(n.Mode),
-        n.Epoch,
-        n.Uid,
-        n.CommittedUid,
-        n.AppliedUid,
-        n.Gap,
-        n.Keys,
-        n.Revision,
-        Digest = n.Digest.ToString("x16", CultureInfo.InvariantCulture),
-        n.IsSequencer,
-        n.Sequencer,
-        n.IsAlone,
-        Store = n.Cluster == Guid.Empty ? null : n.Cluster.ToString(),
-        n.Reason,
-        n.Figures?.MemoryBytes,
-        n.Figures?.MemoryQuota,
-        n.Figures?.DiskBytes,
-        n.Figures?.DiskQuota,
-        n.Figures?.Watches,
-        n.Figures?.Leases,
-        n.Figures?.Connections,
-    };
-
-    /// <summary>R12: the store that most of the nodes belong to; none if there is no such store.</summary>
-    private static Guid MajorityCluster(IReadOnlyList<NodeStatus> nodes)
-    {
-        var stores = nodes.Where(n => n.Cluster != Guid.Empty).GroupBy(n => n.Cluster).ToList();
-        return stores.Find(s => 2 * s.Count() > stores.Sum(o => o.Count()))?.Key ?? Guid.Empty;
+        var isForeign = n.Cluster != overview.Cluster && n.Cluster != Guid.Empty;
+        string?[] parts =
+        [
+            isForeign ? $"belongs to a different cluster, {n.Cluster}" : null,
+            n.IsSequencer ? "sequencer" : n.IsAlone ? "isolated, may serve stale reads" : null,
+            overview.StandingOf(n) switch
+            {
+                NodeStanding.Member => null,
+                NodeStanding.Learner => $"learner{Progress(n, overview)}",
+                var standing => Name(standing),
+            },
+            n.Reason,
+        ];
+        return string.Join("; ", parts.Where(part => !string.IsNullOrEmpty(part)));
     }
 
-    private static string[] Row(NodeStatus n, Guid store)
+    private static string Progress(NodeStatus n, StatusOverview overview) =>
+        n.Figures?.TransferProgress is { } share ? $", {Text((long)(100 * share))}% of the state copied"
+        : overview.LagOf(n) is { } lag ? $", lag {Text(lag)}"
+        : "";
+
+    private static string[] Row(NodeStatus n, StatusOverview overview)
     {
-        var role = n.IsSequencer ? "sequencer" : n.IsAlone ? "isolated, may serve stale reads" : null;
-        var remark = role is null ? n.Reason ?? "" : n.Reason is { Length: > 0 } reason ? $"{role}; {reason}" : role;
-        if (n.Cluster != store && n.Cluster != Guid.Empty)
-            remark = $"belongs to a different cluster, {n.Cluster}" + (remark.Length > 0 ? $"; {remark}" : "");
+        var remark = Remark(n, overview);
         var address = $"{n.Host}:{n.Port}";
         return n.Mode == NodeMode.Dead
             ? [n.Node, address, "-", Name(n.Mode), "-", "-", "-", "-", "-", "-", remark]
@@ -105,6 +88,12 @@ internal static class StatusText
                 Text(n.Gap), Text(n.Keys), Text(n.Revision), remark,
             ];
     }
+
+    private static string[] Row(PoolMember m, StatusOverview overview) =>
+    [
+        m.Node, m.Address, m.Zone.Length > 0 ? m.Zone : "-", m.Version, m.IsReachable ? "yes" : "no",
+        overview.RoleOf(m),
+    ];
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

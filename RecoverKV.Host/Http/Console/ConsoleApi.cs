@@ -120,9 +120,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
     private async Task ClusterAsync(HttpContext http, CancellationToken ended)
     {
         var request = await ReadAsync<ClusterRequest>(http, maxBytes: 1024, ended);
-        var (time, nodes, points, events) = await _monitor.NextAsync(request.After, ended);
+        var (time, nodes, points, events, pool) = await _monitor.NextAsync(request.After, ended);
         await ConsoleJson.WriteLineAsync(
-            http, new { Node = _settings.Self.Node.Name, IsEditable, time, nodes, points, events }, ended);
+            http, new { Node = _settings.Self.Node.Name, IsEditable, time, nodes, points, events, pool }, ended);
     }
 
     private async Task CallAsync<TRequest, TResult>(

@@ -92,7 +92,8 @@ public sealed class TerminalOutputSpec
     public void What_a_node_reports_cannot_add_a_row_or_move_the_cursor()
     {
         var node = Node(1, 10) with { Status = Node(1, 10).Status! with { Reason = "a\nb\e[2J" } };
-        Assert.EndsWith(@"a b\x1b[2J" + "\n", StatusText.Table([node.Status!]), StringComparison.Ordinal);
+        var table = StatusText.OfCluster(new StatusOverview([node.Status!]));
+        Assert.EndsWith(@"a b\x1b[2J" + "\n", table, StringComparison.Ordinal);
         var lines = Draw([node], "c\e[2J");
         Assert.Equal([@"node1: a b\x1b[2J", @"c\x1b[2J"], lines[2..4]);
     }

@@ -17,15 +17,17 @@ public sealed partial class NodeMetricsSpec(MonitoredCluster cluster)
         await using var client = await cluster.ConnectAsync();
         await client.PutAsync("manual", "v");
         await client.CheckpointAsync(cluster.Nodes[sequencer].Name);
-        var scrape = await cluster.Http[sequencer].ScrapeUntilAsync(s => s.Names.Contains("member_lag_writes"));
+        var scrape = await cluster.Http[sequencer].ScrapeUntilAsync(
+            s => s.Names.Contains("member_lag_writes") && s.Names.Contains("pool_reachable"));
 
         var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs", "monitoring.md"));
         var documented = page.Index().Where(line => line.Item.StartsWith("| Metric |", StringComparison.Ordinal))
             .SelectMany(header => page.Skip(header.Index + 2).TakeWhile(line => line.StartsWith('|')))
             .SelectMany(row => Code().Matches(row.Split('|')[1])).Select(name => name.Groups[1].Value);
 
-        // HttpTlsSpec covers the metric that needs TLS.
-        Assert.Equal(scrape.Names.Append("certificate_expiry_timestamp_seconds").Order(), documented.Order());
+        // HttpTlsSpec and StandingSpec cover the metrics that need TLS or a learner.
+        string[] others = ["certificate_expiry_timestamp_seconds", "learner_lag_writes"];
+        Assert.Equal(scrape.Names.Concat(others).Order(), documented.Order());
     }
 
     [Fact]

@@ -1,12 +1,14 @@
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.Http.WebConsole;
 
 /// <summary>The state of the nodes at a time, with the chart points and events since an earlier one. Times are
 /// milliseconds since 1970.</summary>
 internal sealed record ClusterUpdate(
-    double Time, IReadOnlyList<NodeView> Nodes, IReadOnlyList<TrafficPoint> Points, IReadOnlyList<ClusterEvent> Events);
+    double Time, IReadOnlyList<NodeView> Nodes, IReadOnlyList<TrafficPoint> Points, IReadOnlyList<ClusterEvent> Events,
+    IReadOnlyList<PoolView> Pool);
 
 /// <summary>What a page shows of the cluster, kept on the node so that a new page has the last minutes too.
 /// Thread-safe.</summary>
@@ -43,9 +45,11 @@ internal sealed class ClusterHistory
         lock (_gate)
         {
             _time = Math.Max(_time + 1, now.ToUnixTimeMilliseconds());
+            foreach (var gone in _silentSince.Keys.Except(sample.Select(node => node.Node)).ToList())
+                _silentSince.Remove(gone);
             var known = sample.Select(node => LastKnown(node, elapsed)).ToList();
             _nodes = [.. known.Select(node => IsLeftBehind(node, known) ? node with { Mode = NodeMode.Zombie } : node)];
-            foreach (var detected in _detector.Detect(_time, _nodes)) _events.Enqueue(detected);
+            foreach (var detected in _detector.Detect(_time, new StatusOverview(_nodes))) _events.Enqueue(detected);
             while (_events.Count > MaxEvents) _events.Dequeue();
             if (_traffic.Add(_time, elapsed, _nodes) is { } point) _points.Enqueue(point);
             while (_points.TryPeek(out var oldest) && oldest.Time < _time - ChartSpan.TotalMilliseconds)
@@ -58,9 +62,11 @@ internal sealed class ClusterHistory
     {
         lock (_gate)
         {
+            var overview = new StatusOverview(_nodes);
             return new ClusterUpdate(
-                Math.Max(_time, after), [.. _nodes.Select(node => NodeView.Of(node, _nodes))],
-                [.. _points.Where(point => point.Time > after)], [.. _events.Where(e => e.Time > after)]);
+                Math.Max(_time, after), [.. _nodes.Select(node => NodeView.Of(node, overview))],
+                [.. _points.Where(point => point.Time > after)], [.. _events.Where(e => e.Time > after)],
+                [.. overview.Pool.Select(member => PoolView.Of(member, overview))]);
         }
     }
 

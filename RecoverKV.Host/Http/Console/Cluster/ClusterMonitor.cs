@@ -68,11 +68,14 @@ internal sealed class ClusterMonitor : IAsyncDisposable
             _history.Add(DateTimeOffset.UtcNow, Stopwatch.GetElapsedTime(start), nodes);
             Interlocked.Exchange(ref _sampled, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
             var interval = Environment.TickCount64 >= Interlocked.Read(ref _openUntil) ? IdleInterval
-                : nodes.All(node => node.Mode == NodeMode.Alive) ? OpenInterval
-                : RecoveryInterval;
+                : nodes.Any(IsRecovering) ? RecoveryInterval
+                : OpenInterval;
             await _wake.WaitAsync(interval, _stop.Token);
         }
     }
+
+    private static bool IsRecovering(NodeStatus node) =>
+        node is { Mode: not NodeMode.Alive, Figures: not { Standing: NodeStanding.Waiting or NodeStanding.Removed } };
 
     private async Task<IReadOnlyList<NodeStatus>> SampleAsync()
     {

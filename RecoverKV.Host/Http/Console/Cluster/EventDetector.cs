@@ -20,11 +20,13 @@ internal sealed class EventDetector
 {
     private readonly Dictionary<string, NodeStatus> _before = [];
     private readonly HashSet<string> _seenRunning = [];
+    private readonly MembershipEvents _membership = new();
     private NodeStatus? _sequencer;
 
     /// <summary>The events that led to this sample.</summary>
-    public List<ClusterEvent> Detect(double time, IReadOnlyList<NodeStatus> nodes)
+    public List<ClusterEvent> Detect(double time, StatusOverview overview)
     {
+        var nodes = overview.Nodes;
         // Nodes that changed in the same way share an event.
         var events = nodes
             .GroupBy(node => (Text: Describe(node), Tone: ToneOf(node), Reason: NodeView.ReasonOf(node)), n => n.Node)
@@ -32,6 +34,9 @@ internal sealed class EventDetector
             .Select(same =>
                 new ClusterEvent(time, same.Key.Tone, $"{string.Join(", ", same)} {same.Key.Text}", same.Key.Reason))
             .ToList();
+        events.InsertRange(0, _membership.Detect(time, overview));
+        _before.Clear();
+        _seenRunning.IntersectWith(nodes.Select(node => node.Node));
         foreach (var node in nodes)
         {
             _before[node.Node] = node;

@@ -6,7 +6,7 @@ namespace RecoverKV.Host.Http.WebConsole;
 /// <summary>A node as the page shows it. A DEAD node has no lag, and a node of an older release has no usage.</summary>
 internal sealed record NodeView(
     string Id, string Address, string Mode, bool IsSequencer, long Epoch, long Keys, long Revision, long? Lag,
-    string? Reason, NodeView.Resources? Usage)
+    string? Reason, NodeView.Resources? Usage, NodeStanding Standing)
 {
     /// <summary>Bytes against a quota, which is 0 if it is not known.</summary>
     public sealed record Amount(long Used, long Limit);
@@ -15,12 +15,13 @@ internal sealed record NodeView(
         Amount Memory, Amount Disk, long Watches, long Leases, long Connections, double? TransferProgress);
 
     /// <summary>The view of one of the nodes.</summary>
-    public static NodeView Of(NodeStatus node, IReadOnlyList<NodeStatus> all) => new(
+    public static NodeView Of(NodeStatus node, StatusOverview overview) => new(
         node.Node, $"{node.Host}:{node.Port}", StatusText.Name(node.Mode), node.IsSequencer, node.Epoch, node.Keys,
-        node.Revision, LagOf(node, all), ReasonOf(node),
+        node.Revision, LagOf(node, overview.Nodes), ReasonOf(node),
         node.Figures is not { } f ? null : new Resources(
             new Amount(f.MemoryBytes, f.MemoryQuota), new Amount(f.DiskBytes, f.DiskQuota), f.Watches, f.Leases,
-            f.Connections, f.TransferProgress));
+            f.Connections, f.TransferProgress),
+        overview.StandingOf(node));
 
     /// <summary>Why a node is out of service or in trouble; null if it is not.</summary>
     public static string? ReasonOf(NodeStatus node) => string.IsNullOrEmpty(node.Reason) ? null
@@ -30,6 +31,7 @@ internal sealed record NodeView(
     // that is cut off does not know how far behind it is.
     private static long? LagOf(NodeStatus node, IReadOnlyList<NodeStatus> all) => node switch
     {
+        { Figures.Standing: NodeStanding.Removed } => null,
         // Without an epoch, a node is DEAD or has not read its data yet.
         { Epoch: 0, Uid: 0, Gap: 0 } => null,
         { Mode: NodeMode.Zombie } => Math.Max(node.Gap, all.Max(other => other.CommittedUid) - node.Uid),

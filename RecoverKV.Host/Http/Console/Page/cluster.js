@@ -27,6 +27,7 @@ export function showCluster(state) {
   showTotals(state.nodes);
   drawTopology(byId("topology"), state.nodes);
   update(byId("nodes"), state.nodes.map(nodeRow));
+  showPool(state.pool);
 
   points = [...points, ...state.points].filter(point => point.time >= state.time - chartSpan);
   rateChart.show(points);
@@ -39,12 +40,17 @@ export function showCluster(state) {
 
 export const showDisconnected = () => setHealth("neutral", "Not connected", "This is the last known state");
 
-function showHealth(nodes) {
+/** Only the members count, because the cluster does not wait for any other node. */
+function showHealth(all) {
+  const nodes = all.filter(node => node.standing === "member");
   const alive = nodes.filter(node => node.mode === "ALIVE").length;
+  const learners = all.filter(node => node.standing === "learner").length;
   const sequencer = nodes.find(node => node.isSequencer);
-  const share = `${alive} of ${count(nodes.length, "node")} ALIVE`;
+  const share = `${alive} of ${count(nodes.length, "member")} ALIVE`
+    + (learners > 0 ? `, ${count(learners, "learner")}` : "");
   const [tone, title, detail] =
-    nodes.length === 0 ? ["neutral", "Starting", "Waiting for the node to start"]
+    all.length === 0 ? ["neutral", "Starting", "Waiting for the node to start"]
+    : nodes.length === 0 ? ["neutral", "Not a member", "This node waits to be added to a cluster"]
     : !sequencer ? ["bad", "No sequencer", `${share}; writes wait for an election`]
     : alive === 0 ? ["bad", "Unavailable", share]
     : alive < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
@@ -76,7 +82,8 @@ function nodeRow(node) {
       html("div", { class: "name" },
         html("h3", {}, node.id),
         badge(node.mode, modeTones[node.mode]),
-        node.isSequencer && badge("sequencer", "info")),
+        node.isSequencer && badge("sequencer", "info"),
+        node.standing !== "member" && badge(node.standing, "neutral")),
       html("p", { class: "address" }, node.address)),
     html("dl", {},
       fact("Lag", optional(node.lag, lag => (lag === "0" ? "none" : count(lag, "write")))),
@@ -87,6 +94,15 @@ function nodeRow(node) {
     transfer != null
       && html("p", { class: "note" }, `Copying a checkpoint: ${Math.floor(100 * transfer)}%`, bar(transfer, "warning")),
     node.reason && html("p", { class: "note" }, node.reason));
+}
+
+function showPool(pool) {
+  const spares = pool.filter(node => node.role === "spare" && node.isReachable).length;
+  byId("pool-panel").hidden = pool.length === 0;
+  update(byId("pool-detail"), `${count(pool.length, "node")}, ${count(spares, "reachable spare")}`);
+  update(byId("pool"), pool.map(node => html("tr", { "data-node": node.id },
+    [node.id, node.role, node.address, node.zone || "–", node.version].map(text => html("td", {}, text)),
+    html("td", {}, node.isReachable ? badge("yes", "good") : badge("no", "warning")))));
 }
 
 function quota(name, amount) {

@@ -79,7 +79,9 @@ async function followCluster() {
     setOffline(null);
     document.title = `RecoverKV · ${last.node}`;
     document.body.classList.toggle("editable", last.isEditable);
-    update(byId("served-by"), `${last.node} · ${last.isEditable ? "read-write" : "read-only"}`);
+    const isOutside = last.nodes.length > 0 && last.nodes.every(node => node.id !== last.node);
+    update(byId("served-by"),
+      `${last.node}${isOutside ? " (not a member)" : ""} · ${last.isEditable ? "read-write" : "read-only"}`);
     showCluster(last);
   }
 }

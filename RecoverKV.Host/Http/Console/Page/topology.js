@@ -28,6 +28,7 @@ const appearance = node => ({ "data-mode": node.mode, "data-tone": modeTones[nod
 const line = (node, from, to) => svg("line", { ...appearance(node), x1: from.x, y1: from.y, x2: to.x, y2: to.y });
 
 function disc(node, { x, y }, scale) {
+  const role = node.isSequencer ? "sequencer" : node.standing !== "member" && node.standing;
   const transform = `translate(${x} ${y}) scale(${scale})`;
   return svg("g", { ...appearance(node), class: node.isSequencer && "sequencer", transform },
     svg("title", {}, `${node.id} is ${node.mode}`),
@@ -35,5 +36,5 @@ function disc(node, { x, y }, scale) {
     svg("circle", { class: "disc", r: radius }),
     svg("text", { y: -1 }, node.id.length > 8 ? `…${node.id.slice(-7)}` : node.id),
     svg("text", { class: "mode", y: 13 }, node.mode),
-    node.isSequencer && svg("text", { class: "role", y: y < height / 2 ? -radius - 11 : radius + 19 }, "sequencer"));
+    role && svg("text", { class: "role", y: y < height / 2 ? -radius - 11 : radius + 19 }, role));
 }

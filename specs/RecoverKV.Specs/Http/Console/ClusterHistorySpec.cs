@@ -83,6 +83,25 @@ public sealed class ClusterHistorySpec
     }
 
     [Fact]
+    public void A_node_waits_as_a_spare_is_added_promoted_and_removed()
+    {
+        MemberFigures a = new("a", true, 0), b = new("b", true, 0);
+        PoolMember[] pool = [new("a", "h:1", "", "1", true, false), new("b", "h:2", "", "1", true, true)];
+        var alone = new NodeFigures { Members = [a], Pool = pool };
+        string[] With(NodeFigures view, params NodeStatus[] others) => Events([A with { Figures = view }, .. others]);
+        With(alone with { Pool = pool[..1] });
+
+        Assert.Equal(["b is waiting as a spare"], With(alone));
+        Assert.Equal(["The spare b is no longer reachable"], With(alone with { Pool = pool[..1] }));
+        With(alone);
+        Assert.Equal(["b was added as a learner"], With(alone with { Learners = [b] }, DeadB));
+        Assert.Equal(NodeStanding.Learner, _history.Since(0).Nodes[1].Standing);
+        Assert.Equal(["b was promoted to a member", "b appeared as ALIVE"], With(alone with { Members = [a, b] }, B));
+        Assert.Equal(["b was removed"], With(alone with { Pool = pool[..1] }));
+        Assert.Equal(["a"], _history.Since(0).Nodes.Select(node => node.Id));
+    }
+
+    [Fact]
     public void The_history_is_bounded()
     {
         for (var i = 0; i < 1000; i++) Add(A, i % 2 == 0 ? B : DeadB);
