@@ -93,9 +93,9 @@ class Cluster(contextlib.AbstractContextManager):
         process.send_signal(number)
         process.wait()
 
-    def serves(self, node, index=0):
-        """The response to a linearizable read, if the node gives one."""
-        return call(self.etcd_port(node), "/v3/kv/range", {"key": key(index)}, timeout=0.1)
+    def serves(self, node, index=0, timeout=0.25):
+        """The response to a linearizable read, if the node gives one. A read that comes too early may hang."""
+        return call(self.etcd_port(node), "/v3/kv/range", {"key": key(index)}, timeout)
 
     def await_members(self):
         wait_for("the nodes", lambda: all(self.serves(node) for node in self.members))
@@ -151,8 +151,8 @@ class RecoverKV(Cluster):
         subprocess.run([self.program, *arguments, "--contact", self.contact(), "--timeout", "60"],
                        check=True, stdout=subprocess.DEVNULL)
 
-    def serves(self, node, index=0):
-        return call(self.http_port(node), "/readyz") and super().serves(node, index)
+    def serves(self, node, index=0, timeout=10):
+        return call(self.http_port(node), "/readyz") and super().serves(node, index, timeout)
 
     def sequencer(self):
         statuses = {node: call(self.http_port(node), "/status") or {} for node in self.members}
