@@ -55,7 +55,9 @@ internal sealed class Joiner(
     private async Task<string?> TryJoinAsync(CancellationToken stop)
     {
         var found = await contacts.FindAsync([], stop).ConfigureAwait(false);
+        // The nodes of a new cluster learn its id a moment after their first view.
         var nodes = found.Nodes.Where(node => node.IsInCluster).ToList();
+        if (nodes.Exists(node => node.Cluster != Guid.Empty)) nodes.RemoveAll(node => node.Cluster == Guid.Empty);
         if (nodes.Count == 0)
             return found.Failures.Count > 0 ? string.Join("; ", found.Failures.Take(3))
                 : "none of its contacts is a node of a running cluster";

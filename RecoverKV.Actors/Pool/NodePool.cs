@@ -25,7 +25,10 @@ internal sealed class NodePool : IAsyncDisposable
     private readonly DowningPolicy _downing = new();
     private readonly PoolRoll _roll = new();
     private readonly Task _running;
-    private volatile string? _sequencer;
+
+    // The view as of the last step. Unlike the accepted one, it has the current sequencer, and the id that a new
+    // cluster gets only after its first view.
+    private volatile ClusterView? _latest;
 
     /// <summary>Starts it.</summary>
     /// <param name="system">The node's actor system.</param>
@@ -41,11 +44,7 @@ internal sealed class NodePool : IAsyncDisposable
         if (settings.Pool.IsJoining) _joiner = new Joiner(settings, _context, view, contacts, _log);
         if (settings.Pool.AutoReplaceAfter is { } after)
             _controller = new ReplacementController(after, gateway, contacts, _log);
-        _context.Identity = () => NodeIdentity.Of(settings.Self, view()) with
-        {
-            IsSequencer = _sequencer == _context.Self,
-            IsInPool = Membership.IsInPool,
-        };
+        _context.Identity = Identify;
         _running = Task.Run(() => RunAsync(_stop.Token));
     }
 
@@ -57,6 +56,13 @@ internal sealed class NodePool : IAsyncDisposable
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Membership.DisposeAsync().ConfigureAwait(false);
         _stop.Dispose();
+    }
+
+    private NodeIdentity Identify()
+    {
+        var (accepted, latest) = (_view(), _latest);
+        var view = latest?.Epoch >= accepted?.Epoch ? latest : accepted;
+        return NodeIdentity.Of(_context.Settings.Self, view) with { IsInPool = Membership.IsInPool };
     }
 
     private async Task RunAsync(CancellationToken stop)
@@ -90,7 +96,7 @@ internal sealed class NodePool : IAsyncDisposable
         if (_view() is not { } accepted) return;
         var current = await _gateway.AskAsync<ClusterView>(new ClusterViewRequest(0), stop).ConfigureAwait(false);
         var view = current is { Epoch: > 0 } ? current : accepted with { Sequencer = null };
-        _sequencer = view.Sequencer;
+        _latest = view;
         await Membership.StepAsync(now, view, stop).ConfigureAwait(false);
 
         var members = Membership.IsInPool ? Membership.System!.Members : [];

@@ -102,8 +102,9 @@ internal sealed class PoolMembership(
         var anchor = _anchor = Anchor.Choose(self, found.Nodes, node => _system?.Hears(node.Member) == true);
         var isElsewhere = anchor is { IsInPool: true } && anchor != self && _system?.Hears(anchor.Member) != true;
         _missingAnchor.Observe(now, isElsewhere ? [anchor!.Member.Endpoint] : []);
-        // Waiting for a sequencer keeps nodes that start one after another from founding a pool each.
-        var founds = anchor == self && !self.IsInPool && view.Sequencer is not null;
+        // Leaving it to the sequencer, if that one answers, keeps nodes that start together from founding a pool each.
+        var founds = anchor == self && !self.IsInPool && view.Sequencer is not null
+            && found.Nodes.All(node => node.Member.Node.Name != view.Sequencer);
         if (!founds && !isElsewhere) return;
         if (self.IsInPool)
         {
