@@ -42,7 +42,9 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         [.. _options.Nodes.Where(node => node != _self.Node && !_heardBeforeFirstView.Contains(node))];
 
     // R15: with a roster, the members and the limits in the configuration no longer matter.
-    private bool UsesRoster => log.View.Roster is not null || _options.IsJoining || _hasSeenRoster;
+    private bool UsesRoster => KnowsOfRoster || _options.IsJoining;
+
+    private bool KnowsOfRoster => log.View.Roster is not null || _hasSeenRoster;
 
     private IReadOnlyList<Setting> Agreed => UsesRoster ? _options.AgreedWithRoster : _options.Agreed;
 
@@ -55,9 +57,9 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         cluster == Guid.Empty ? "a cluster without an id" : $"cluster {cluster.ToString("N")[..8]}";
 
     /// <summary>The header of a message to a node.</summary>
-    public Header HeaderTo(NodeId to, int version = Header.OldestVersion) => UsesRoster
-        ? new(_self, to, log.Cluster, _recorded, Math.Max(version, Header.MembershipVersion))
-        : new(_self, to, log.Cluster, _configured, version);
+    public Header HeaderTo(NodeId to, int version = Header.OldestVersion) => new(
+        _self, to, log.Cluster, UsesRoster ? _recorded : _configured,
+        KnowsOfRoster ? Math.Max(version, Header.MembershipVersion) : version);
 
     /// <summary>Why a peer was recently rejected; null if none was.</summary>
     public string? RecentRejection(TimeSpan now) =>
@@ -150,7 +152,8 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
         return HasSameSettings(header) || message is Hello ? null : "";
     }
 
-    private bool HasRoster(Header header) => header.Settings == _recorded && header.Cluster != Guid.Empty;
+    private bool HasRoster(Header header) =>
+        header.Settings == _recorded && header.Version >= Header.MembershipVersion && header.Cluster != Guid.Empty;
 
     // A node that joins cannot work with a view that has no roster, because it knows no addresses.
     private bool HasSameSettings(Header header) =>

@@ -23,6 +23,15 @@ public class MembershipSpec
     }
 
     [Fact]
+    public void A_node_that_is_configured_to_join_does_not_make_others_believe_in_a_roster()
+    {
+        var member = Roles.Follower(2, view: View1() with { Cluster = Guid.NewGuid() });
+        var joiner = CoreKit.Start(3, 3, [], o => o with { IsJoining = true, Cluster = member.Core.Cluster });
+        member.Receive(joiner.Core.HeaderTo(Node(2)), new Hello([]));
+        Assert.Equal(Header.OldestVersion, member.Core.HeaderTo(Node(1)).Version);
+    }
+
+    [Fact]
     public void An_added_node_is_a_learner_until_it_responds_and_is_then_promoted()
     {
         var cluster = new LinkedCores(1, waiting: 1) { CutOff = { 2 } };
