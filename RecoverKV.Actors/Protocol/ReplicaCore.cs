@@ -264,14 +264,6 @@ public sealed partial class ReplicaCore
         Settle();
     }
 
-    /// <summary>R8: if this node leads, asks an in-sync member to take over. The request may be lost.</summary>
-    internal void MoveSequencer(TimeSpan now, NodeId to)
-    {
-        if (!Begin(now) || !_parts.Leadership.IsLeading) return;
-        _parts.Leadership.HandOver(to);
-        Settle();
-    }
-
     /// <summary>R15: answers a request whose names and address are well formed, and begins the change that it
     /// needs.</summary>
     internal MembershipVerdict ChangeMembership(TimeSpan now, MembershipRequest request)

@@ -134,7 +134,8 @@ internal sealed partial class Nemesis
                 break;
             case Faults.Handover when Leader() is { } from:
                 Count(kind, "move to", node.Id.Name);
-                from.Input(core => core.MoveSequencer(from.Clock, node.Id));
+                var move = new MembershipRequest(0, MembershipAction.MoveSequencer) { Node = node.Id.Name };
+                from.Input(core => core.ChangeMembership(from.Clock, move));
                 break;
             case Faults.Membership:
                 ChangeMembership();

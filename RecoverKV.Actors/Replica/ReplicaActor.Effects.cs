@@ -1,0 +1,123 @@
+using Akka.Actor;
+using Akka.Persistence;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Replica;
+
+// Carries out the effects of the core.
+internal sealed partial class ReplicaActor
+{
+    private readonly List<Fact> _facts = [];
+
+    private void CarryOut()
+    {
+        var effects = _core.Effects;
+        if (effects.Count == 0) return;
+        foreach (var effect in effects)
+        {
+            switch (effect)
+            {
+                case Effect.Journal journal:
+                    _facts.Add(journal.Fact);
+                    _report.Count(journal.Fact);
+                    if (journal.Fact is ViewAccepted accepted) Follow(accepted.View);
+                    break;
+                case Effect.Send send:
+                    Tell(send.To, send.Message);
+                    break;
+                case Effect.UseAddresses addresses:
+                    _links.Follow(addresses.Roster);
+                    break;
+                case Effect.ToSequencer local:
+                    _sequencer.Tell(local.Message);
+                    break;
+                case Effect.AnswerWrite write:
+                    _callers.Answer(write.Caller, write.Answer);
+                    break;
+                case Effect.AnswerRead read:
+                    _callers.Answer(read.Caller, read.Answer);
+                    break;
+                case Effect.AnswerScan scan:
+                    var view = scan.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
+                    Callers.Send(scan.Caller, _callers.Fit(scan.Reply) with { View = view }, _gateway);
+                    break;
+                case Effect.AnswerWatch watch:
+                    _callers.Answer(watch.Caller, watch.Answer);
+                    break;
+                case Effect.AnswerLeases leases:
+                    var leader = leases.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
+                    Callers.Send(leases.Caller, leases.Reply with { View = leader }, _gateway);
+                    break;
+                case Effect.ApplyMore:
+                    Strands.TellAfterWaitingWork(Context.System, Self, effect);
+                    break;
+                case Effect.ServeFromJournal serve:
+                    _reads.Serve(serve);
+                    break;
+                case Effect.ServeState serve:
+                    _reads.Serve(serve);
+                    break;
+                case Effect.TakeState take:
+                    _storeWriter.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk));
+                    break;
+                case Effect.DropState:
+                    _storeWriter.Tell(CheckpointWriter.Drop.Instance);
+                    break;
+                case Effect.InstallState install:
+                    _storeWriter.Tell(new CheckpointWriter.Install(
+                        new CheckpointHead(PersistenceId, _core.Cluster, install.Totals, install.Base)));
+                    break;
+                case Effect.Forget forget:
+                    Persistence.Instance.Apply(Context.System).JournalFor(JournalPluginId)
+                        .Tell(
+                            new ReplicaJournal.Forget(
+                                PersistenceId, forget.Before, forget.To.Value, _checkpoint.Bytes),
+                            Self);
+                    break;
+                case Effect.StartOver over:
+                    _owner.StartOver(over.Reason);
+                    break;
+                case Effect.Left:
+                    _owner.Leaves();
+                    _checkpoints.BeginLast(_owner.Left);
+                    break;
+                case Effect.Warning warning:
+                    _log.Write(warning.Event, warning.Text);
+                    break;
+                case Effect.Notice notice:
+                    _log.Write(notice.Event, notice.Text);
+                    break;
+            }
+        }
+
+        effects.Clear();
+        if (_facts.Count > 0)
+        {
+            PersistAllAsync(_facts.ToArray(), FactPersisted);
+            _facts.Clear();
+        }
+
+        _callers.Flush(() => ViewFor(0), _gateway);
+    }
+
+    private void Tell(NodeId to, PeerMessage message) =>
+        _links.To(to)?.Tell(new PeerEnvelope(_core.HeaderTo(to, message), message), Self);
+
+    private void Follow(View view)
+    {
+        if (view.Roster is { } roster) _links.Follow(roster);
+        _owner.ViewChanged(ViewFor(0));
+    }
+
+    // Facts are numbered as the journal numbers them.
+    private void FactPersisted(Fact fact)
+    {
+        _core.Persisted(Now, LastSequenceNr);
+        CarryOut();
+    }
+}
