@@ -26,9 +26,8 @@ public sealed class UpMembershipSpec : IDisposable
         await using (var up = await RunningUp.StartAsync(_folder.Path, port, options))
         {
             await RunAsync(up, "put", "key", "kept");
-            await RunAsync(up, "member", "add", "node2", $"127.0.0.1:{port + 1}");
+            await RunAsync(up, "member", "add", "node2", $"127.0.0.1:{port + 1}", "--wait");
             await up.LineAsync($"the nodes have changed, contact 127.0.0.1:{port},127.0.0.1:{port + 1}");
-            await up.LineAsync("cluster ready");
 
             using var first = ProcessOf("node1");
             await RunAsync(up, "member", "remove", "node1");
@@ -41,8 +40,7 @@ public sealed class UpMembershipSpec : IDisposable
 
         // The node that created the cluster alone returns without its data, and must not create another.
         Directory.Delete(_folder.File("node1"), recursive: true);
-        await RunAsync(again, "member", "add", "node1", $"127.0.0.1:{port}");
-        await again.LineAsync("cluster ready");
+        await RunAsync(again, "member", "add", "node1", $"127.0.0.1:{port}", "--wait");
         await RunAsync(again, "member", "remove", "node2");
         Assert.Equal("kept", (await RunAsync(again, "get", "key")).Trim());
     }
