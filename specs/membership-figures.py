@@ -15,6 +15,7 @@ import random
 import signal
 import statistics
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -270,6 +271,7 @@ def pauses(options):
             for run in range(options.rounds):
                 for name, action in itertools.chain(*sequences[::-1 if run % 2 else 1]):
                     results[name].append(writer.longest_pause(cluster, action))
+                    print(f"round {run + 1}, {name}: {results[name][-1]:.0f} ms", file=sys.stderr)
         finally:
             writer.shell.kill()
     print(f"Longest write pause in ms, median (range), and the median's share of that after kill -9; "
@@ -289,6 +291,7 @@ def join(options):
             for cluster in [ours, etcd][::-1 if run % 2 else 1]:
                 time.sleep(2)
                 results[cluster].append(cluster.time_join(options.keys))
+                print(f"round {run + 1}, {type(cluster).__name__}: {results[cluster][-1]:.2f} s", file=sys.stderr)
     print(f"Seconds until a new node serves a linearizable read, median (range); {options.keys} keys of 16 bytes with "
           f"values of {VALUE_BYTES}")
     print(f"  RecoverKV: {summary(results[ours], 2)}\n  etcd: {summary(results[etcd], 2)}")

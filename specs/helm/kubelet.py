@@ -34,7 +34,7 @@ class Pod:
         self.namespace, self.address = f"pod{number}", f"10.66.0.{number}"
         self.folder = kubelet.work / "pods" / f"{self.name}.{number}"
         self.created, self.starts, self.is_ready = time.monotonic(), 0, False
-        self.process, self.status, self.is_ending = None, None, False
+        self.process, self.status, self.is_ending, self.was_ready = None, None, False, False
         self.folder.mkdir(parents=True)
         ip(f"netns add {self.namespace}")
         ip(f"link add {self.namespace} type veth peer name eth0 netns {self.namespace}")
@@ -142,6 +142,7 @@ class Pod:
                     stdout=log, stderr=log)
         elif "readinessProbe" in self.container:
             self.is_ready = self.probe("readinessProbe")
+            self.was_ready |= self.is_ready
         status = {"phase": phase, "podIP": self.address,
                   "conditions": [{"type": "Ready", "status": str(self.is_ready)}]}
         if status != self.status:
@@ -154,7 +155,8 @@ class Kubelet(threading.Thread):
         super().__init__(daemon=True)
         self.api, self.work, self.program, self.namespace = api, work, program, namespace
         self.pods, self.numbers = {}, itertools.count(2)
-        self.min_ready = 0  # The fewest pods that were ready at one time, since the caller has set it.
+        # The fewest pods that had become ready and were not being deleted, since the caller has set it.
+        self.min_ready = 0
         for command in "link add pods type bridge", "address add 10.66.0.1/24 dev pods", "link set pods up":
             ip(command)
         (work / "etc/recoverkv").mkdir(parents=True)
@@ -185,7 +187,7 @@ class Kubelet(threading.Thread):
                              {"metadata": {"name": resource["metadata"]["name"]}, "target": {"name": "machine"}})
                     self.pods[uid] = Pod(self, next(self.numbers), resource)
                 self.pods[uid].sync(resource)
-            self.min_ready = min(self.min_ready, sum(pod.is_ready and not pod.is_ending for pod in self.pods.values()))
+            self.min_ready = min(self.min_ready, sum(pod.was_ready and not pod.is_ending for pod in self.pods.values()))
             self.publish_names()
             time.sleep(0.4)
 
