@@ -23,8 +23,9 @@ internal sealed class MembershipService(
         if (!leadership.HasSequencer || service.IsLeaving) return new(MembershipStatus.NotSequencer);
         // With a read lease, no newer view can be active.
         if (!leadership.IsLeading || !lease.IsValid) return Wait("the sequencer is waiting for a majority");
+        // A list has to wait too, because it would not show a previous member that is still needed.
+        if (log.View.IsJoint) return Wait("a membership change is in progress");
         if (request.Action == MembershipAction.List) return Done;
-        if (log.View.IsJoint) return Wait("another membership change is in progress");
         var verdict = request.Action == MembershipAction.MoveSequencer
             ? MoveSequencer(new NodeId(request.Node))
             : Change(request);

@@ -22,8 +22,8 @@ internal sealed record RosterNode(NodeId Node, string Address, NodeId? Replaces 
 /// </summary>
 internal sealed record Roster
 {
-    /// <summary>Counts the changes that were requested. Those that the sequencer makes by itself do not
-    /// count.</summary>
+    /// <summary>Counts the requested changes and the completed replacements. A plain promotion does not count, so it
+    /// makes no request fail.</summary>
     public required long Version { get; init; }
 
     /// <summary>The epoch of the active view on which the latest change was based. Its in-sync members know all nodes

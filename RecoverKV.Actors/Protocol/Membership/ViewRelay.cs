@@ -1,8 +1,9 @@
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R15: spreads a view without its sequencer. A replica that hears no sequencer asks the nodes that it knows,
-/// and those with a newer view that has a roster send it. This is how a node learns that it was removed while it was
-/// away. A relayed view is no different from a late message of its sequencer. Not thread-safe.</summary>
+/// and those with a newer view that has a roster send it. This is how a node learns that it was removed, or that the
+/// sequencer has another address. A relayed view is no different from a late message of its sequencer. Not
+/// thread-safe.</summary>
 internal sealed class ViewRelay(ProtocolContext context, ReplicaLog log, ElectionTimer timer, Leadership leadership)
 {
     private TimeSpan _askedAt = Times.Never;
@@ -11,7 +12,7 @@ internal sealed class ViewRelay(ProtocolContext context, ReplicaLog log, Electio
     public void Tick()
     {
         // Without addresses, the membership cannot have changed.
-        if (context.Options.Addresses.Count == 0 || !log.HasView || log.IsRemoved || leadership.HasSequencer) return;
+        if (context.Options.Addresses.Count == 0 || log.IsRemoved || leadership.HasSequencer) return;
         if (context.Now - timer.LastHeartbeat < 2 * log.LeaseTime || context.Now - _askedAt < log.LeaseTime) return;
         _askedAt = context.Now;
         context.SendToOthers(new ViewWanted(log.View.Epoch));

@@ -43,6 +43,8 @@ internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSy
         MemberId[] members = [.. view.Members.Where(member => member.Node != leaves).Union([joins])];
         NodeId[] wanted = [.. members.Where(m => m == joins || view.IsInSync(m)).Select(member => member.Node)];
         if (wanted.Length <= members.Length / 2) return false;
+        // A request to cancel the replacement that is still on its way must not remove the new member as well.
+        if (leaves is not null) roster = roster with { Version = roster.Version + 1 };
         context.TellReplica(new SequencerOutput.ChangeView(
             view.Epoch, wanted, inSync.JoinDelay(joins.Node), new MembershipChange(view.Epoch, roster, members)));
         return true;

@@ -61,7 +61,8 @@ public sealed record ClusterView(
     /// <summary>The nodes that have been added and are catching up. Clients send them no calls.</summary>
     internal IReadOnlyList<NodeAddress> Learners { get; init; } = [];
 
-    /// <summary>Counts the membership changes that were requested; 0 while the configuration lists the nodes.</summary>
+    /// <summary>Counts requested changes and completed replacements; 0 while the configuration lists the
+    /// nodes.</summary>
     internal long MembershipVersion { get; init; }
 
     /// <summary>The members, then the learners.</summary>

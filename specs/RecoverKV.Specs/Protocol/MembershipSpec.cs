@@ -144,6 +144,40 @@ public class MembershipSpec
     }
 
     [Fact]
+    public void A_late_cancellation_of_a_replacement_does_not_remove_the_new_member()
+    {
+        var cluster = new LinkedCores(3, waiting: 1) { CutOff = { 4 } };
+        cluster.Ask(cluster.Request(Replace, "n4") with { Replaces = "n3" });
+        var cancellation = cluster.Request(Remove, "n4");
+        cluster.CutOff.Clear();
+        cluster.Wait(500);
+        Assert.Equal(Conflict, cluster.Ask(cancellation).Status);
+        Assert.Equal("n1 n2 n4", cluster.Members);
+    }
+
+    [Fact]
+    public void The_members_are_not_listed_while_a_previous_one_is_still_needed()
+    {
+        var cluster = new LinkedCores(3) { CutOff = { 3 } };
+        cluster.AskOnce(cluster.Request(Remove, "n3"));
+        cluster.Wait(500);
+        Assert.True(cluster.View.IsJoint && cluster[1].Mode == NodeMode.Alive);
+        Assert.Equal(Pending, cluster.AskOnce(cluster.Request(MembershipAction.List)).Status);
+    }
+
+    [Fact]
+    public void A_member_that_lost_its_data_gets_the_view_from_any_node()
+    {
+        var cluster = new LinkedCores(3);
+        cluster.Ask(Add, "n4");
+        var wiped = CoreKit.Start(3, 3, [], _ => cluster[3].Core.Options with { Self = Member(3, incarnation: 1) });
+        wiped.WaitFor(Sends<ViewWanted>);
+        var relayed = cluster[2].Receive(wiped.Core.HeaderTo(Node(2)), new ViewWanted(E(0))).OfType<Effect.Send>();
+        wiped.Receive(cluster[2].Core.HeaderTo(Node(3)), Assert.Single(relayed).Message);
+        Assert.Equal(cluster.View.Roster, wiped.Core.View.Roster);
+    }
+
+    [Fact]
     public void The_new_members_of_a_joint_view_cannot_elect_without_the_old_ones()
     {
         // Only n1 and n4 accept the view in which n4 replaces n3, so n2 and n3 can still go on without it.
