@@ -5,8 +5,9 @@ host() { echo "$STATEFUL_SET-$1.$PEER_DOMAIN"; }
 
 if ! list=$(recoverkv member list --timeout 20); then
   # An upgrade must be able to repair a cluster that is down, but not to delete the pods of its members.
+  # A rollback has the CURRENT_REPLICAS of its own revision, so the names of the pods are looked up as well.
   for i in $(seq "$REPLICAS" 8); do
-    if getent hosts "$(host "$i")" > /dev/null; then
+    if [ "$i" -lt "$CURRENT_REPLICAS" ] || getent hosts "$(host "$i")" > /dev/null; then
       echo "cannot scale down to $REPLICAS while the cluster does not respond" >&2
       exit 1
     fi

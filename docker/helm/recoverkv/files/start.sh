@@ -4,7 +4,7 @@
 set -eu
 members=/data/initial-members
 
-if [ ! -s $members ] && [ -n "${INITIAL_MEMBERS:-}" ] \
+if [ ! -s $members ] && echo "${INITIAL_MEMBERS:-}" | grep -qF "@$ADDRESS\"" \
   && ! recoverkv member list --contact "$SERVICE" --timeout 3 > /dev/null 2>&1; then
   # The node needs this list at every start until the first membership change.
   echo "$INITIAL_MEMBERS" > $members.new

@@ -35,6 +35,9 @@ spec:
           env:
             - name: REPLICAS
               value: {{ $values.replicaCount | quote }}
+            {{- $running := lookup "apps/v1" "StatefulSet" .root.Release.Namespace (include "recoverkv.name" .root) }}
+            - name: CURRENT_REPLICAS
+              value: {{ dig "spec" "replicas" 0 $running | quote }}
             - name: STATEFUL_SET
               value: {{ include "recoverkv.name" .root }}
             - name: PEER_DOMAIN
