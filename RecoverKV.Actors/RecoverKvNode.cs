@@ -56,7 +56,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
         (Settings, _folder, System, _owner, _supervisor, _gateway, _notice, _log) =
             (settings, folder, system, owner, supervisor, gateway, notice, log);
         Pool = new NodePool(
-            system, () => owner.View, new OwnGateway(received => Connect(received, static () => true)));
+            system, () => owner.View, new OwnGateway(received => Connect(received, static () => true)),
+            folder.Cluster);
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
 

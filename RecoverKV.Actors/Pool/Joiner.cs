@@ -15,10 +15,12 @@ namespace RecoverKV.Actors.Pool;
 /// <param name="settings">The node's settings.</param>
 /// <param name="context">Receives the problem for the node's status.</param>
 /// <param name="view">The replica's view; null until it has started.</param>
+/// <param name="former">The cluster that the data directory belonged to before it was quarantined; empty if
+/// none.</param>
 /// <param name="contacts">Finds the node's contacts.</param>
 /// <param name="log">The node's log.</param>
 internal sealed class Joiner(
-    NodeSettings settings, ListenerContext context, Func<ClusterView?> view, Contacts contacts,
+    NodeSettings settings, ListenerContext context, Func<ClusterView?> view, Guid former, Contacts contacts,
     Action<LoggedEvent> log)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), MaxPause = TimeSpan.FromSeconds(2);
@@ -85,6 +87,10 @@ internal sealed class Joiner(
             return $"recoverkv.frame-size is {SettingsReader.ShowSize(settings.FrameSize)} on this node, but "
                 + $"{SettingsReader.ShowSize(cluster.FrameBytes)} in the cluster";
         if (settings.Pool.IsSpare || HasView) return null;
+        if (former != Guid.Empty && cluster.Cluster != former)
+            return "its data directory belongs to another cluster than its contacts";
+        if (former != Guid.Empty && cluster.Nodes.Concat(cluster.Learners).All(n => n.Node != settings.Self.Node.Name))
+            return "this node was removed from the cluster; `recoverkv member add` takes it back";
         var add = new MembershipRequest(0, MembershipAction.Add)
         {
             Node = settings.Self.Node.Name,

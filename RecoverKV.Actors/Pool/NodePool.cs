@@ -34,14 +34,15 @@ internal sealed class NodePool : IAsyncDisposable
     /// <param name="system">The node's actor system.</param>
     /// <param name="view">The view that the replica has accepted; null until it has started.</param>
     /// <param name="gateway">The node's gateway.</param>
-    public NodePool(ActorSystem system, Func<ClusterView?> view, OwnGateway gateway)
+    /// <param name="cluster">The cluster that the data directory remembers; empty if none.</param>
+    public NodePool(ActorSystem system, Func<ClusterView?> view, OwnGateway gateway, Guid cluster)
     {
         (_context, _view, _gateway) = (ListenerContext.Of(system)!, view, gateway);
         _log = Logging.GetLogger(system, this).Write;
         var settings = _context.Settings;
         var contacts = new Contacts(system, _log);
         Membership = new PoolMembership(_context, contacts, NodeLogger.Of(system), _log);
-        if (settings.Pool.IsJoining) _joiner = new Joiner(settings, _context, view, contacts, _log);
+        if (settings.Pool.IsJoining) _joiner = new Joiner(settings, _context, view, cluster, contacts, _log);
         if (settings.Pool.AutoReplaceAfter is { } after)
             _controller = new ReplacementController(after, gateway, contacts, _log);
         _context.Identity = Identify;

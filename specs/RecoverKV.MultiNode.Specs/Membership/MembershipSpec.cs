@@ -105,6 +105,27 @@ public sealed class MembershipSpec() : MultiNodeSpec(RecoverKvStore.RemoteConfig
     }
 
     [Fact]
+    public async Task A_removed_node_whose_data_is_quarantined_does_not_add_itself_again()
+    {
+        await StartAsync(1);
+        await JoinAsync("n2");
+        await JoinAsync("n3");
+        var removed = _cluster["n3"];
+        await _cluster.WaitUntilAsync("n3 has recorded its cluster", _ =>
+            !File.ReadAllText(Path.Combine(removed.Data, "identity")).Contains("none", StringComparison.Ordinal));
+        await _admin.RemoveMemberAsync("n3");
+        await removed.CrashAsync();
+        foreach (var file in Directory.GetFiles(removed.Data, "journal.db*")) File.Delete(file);
+
+        await _cluster.StartAsync(removed);
+
+        await _cluster.WaitUntilAsync("it says that it was removed", statuses =>
+            statuses[removed] is { Epoch: 0, Reason: { } why }
+            && why.Contains("was removed", StringComparison.Ordinal));
+        await UntilMembersAsync("n1", "n2");
+    }
+
+    [Fact]
     public async Task A_member_moves_to_another_address()
     {
         await StartAsync(3);
