@@ -91,6 +91,11 @@ public sealed partial class RecoverKvClient
                 $"No node answered at {string.Join(", ", points.AsEnumerable())} "
                 + $"within {options.ConnectTimeout.TotalSeconds:0.#} s{why}", e);
         }
+        catch
+        {
+            await client.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     /// <summary>Asks the contact points for a view until one names who leads. If nobody leads as far as that one

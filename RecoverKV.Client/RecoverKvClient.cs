@@ -397,6 +397,10 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     internal Task<IEnumerable<NodeStatus>> StatusAtOtherContactsAsync(CancellationToken cancellation) =>
         ClientCall.Run(() => Admin.StatusAtOtherContactsAsync(cancellation));
 
+    /// <inheritdoc cref="Connection.Administration.StatusOfMembersAsync"/>
+    internal Task<ClusterStatus> StatusOfMembersAsync(CancellationToken cancellation) =>
+        ClientCall.Run(() => Admin.StatusOfMembersAsync(cancellation));
+
     /// <inheritdoc cref="Connection.Administration.LedStatusAsync"/>
     internal Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation) =>
         ClientCall.Run(() => Admin.LedStatusAsync(cancellation));

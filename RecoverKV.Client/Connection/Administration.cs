@@ -34,7 +34,7 @@ internal sealed class Administration(
     internal async Task<ClusterStatus> StatusAsync(CancellationToken cancellation)
     {
         var table = map.Table!;
-        var status = await StatusAsync(table, cancellation).ConfigureAwait(false);
+        var status = await StatusAsync(table, table.All, cancellation).ConfigureAwait(false);
         if (status.Nodes.MaxBy(node => node.Epoch) is { } newest && HasNewerNodes(newest, table))
         {
             for (var end = clock() + Timing.ReadRetry; map.Table!.View.Epoch < newest.Epoch && clock() < end;)
@@ -46,7 +46,15 @@ internal sealed class Administration(
 
         return map.Table!.All.SequenceEqual(table.All)
             ? status
-            : await StatusAsync(map.Table, cancellation).ConfigureAwait(false);
+            : await StatusAsync(map.Table, map.Table.All, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The status of the members alone, for callers that a learner which never starts must not hold
+    /// up.</summary>
+    internal Task<ClusterStatus> StatusOfMembersAsync(CancellationToken cancellation)
+    {
+        var table = map.Table!;
+        return StatusAsync(table, table.Nodes, cancellation);
     }
 
     private static bool HasNewerNodes(NodeStatus status, RouteTable table) =>
@@ -54,7 +62,8 @@ internal sealed class Administration(
         && !figures.Members.Concat(figures.Learners).Select(n => n.Node).ToHashSet()
             .SetEquals(table.All.Select(n => n.Node));
 
-    private async Task<ClusterStatus> StatusAsync(RouteTable table, CancellationToken cancellation)
+    private async Task<ClusterStatus> StatusAsync(
+        RouteTable table, IEnumerable<NodeRoute> nodes, CancellationToken cancellation)
     {
         using var needed = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // Asked at the same time as the nodes, so that the call takes no longer when their responses are needed.
@@ -63,7 +72,7 @@ internal sealed class Administration(
             await AskStatusAsync(new NodeRoute("", contact.Host, contact.Port), needed.Token).ConfigureAwait(false))));
         try
         {
-            return new ClusterStatus(await Task.WhenAll(table.All.Select(async node =>
+            return new ClusterStatus(await Task.WhenAll(nodes.Select(async node =>
                 await AskStatusAsync(node, cancellation).ConfigureAwait(false)
                 ?? StatusOfSilent(node, await requests.Loop.ResumeAfterAsync(atContacts).ConfigureAwait(false))))
                 .ConfigureAwait(false));

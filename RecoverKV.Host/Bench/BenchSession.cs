@@ -117,7 +117,7 @@ internal sealed class BenchSession : IAsyncDisposable
     {
         while (true)
         {
-            var nodes = (await Client.GetStatusAsync(Interrupt)).Nodes;
+            var nodes = (await Client.StatusOfMembersAsync(Interrupt)).Nodes;
             if (nodes.All(n => n.Mode == NodeMode.Alive)
                 && nodes.FirstOrDefault(n => n.IsSequencer == sequencer) is { } node)
                 return node;

@@ -20,7 +20,7 @@ internal sealed class NativeStore : ICheckedStore
     {
         var client = await RecoverKvClient.ConnectAsync(
             contact, new RecoverKvClientOptions { Tls = tls }, cancellation);
-        var status = await client.GetStatusAsync(cancellation);
+        var status = await client.StatusOfMembersAsync(cancellation);
         return new NativeStore(client, [.. status.Nodes.Select(n => n.Node)]);
     }
 
@@ -37,7 +37,7 @@ internal sealed class NativeStore : ICheckedStore
 
     /// <inheritdoc/>
     public async Task<bool> AreAliveAsync(CancellationToken cancellation) =>
-        (await _client.GetStatusAsync(cancellation)).Nodes.All(n => n.Mode == NodeMode.Alive);
+        (await _client.StatusOfMembersAsync(cancellation)).Nodes.All(n => n.Mode == NodeMode.Alive);
 
     /// <inheritdoc/>
     public async Task StopAsync(string server, bool clean, CancellationToken cancellation)

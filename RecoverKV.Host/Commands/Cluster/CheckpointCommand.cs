@@ -19,7 +19,7 @@ internal static class CheckpointCommand
             {
                 var nodes = parsed.GetValue(node) is { } one
                     ? [one]
-                    : (await client.GetStatusAsync(cancellation)).Nodes.Select(n => n.Node).ToArray();
+                    : (await client.StatusOfMembersAsync(cancellation)).Nodes.Select(n => n.Node).ToArray();
                 var code = ExitCode.Done;
                 foreach (var name in nodes)
                 {

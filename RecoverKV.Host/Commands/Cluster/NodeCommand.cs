@@ -24,7 +24,7 @@ internal static class NodeCommand
             Description = "Shut down when standard input is closed. Used by `up`.",
             Hidden = true,
         };
-        var command = new Command("node", "Run one node, from a configuration file or to join a running cluster");
+        var command = new Command("node", "Run one node, from a file or to join a cluster");
         foreach (var option in options.All) command.Add(option);
         command.Add(stopWithInput);
         command.SetAction((parsed, _) => RunAsync(terminal, options.Load(parsed), parsed.GetValue(stopWithInput)));
