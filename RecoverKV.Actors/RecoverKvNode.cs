@@ -273,10 +273,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var setup = ActorSystemSetup.Create(
             [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, log, metrics, .. storage]);
-        NodeLogger.Starting = log;
         try
         {
-            return ActorSystem.Create(NodeSettings.SystemName, setup);
+            return log.CreateSystem(NodeSettings.SystemName, setup);
         }
         catch (Exception e)
         {
@@ -287,10 +286,6 @@ public sealed class RecoverKvNode : IAsyncDisposable
                     ? $"{settings.Self.Node} cannot listen on {settings.BindHost}:{settings.BindPort}: {cause.Message}"
                     : $"{settings.Self.Node} cannot start with the given akka settings: {cause.Message}",
                 e);
-        }
-        finally
-        {
-            NodeLogger.Starting = null;
         }
     }
 

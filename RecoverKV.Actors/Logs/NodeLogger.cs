@@ -43,7 +43,21 @@ internal sealed class NodeLogger : Setup
     /// <summary>The log of the node whose actor system this thread is creating. Akka constructs its startup logger
     /// without arguments, so that logger can find its node only here.</summary>
     [field: ThreadStatic]
-    public static NodeLogger? Starting { get; set; }
+    public static NodeLogger? Starting { get; private set; }
+
+    /// <summary>Creates an actor system whose startup and shutdown messages go to this log.</summary>
+    public ActorSystem CreateSystem(string name, ActorSystemSetup setup)
+    {
+        Starting = this;
+        try
+        {
+            return ActorSystem.Create(name, setup);
+        }
+        finally
+        {
+            Starting = null;
+        }
+    }
 
     /// <summary>The log of an actor system.</summary>
     public static NodeLogger Of(ActorSystem system) => system.Settings.Setup.Get<NodeLogger>().GetOrElse(Default);

@@ -37,10 +37,8 @@ internal sealed class PoolSystem : IAsyncDisposable
         List<string> roles = [NodeRole + settings.Self.Node, ZoneRole + settings.Pool.Zone, VersionRole + Release];
         if (isSpare) roles.Add(SpareRole);
         IsSpare = isSpare;
-        _system = ActorSystem.Create(
-            Name,
-            ActorSystemSetup.Create(
-                BootstrapSetup.Create().WithConfig(AkkaConfig.OfPool(settings, roles)), context, log));
+        var bootstrap = BootstrapSetup.Create().WithConfig(AkkaConfig.OfPool(settings, roles));
+        _system = log.CreateSystem(Name, ActorSystemSetup.Create(bootstrap, context, log));
         Cluster = Cluster.Get(_system);
     }
 
