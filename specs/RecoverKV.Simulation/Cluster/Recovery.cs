@@ -12,16 +12,17 @@ internal static class Recovery
     public static void Await(SimulatedCluster cluster)
     {
         // A member may have lost its disk at the end: it takes a peer's state, and fetches what came since.
+        var transfer = cluster.Nodes.Max(n => n.Disk.Saved.MaxParts) * cluster.Scenario.PartTime;
         var limit = cluster.Scheduler.Now + cluster.Scenario.Recovery
-            + cluster.Scenario.FetchTime(cluster.Committed.Top)
-            + cluster.Nodes.Max(n => n.Disk.Saved.MaxParts) * cluster.Scenario.PartTime;
+            + cluster.Scenario.FetchTime(cluster.Committed.Top) + transfer;
         while (true)
         {
             var until = cluster.Scheduler.Now + Slice;
             while (cluster.Scheduler.Now < until) cluster.Scheduler.Step();
             var missing = Missing(cluster);
             if (missing is null) return;
-            if (cluster.Scheduler.Now > limit) throw new ViolationException("Liveness", missing);
+            if (cluster.Scheduler.Now > limit + transfer * cluster.Nodes.Max(n => n.LateLostTransfers))
+                throw new ViolationException("Liveness", missing);
         }
     }
 

@@ -90,6 +90,9 @@ internal sealed class SimulatedNode
     /// <summary>What the core has journalled, durable or not.</summary>
     public JournalImage Appended { get; private set; } = new();
 
+    /// <summary>How many complete state transfers it has lost to a crash after the other faults had ended.</summary>
+    public int LateLostTransfers { get; private set; }
+
     /// <summary>Up to here the committed entries of this process were compared.</summary>
     public long Compared { get; set; }
 
@@ -426,6 +429,10 @@ internal sealed class SimulatedNode
                 _cluster.Scheduler.Now, "install", Id.Name, "",
                 $"uid {install.Base.Applied} fact {install.Base.Fact} from {install.Base.ReplayFrom}");
             Disk.Install(Disk.Incoming!.As(install), _cluster.Committed.First(install.Base.Applied.Value));
+        }
+        else if (_cluster.Scheduler.Now >= _cluster.Scenario.FaultsEnd)
+        {
+            LateLostTransfers++;
         }
 
         Crash();

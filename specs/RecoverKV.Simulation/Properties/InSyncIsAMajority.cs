@@ -13,7 +13,9 @@ internal sealed class InSyncIsAMajority(SimulatedCluster cluster) : Property(clu
     {
         if (fact is not ViewAccepted { View: var view }) return;
         var members = view.Members.Select(m => m.Node).ToArray();
-        var isListed = view.Roster is null ? members.ToHashSet().SetEquals(Cluster.FirstNodes) : members.All(view.Lists);
+        var isListed = view.Roster is null
+            ? members.ToHashSet().SetEquals(Cluster.FirstNodes)
+            : members.All(view.Lists);
         Hold(isListed && members.Distinct().Count() == members.Length,
             $"the members of {view} are {string.Join(' ', view.Members)}");
         Hold(view.InSync.Distinct().Count() == view.InSync.Length && view.InSync.All(members.Contains)
