@@ -33,7 +33,7 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     /// <summary>Whom clients talk to, once it is there.</summary>
     public Task<IActorRef> Gateway => _gateway.Task;
 
-    /// <summary>The cluster's secret. It is empty where certificates say who is a node, and in a single node that
+    /// <summary>The cluster's secret. It is empty where certificates authenticate nodes, and in a single node that
     /// accepts no peers.</summary>
     public byte[] Secret => _secret.Value;
 

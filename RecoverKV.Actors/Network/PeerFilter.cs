@@ -85,8 +85,8 @@ internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<strin
                 continue;
             }
 
-            // What it is told goes there: to its listed address, if it has one. Each is looked at, whatever the
-            // command: Akka's parser joins what stands in a frame twice.
+            // Replies go to the announced address, so it must match the listed one, if any. Every occurrence is
+            // checked, whatever the command, because Akka's parser merges repeated fields.
             var (host, port) = Origin(Field(reader.Bytes(), 1));
             var address = $"{Short(Encoding.UTF8.GetBytes(host))}:{port}";
             if (Member.Parse($"{peer}@{host}:{port}") is not { } member)

@@ -14,7 +14,7 @@ internal enum Role
     /// <summary>The same, for a <see cref="PriorityConnection"/> of a connection that is there.</summary>
     Lane = 3,
 
-    /// <summary>A node that asks who is at an address. The connection ends after the handshake.</summary>
+    /// <summary>A node that requests its peer's identity. The connection ends after the handshake.</summary>
     Probe = 4,
 
     /// <summary>A node of the pool: its frames are those of Akka.Remote, for the pool's actor system.</summary>

@@ -7,7 +7,7 @@ namespace RecoverKV.Host.LocalCluster;
 /// <summary>One node of a local cluster.</summary>
 /// <param name="Id">Its node id, from node1 to node99.</param>
 /// <param name="Port">Its port.</param>
-/// <param name="Folder">Its data folder, an absolute path.</param>
+/// <param name="Folder">Its data directory, an absolute path.</param>
 internal sealed partial record LocalNode(string Id, int Port, string Folder)
 {
     /// <summary>The highest number in an id.</summary>

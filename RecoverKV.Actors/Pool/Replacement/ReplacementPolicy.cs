@@ -38,7 +38,7 @@ internal sealed class ReplacementPolicy(TimeSpan after)
             ?? view.Nodes.Select(member => Replace(view, member, pool, free)).FirstOrDefault(s => s is not null);
     }
 
-    /// <summary>This node is not the sequencer, so it does not know who is absent.</summary>
+    /// <summary>This node is not the sequencer, so it does not know which members are absent.</summary>
     public void Pause() => _absences.Observe(default, []);
 
     private ReplacementStep? Cancel(ClusterView view, NodeAddress learner, bool hasOtherSpare)

@@ -130,7 +130,7 @@ internal sealed class Campaign(
             return;
         }
 
-        // A node that the view removes is told too, as long as this replica still knows it.
+        // A node that the view removes receives it too, as long as the accepted view still lists that node.
         foreach (var node in context.Nodes.Except(Responsive))
             context.Send(node, _view is null ? new RequestPromise(Epoch, Purpose.Handover) : new InstallView(_view));
     }

@@ -81,7 +81,7 @@ internal sealed class MembershipService(
     }
 
     // A node that has not been heard from does not prevent a change, or a dead one could never be replaced. If it
-    // returns with an older release, it is told to upgrade.
+    // returns with an older release, it rejects the newer messages and logs that it needs an upgrade.
     private NodeId? OlderNode(MembershipRequest request)
     {
         var leaves = request.Action == MembershipAction.Remove ? request.Node : request.Replaces;

@@ -6,7 +6,7 @@ using static RecoverKV.Specs.Pool.Views;
 
 namespace RecoverKV.Specs.Pool;
 
-/// <summary>Which pool a node belongs in, who is downed, and who is listed.</summary>
+/// <summary>Which pool a node belongs in, and which nodes are downed or listed.</summary>
 public sealed class PoolPoliciesSpec
 {
     private static readonly PoolMember[] OnlyA =
