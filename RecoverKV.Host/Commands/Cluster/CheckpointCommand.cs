@@ -10,7 +10,7 @@ internal static class CheckpointCommand
     {
         var node = Arguments.NeverEmpty(new Argument<string?>("NODE")
         {
-            Description = "The node ID, as shown by `status`. Default: all nodes, one at a time.",
+            Description = "The node ID, as shown by `status`. Default: all members, one at a time.",
             Arity = ArgumentArity.ZeroOrOne,
         });
         var command = context.NewCommand(
