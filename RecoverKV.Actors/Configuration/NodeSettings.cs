@@ -307,11 +307,13 @@ public sealed record NodeSettings
             members.Add(member);
         }
 
-        const string count = "1 to 9 nodes (3 or 5 are recommended)";
+        var count = $"1 to {RosterEditor.MaxNodes} nodes (3 or 5 are recommended)";
         if (members.Count == 0 && read.Text("address").Length == 0)
             throw InvalidSettingsException.Expected(
                 path, "0", count, "A node that joins a running cluster sets recoverkv.address instead.");
-        return members.Count <= 9 ? members : throw InvalidSettingsException.Expected(path, $"{members.Count}", count);
+        return members.Count <= RosterEditor.MaxNodes
+            ? members
+            : throw InvalidSettingsException.Expected(path, $"{members.Count}", count);
     }
 
     private static ProtocolOptions ReadProtocol(SettingsReader read, NodeId[] nodes, int frameSize)
