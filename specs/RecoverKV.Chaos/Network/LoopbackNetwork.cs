@@ -11,15 +11,12 @@ internal sealed class LoopbackNetwork : IChaosNetwork
     private readonly int[] _ports, _etcdPorts;
     private readonly HashSet<int> _cut = [];
 
-    /// <summary>Free ports, as far as can be known.</summary>
+    /// <summary>Reserves the ports.</summary>
     /// <param name="nodes">How many.</param>
     /// <param name="firstPort">These from here on; 0: any.</param>
     public LoopbackNetwork(int nodes, int firstPort = 0)
     {
-        var listeners = Enumerable.Range(0, 2 * nodes).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        listeners.ForEach(l => l.Start());
-        int[] free = [.. listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port)];
-        listeners.ForEach(l => l.Dispose());
+        var free = Testing.Ports.Take(2 * nodes);
         (_ports, _etcdPorts) = (firstPort > 0 ? [.. Enumerable.Range(firstPort, nodes)] : free[..nodes], free[nodes..]);
     }
 

@@ -16,14 +16,8 @@ internal sealed class NodeProcess : IEtcdServer
 
     private NodeProcess()
     {
-        int port;
-        using (TcpListener native = new(IPAddress.Loopback, 0), etcd = new(IPAddress.Loopback, 0))
-        {
-            native.Start();
-            etcd.Start();
-            (port, Address) = (((IPEndPoint)native.LocalEndpoint).Port, etcd.LocalEndpoint);
-        }
-
+        var port = Testing.Ports.Next(2);
+        Address = new IPEndPoint(IPAddress.Loopback, port + 1);
         var config = Path.Combine(_folder, "node.conf");
         File.WriteAllText(config, $$"""
             recoverkv {

@@ -20,9 +20,8 @@ public sealed class ActorApiUpSpec : ActorApiKit
     public async Task A_numbered_write_takes_effect_once_although_the_sequencer_is_killed_under_it()
     {
         using var folder = new TemporaryFolder();
-        var first = 0;
-        await using var up = await RunningUp.StartAsync(
-            folder.Path, spare => ["--actor-port", $"{first = FreePortsFrom(spare)}"]);
+        var first = Ports.Next(3);
+        await using var up = await RunningUp.StartAsync(folder.Path, _ => ["--actor-port", $"{first}"]);
         var stores = Enumerable.Range(first, 3)
             .Select(port => Sys.ActorSelection(ActorEndpoint.StorePathOf(false, "127.0.0.1", port))).ToList();
         var local = Sys.ActorOf(RecoverKvStore.Props(up.Contact.Split(',')));
@@ -49,7 +48,7 @@ public sealed class ActorApiUpSpec : ActorApiKit
     [Fact]
     public async Task A_port_in_use_is_only_a_warning_unless_the_user_chose_it()
     {
-        var first = FreePortsFrom(RunningUp.FreePorts());
+        var first = Ports.Next(3);
         using var taken = new TcpListener(IPAddress.Loopback, first + 1);
         taken.Start();
         var options = new LocalClusterOptions
@@ -65,12 +64,5 @@ public sealed class ActorApiUpSpec : ActorApiKit
         Assert.Contains("node2 runs without the actor API", Assert.Single(warnings), StringComparison.Ordinal);
         var required = new LocalNodes(options with { IsActorPortRequired = true }, _ => { });
         await Assert.ThrowsAsync<CommandFailedException>(() => required.CheckActorPortsAsync(warnings.Add));
-    }
-
-    private static int FreePortsFrom(int port)
-    {
-        var taken = System.Net.NetworkInformation.IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
-            .Select(listener => listener.Port).ToHashSet();
-        return Enumerable.Range(port, 1000).First(first => !Enumerable.Range(first, 3).Any(taken.Contains));
     }
 }

@@ -30,7 +30,7 @@ public sealed class UnreachableNodesSpec
     [InlineData(false)]
     public async Task Every_kind_of_call_names_the_address_that_fails(bool resolves)
     {
-        var closed = JournalHarness.FreePort();
+        var closed = Ports.Next();
         var host = resolves ? "127.0.0.1" : "n.invalid";
         await using var cluster = Advertising(_ => (host, closed));
         await using var client = await ConnectAsync(cluster, deadline: 0.5);

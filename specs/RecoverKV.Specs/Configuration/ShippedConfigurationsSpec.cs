@@ -43,7 +43,7 @@ public sealed class ShippedConfigurationsSpec
         await using var nodes = new RunningNodes();
         var certificates = CertificateFolder.Open(nodes.Folder.File("certs"));
         certificates.MakeClient("app", days: 30);
-        var ports = Array.ConvertAll(files, _ => JournalHarness.FreePort());
+        var ports = Array.ConvertAll(files, _ => Ports.Next());
         var members = string.Join(", ", ports.Select((port, i) => $"\"node{i + 1}@127.0.0.1:{port}\""));
         NodeSettings settings = null!;
         foreach (var (i, file) in files.Index())
@@ -53,7 +53,7 @@ public sealed class ShippedConfigurationsSpec
             List<string> changes =
             [
                 $"members=[{members}]", "bind.host=127.0.0.1", "grpc.host=localhost",
-                $"grpc.port={JournalHarness.FreePort()}", $"data={nodes.Folder.File(node)}",
+                $"grpc.port={Ports.Next()}", $"data={nodes.Folder.File(node)}",
                 $"tls.authority={certificates.Authority}", $"tls.certificate={certificates.Certificate(node)}",
                 $"tls.key={certificates.Key(node)}",
             ];

@@ -22,7 +22,7 @@ internal sealed class KubeApiServer : IDisposable
         using (var key = RSA.Create(2048)) File.WriteAllText(PathOf("accounts.key"), key.ExportRSAPrivateKeyPem());
         var token = Guid.NewGuid().ToString("N");
         File.WriteAllText(PathOf("tokens.csv"), $"{token},admin,1,system:masters\n");
-        var port = FreePort();
+        var port = Ports.Next();
         string[] arguments =
         [
             $"--etcd-servers={cluster.Endpoints}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
@@ -117,12 +117,5 @@ internal sealed class KubeApiServer : IDisposable
         _process.Kill();
         _process.WaitForExit();
         _process.Dispose();
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

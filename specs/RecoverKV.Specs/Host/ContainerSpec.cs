@@ -19,7 +19,7 @@ public sealed class ContainerSpec
     public async Task An_unclean_stop_ends_a_node_that_is_PID_1()
     {
         using var folder = new TemporaryFolder();
-        var port = JournalHarness.FreePort();
+        var port = Ports.Next();
         var start = ThisProgram.Start(
         [
             "node", "--config", Path.Combine(Repository.Root, "hocon", "single-node.conf"),

@@ -149,12 +149,5 @@ internal sealed class RunningUp : IAsyncDisposable
         }
     }
 
-    internal static int FreePorts()
-    {
-        var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(l => l.Port).ToHashSet();
-        // Below the range from which systems give ports to outgoing connections.
-        var first = 20_000 + (Environment.ProcessId % 1000 * 10);
-        return Enumerable.Range(0, 1000).Select(i => first + (i * 4))
-            .First(port => !Enumerable.Range(port, 4).Any(taken.Contains));
-    }
+    internal static int FreePorts() => Ports.Next(4);
 }

@@ -12,7 +12,7 @@ namespace RecoverKV.Specs.Logs;
 public sealed class StandardErrorSpec : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly int _port = JournalHarness.FreePort();
+    private readonly int _port = Ports.Next();
 
     public void Dispose() => _folder.Dispose();
 

@@ -36,7 +36,7 @@ public sealed class HealthCheckSpec
     [ProgramFact("curl", Remedy)]
     public async Task It_asks_a_node_without_the_HTTP_port_for_its_status()
     {
-        var ports = HttpPort.Free(2);
+        var ports = Ports.Take(2);
         using var folder = new TemporaryFolder();
         await using var node = new MonitoredNode(folder, "a", $"members = [\"a@127.0.0.1:{ports[0]}\"]");
         node.Start();

@@ -28,13 +28,6 @@ internal sealed class HttpPort(int port, string? authority = null, X509Certifica
 
     public int Number => port;
 
-    /// <summary>Ports on which nothing listens.</summary>
-    public static int[] Free(int count) =>
-    [
-        .. Enumerable.Range(RunningUp.FreePorts(), 1000)
-            .Except(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(l => l.Port)).Take(count),
-    ];
-
     /// <summary>Requests a path exactly as it is written.</summary>
     public async Task<(HttpStatusCode Status, string Body)> GetAsync(string path)
     {

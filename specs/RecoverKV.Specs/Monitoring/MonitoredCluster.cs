@@ -10,7 +10,7 @@ public sealed class MonitoredCluster : IAsyncLifetime
     private static readonly string[] Names = ["a", "b", "c"];
 
     private readonly TemporaryFolder _folder = new();
-    private readonly int[] _ports = HttpPort.Free(15);
+    private readonly int[] _ports = Ports.Take(15);
 
     internal TestCertificates? Certificates { get; init; }
 

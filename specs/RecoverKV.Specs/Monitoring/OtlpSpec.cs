@@ -15,7 +15,7 @@ public sealed class OtlpSpec
     [InlineData("http", "/v1/metrics")]
     public async Task A_node_pushes_its_metrics_and_stops_although_the_collector_hangs(string protocol, string path)
     {
-        var ports = HttpPort.Free(2);
+        var ports = Ports.Take(2);
         var exports = Channel.CreateUnbounded<(string Path, string? Token, string Body)>();
         await using var collector = Collector(ports[1], protocol == "grpc", async http =>
         {

@@ -13,7 +13,7 @@ namespace RecoverKV.Specs.Monitoring;
 internal sealed class ProbedNode : IAsyncDisposable
 {
     private readonly RunningNodes _nodes = new();
-    private readonly int[] _ports = HttpPort.Free(3);
+    private readonly int[] _ports = Ports.Take(3);
     private readonly Meter _meter = new(MetricsExport.MeterName);
     private readonly (bool HasPeer, string Settings) _options;
     private readonly OwnNode _own;

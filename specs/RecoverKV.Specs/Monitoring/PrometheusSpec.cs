@@ -124,7 +124,7 @@ public sealed partial class PrometheusSpec
     private sealed class Prometheus : IAsyncDisposable
     {
         private readonly TemporaryFolder _folder = new();
-        private readonly HttpPort _api = new(HttpPort.Free(1)[0]);
+        private readonly HttpPort _api = new(Ports.Next());
         private readonly Process _process;
 
         public Prometheus(MonitoredCluster cluster, TestCertificates certificates)

@@ -9,7 +9,7 @@ namespace RecoverKV.Specs.Monitoring;
 public sealed class StandingSpec : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly int[] _ports = HttpPort.Free(5);
+    private readonly int[] _ports = Ports.Take(5);
 
     private string Member => $"127.0.0.1:{_ports[0]}";
 

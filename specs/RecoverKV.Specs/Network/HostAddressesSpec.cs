@@ -11,7 +11,7 @@ public sealed class HostAddressesSpec : IDisposable
 {
     private static readonly IPAddress V4 = IPAddress.Loopback, V6 = IPAddress.IPv6Loopback;
     private readonly CancellationTokenSource _limit = new(BarePeer.Limit);
-    private readonly int _port = JournalHarness.FreePort();
+    private readonly int _port = Ports.Next();
 
     public void Dispose() => _limit.Dispose();
 

@@ -19,7 +19,7 @@ public sealed class HostNamesSpec : IAsyncLifetime
     private static readonly IPAddress[] Both = [IPAddress.IPv6Loopback, IPAddress.Loopback];
     private static readonly NameResolver TwoAddresses = new(_ => Task.FromResult(Both));
     private readonly RunningNodes _nodes = new();
-    private readonly int[] _ports = [JournalHarness.FreePort(), JournalHarness.FreePort()];
+    private readonly int[] _ports = [Ports.Next(), Ports.Next()];
 
     public Task InitializeAsync() => Task.CompletedTask;
 

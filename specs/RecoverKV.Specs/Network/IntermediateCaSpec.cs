@@ -83,8 +83,8 @@ public sealed class IntermediateCaSpec : IAsyncLifetime
     [Fact]
     public async Task Nodes_clients_and_gRPC_work_with_it()
     {
-        int[] ports = [JournalHarness.FreePort(), JournalHarness.FreePort()];
-        var grpc = JournalHarness.FreePort();
+        int[] ports = [Ports.Next(), Ports.Next()];
+        var grpc = Ports.Next();
         // One node presents the whole chain, the other only its own certificate.
         foreach (var (node, chain) in new (string, Issued[])[] { ("a", [_ours, _root]), ("b", []) })
         {

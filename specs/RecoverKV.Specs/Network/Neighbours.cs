@@ -21,7 +21,7 @@ internal sealed class Neighbours
     {
         Members = [.. nodes.Select(node => Member.Parse(
             $"{node}@{(node.StartsWith("six", StringComparison.Ordinal) ? "[::1]" : "127.0.0.1")}"
-            + $":{JournalHarness.FreePort()}")!)];
+            + $":{Ports.Next()}")!)];
         _members = string.Join(", ", Members.Select(m => $"\"{m}\""));
     }
 

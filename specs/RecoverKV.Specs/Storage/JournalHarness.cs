@@ -73,27 +73,12 @@ internal sealed class JournalHarness : IAsyncDisposable
         NodeSettings.Load(ConfigurationFactory.ParseString($$"""
             recoverkv {
               node = {{Node}}
-              members = ["{{Node}}@127.0.0.1:{{FreePort()}}"]
+              members = ["{{Node}}@127.0.0.1:{{Ports.Next()}}"]
               data = "{{path}}"
               durability = {{(durability == Durability.Full ? "full" : "os")}}
               log-level = OFF
             }
             """));
-
-    private static readonly ConcurrentDictionary<int, bool> GivenPorts = new();
-
-    /// <summary>A port that nobody listens on, and that nobody else here was given: the system may give one again as
-    /// soon as it is let go.</summary>
-    public static int FreePort()
-    {
-        while (true)
-        {
-            using var listener = new TcpListener(IPAddress.Loopback, 0);
-            listener.Start();
-            var port = ((IPEndPoint)listener.LocalEndpoint).Port;
-            if (GivenPorts.TryAdd(port, true)) return port;
-        }
-    }
 
     public static EntriesAppended Entries(long first, int count, int valueLength = 10)
     {

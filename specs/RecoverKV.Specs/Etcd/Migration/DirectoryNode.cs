@@ -25,7 +25,7 @@ internal sealed class DirectoryNode : IAsyncDisposable
 
     public static async Task<DirectoryNode> StartAsync(string directory, string settings = "")
     {
-        var ports = SourceEtcd.FreePorts(2);
+        var ports = Ports.Take(2);
         var node = new DirectoryNode(NodeSettings.Load(NodeSettings.Parse($$"""
             recoverkv {
               node = a

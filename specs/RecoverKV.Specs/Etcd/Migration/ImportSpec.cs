@@ -212,7 +212,7 @@ public sealed class ImportSpec : IDisposable
     [Fact]
     public async Task A_wrong_endpoint_or_option_is_named()
     {
-        var closed = $"127.0.0.1:{SourceEtcd.FreePorts(1)[0]}";
+        var closed = $"127.0.0.1:{Ports.Next()}";
         await AssertFailsAsync(3, $"cannot read from http://{closed}: .*check that etcd is running", closed);
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();

@@ -15,7 +15,7 @@ internal sealed class SourceEtcd : IDisposable
 
     private SourceEtcd(string[] options)
     {
-        var ports = FreePorts(2);
+        var ports = Ports.Take(2);
         var peer = $"http://127.0.0.1:{ports[1]}";
         Url = $"{(options.Contains("--cert-file") ? "https" : "http")}://127.0.0.1:{ports[0]}";
         Client = new EtcdClient(ports[0]);
@@ -50,15 +50,6 @@ internal sealed class SourceEtcd : IDisposable
 
         etcd.Dispose();
         throw new IOException($"etcd does not start: {last}");
-    }
-
-    public static int[] FreePorts(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        listeners.ForEach(listener => listener.Start());
-        int[] ports = [.. listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
-        listeners.ForEach(listener => listener.Dispose());
-        return ports;
     }
 
     /// <summary>Runs <c>etcdctl</c>, which must succeed.</summary>

@@ -111,7 +111,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
 
     private async Task StartAsync(NodeCredentials? credentials = null)
     {
-        _port = JournalHarness.FreePort();
+        _port = Ports.Next();
         _endpoint = await GrpcEndpoint.StartAsync(new GrpcOptions
         {
             Host = "localhost",

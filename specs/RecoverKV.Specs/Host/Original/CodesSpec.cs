@@ -230,7 +230,7 @@ public sealed class CodesSpec : IAsyncLifetime
 
     private async Task<int> StartAsync(int port = 0)
     {
-        port = port == 0 ? JournalHarness.FreePort() : port;
+        port = port == 0 ? Ports.Next() : port;
         _endpoints.Add(await GrpcEndpoint.StartAsync(new GrpcOptions
         {
             Host = "localhost",

@@ -12,7 +12,7 @@ namespace RecoverKV.Specs.Host.Original;
 public sealed class NodeGrpcSpec : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("recoverkv-node").FullName;
-    private readonly int _grpc = JournalHarness.FreePort();
+    private readonly int _grpc = Ports.Next();
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -54,7 +54,7 @@ public sealed class NodeGrpcSpec : IDisposable
         File.WriteAllText(file, string.Create(CultureInfo.InvariantCulture, $$"""
             recoverkv {
               node = only
-              members = ["only@127.0.0.1:{{JournalHarness.FreePort()}}"]
+              members = ["only@127.0.0.1:{{Ports.Next()}}"]
               data = "{{_folder}}/data"
               grpc.enabled = on
               grpc.port = {{grpcPort}}

@@ -28,7 +28,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     public async Task InitializeAsync()
     {
         _release = await EarlierRelease.BuildAsync(_folder);
-        var ports = HttpPort.Free(8);
+        var ports = Ports.Take(8);
         _nodes = [.. ports[..4].Select((p, i) => new UpgradedNode($"n{i + 1}", p, ports[4 + i], _folder, output))];
         _members = [.. _nodes[..3]];
         foreach (var node in _members)
