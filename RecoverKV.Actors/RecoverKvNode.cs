@@ -4,6 +4,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
@@ -56,7 +57,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         (Settings, _folder, System, _owner, _supervisor, _gateway, _notice, _log) =
             (settings, folder, system, owner, supervisor, gateway, notice, log);
         Pool = new NodePool(
-            system, () => owner.View, new OwnGateway(received => Connect(received, static () => true)),
+            system, () => owner.View, new OwnGateway(received => Connect(Principal.Node, received, static () => true)),
             folder.Cluster);
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
@@ -179,8 +180,11 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private static readonly TimeSpan FolderRetry = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Connects a client in this process to the node's gateway.</summary>
-    internal LocalConnection Connect(Action<IClientMessage> received, Func<bool> takesChanges) =>
-        new((ExtendedActorSystem)System, _gateway, received, takesChanges);
+    internal LocalConnection Connect(Principal principal, Action<IClientMessage> received, Func<bool> takesChanges) =>
+        new((ExtendedActorSystem)System, _gateway, principal, received, takesChanges);
+
+    /// <summary>Authenticates the clients of its fronts.</summary>
+    internal NodeAccess Access => field ??= NodeAccess.Of(System);
 
     /// <summary>Leaves in good order (R8): hands over or gives its lease back first, so that the others need not wait.
     /// Ends after a few lease times and a few seconds for a checkpoint in any case.</summary>

@@ -78,6 +78,10 @@ public readonly struct KeyRange
     internal bool IsPrefix => From.IsEmpty ? To is null : Prefix(new Key(From)) is var prefix
         && (To is { } to ? prefix.To is { } end && end.Span.SequenceEqual(to.Span) : prefix.To is null);
 
+    /// <summary>Whether both ranges have the same bounds, byte by byte.</summary>
+    internal bool HasBoundsOf(KeyRange other) => From.Span.SequenceEqual(other.From.Span)
+        && (To is { } to ? other.To is { } end && to.Span.SequenceEqual(end.Span) : other.To is null);
+
     /// <summary>The size of its bounds.</summary>
     internal long Bytes => (long)From.Length + (To?.Length ?? 0);
 

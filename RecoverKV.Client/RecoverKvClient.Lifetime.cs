@@ -33,7 +33,8 @@ public sealed partial class RecoverKvClient
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
         _core.Map.AskContacts = AskContacts;
         _connections.IsFront = options.IsFront;
-        if (options.LocalNode is { } node) _connections.UseLocal(node);
+        if (options.LocalNode is { } node)
+            _connections.UseLocal(node, options.Delegation?.Principal ?? Principal.Anonymous);
         _sweeps.Wake();
     }
 

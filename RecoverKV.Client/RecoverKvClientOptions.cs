@@ -1,4 +1,5 @@
 using RecoverKV.Client.Connection;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Diagnostics;
 using RecoverKV.Client.Network;
 
@@ -32,6 +33,9 @@ public sealed record RecoverKvClientOptions
 
     /// <summary>Whether the client serves a front of a node, which counts the requests in its own metrics.</summary>
     internal bool IsFront { get => field || LocalNode is not null; init; }
+
+    /// <summary>For whom a client that is part of a node acts; null for other clients.</summary>
+    internal Delegation? Delegation { get; init; }
 
     /// <summary>The node in this process, or null.</summary>
     internal ILocalNode? LocalNode { get; init; }

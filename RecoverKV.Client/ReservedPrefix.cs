@@ -6,6 +6,9 @@ namespace RecoverKV.Client;
 /// such a key would open a client of the endpoint, and no dump would show it.</summary>
 internal static class ReservedPrefix
 {
+    /// <summary>All of them.</summary>
+    internal static KeyRange Range { get; } = KeyRange.Prefix("\0grpc-");
+
     /// <summary>Whether a key is one of them.</summary>
     internal static bool Begins(Key key) => key.Bytes.Span.StartsWith("\0grpc-"u8);
 

@@ -38,7 +38,7 @@ internal sealed class GatewayLink : IDisposable
 
     private LocalConnection? Connection => _own.Current is not { } node ? null
         : _run is { } run && run.Node == node ? run.Connection
-        : (_run = new Run(node, node.Connect(Received, static () => true))).Connection;
+        : (_run = new Run(node, node.Connect(Principal.Anonymous, Received, static () => true))).Connection;
 
     public async ValueTask<ScanReply?> ScanAsync(ScanRequest request)
     {

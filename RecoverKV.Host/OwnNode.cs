@@ -4,6 +4,7 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
@@ -53,6 +54,15 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
     /// <summary>The node's certificate as a client certificate, or null without TLS.</summary>
     public static TlsOptions? Tls(NodeSettings settings) => settings.Tls.ForClient();
 
+    /// <summary>The options of a front's client that acts for a principal, and reaches this node without a
+    /// socket.</summary>
+    public RecoverKvClientOptions ClientOptions(Principal principal) => new()
+    {
+        Tls = Tls(Settings),
+        LocalNode = this,
+        Delegation = new Delegation(principal, ClusterSecret.ForDelegation(Settings)),
+    };
+
     /// <summary>The node has started, or has started again.</summary>
     public void Attach(RecoverKvNode node)
     {
@@ -63,8 +73,8 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
     }
 
     /// <inheritdoc/>
-    public Func<IClientMessage, bool> Connect(Action<IClientMessage> received, Action lost) =>
-        new Link(this, received, lost).TrySend;
+    public Func<IClientMessage, bool> Connect(Principal principal, Action<IClientMessage> received, Action lost) =>
+        new Link(this, principal, received, lost).TrySend;
 
     private void CheckStanding()
     {
@@ -78,7 +88,7 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
     }
 
     /// <summary>One client's connection to whichever run of the node is current.</summary>
-    private sealed class Link(OwnNode own, Action<IClientMessage> received, Action lost)
+    private sealed class Link(OwnNode own, Principal principal, Action<IClientMessage> received, Action lost)
     {
         private readonly Lock _gate = new();
         private (RecoverKvNode? Node, LocalConnection Connection) _latest;
@@ -98,7 +108,7 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
             lock (_gate)
             {
                 if (_latest.Node == node) return _latest.Connection;
-                _latest = (node, node.Connect(received, static () => true));
+                _latest = (node, node.Connect(principal, received, static () => true));
                 node.MembershipChanged += view => received(view);
                 _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
                 return _latest.Connection;

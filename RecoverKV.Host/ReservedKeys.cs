@@ -11,7 +11,7 @@ namespace RecoverKV.Host;
 /// </summary>
 internal static class ReservedKeys
 {
-    private static readonly KeyRange All = KeyRange.Prefix("\0grpc-");
+    private static readonly KeyRange All = ReservedPrefix.Range;
 
     /// <summary>Never written: a read of it shows whether reads are served.</summary>
     public static Key Probe { get; } = new("\0grpc-probe");

@@ -78,6 +78,9 @@ public sealed record NodeSettings
     /// <summary>Where metrics are pushed.</summary>
     internal OtlpSettings Otlp { get; private init; } = null!;
 
+    /// <summary>How logins are treated.</summary>
+    internal AuthSettings Auth { get; private init; } = AuthSettings.Default;
+
     /// <summary>The lowest level that is logged, as Akka calls it.</summary>
     public required string LogLevel { get; init; }
 
@@ -192,6 +195,7 @@ public sealed record NodeSettings
             ActorApi = ActorApiSettings.Read(read, self, tls.On),
             Etcd = EtcdSettings.Read(read, members, tls.On),
             Http = HttpSettings.Read(read, tls.On),
+            Auth = AuthSettings.Read(read),
             Otlp = OtlpSettings.Read(read),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
@@ -8,7 +9,7 @@ namespace RecoverKV.Actors.Gateway;
 
 /// <summary>A client, as the gateway and the replica see it: what they tell it goes over its connection.
 /// Thread-safe.</summary>
-internal sealed class ClientConnection : MinimalActorRef, ILinkListener
+internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkListener
 {
     /// <summary>With so many bytes of answers waiting, reads of this client are answered later; and nothing more is
     /// taken from it with a quarter of them.</summary>
@@ -27,11 +28,14 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     private readonly ClientListener _context;
     private readonly FrameLink _link;
     private readonly string _from;
+    private readonly ClientCredentials _credentials;
     private readonly NodeMetrics? _metrics;
     private readonly NativeRequests? _requests;
     private IActorRef _gateway = ActorRefs.Nobody;
     private long _heardAt = Environment.TickCount64;
     private volatile bool _watches;
+    private volatile Principal _principal;
+    private volatile bool _isLoggingIn;
 
     // What waited for it when it was looked at last, and since when no less did.
     private long _untaken;
@@ -45,9 +49,11 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
     }
 
     internal ClientConnection(
-        IActorRefProvider provider, ClientListener context, FrameLink link, string from, NodeMetrics? metrics)
+        IActorRefProvider provider, ClientListener context, FrameLink link, string from, ClientCredentials credentials,
+        NodeMetrics? metrics)
     {
         (Provider, _context, _link, _from) = (provider, context, link, from);
+        (_credentials, _principal) = (credentials, credentials.Principal);
         if (metrics is not null) (_metrics, _requests) = (metrics, new NativeRequests(metrics));
         var number = Interlocked.Increment(ref s_last).ToString(CultureInfo.InvariantCulture);
         Path = new RootActorPath(Address.AllSystems) / "clients" / number;
@@ -58,6 +64,12 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
 
     /// <inheritdoc/>
     public override IActorRefProvider Provider { get; }
+
+    /// <inheritdoc/>
+    public Principal Principal => _principal;
+
+    /// <inheritdoc/>
+    public string From => _from;
 
     /// <summary>When a message of it came last, in milliseconds.</summary>
     internal long HeardAt => Volatile.Read(ref _heardAt);
@@ -143,6 +155,12 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
             return;
         }
 
+        if (message is LoginRequest login)
+        {
+            _ = LoginAsync(login);
+            return;
+        }
+
         _watches |= message is WatchRequest;
         _requests?.Received(message);
         _gateway.Tell(message, this);
@@ -157,6 +175,21 @@ internal sealed class ClientConnection : MinimalActorRef, ILinkListener
         _context.Leave(this);
         _metrics?.Disconnected(Front.Native);
         if (_watches) _gateway.Tell(Gone.Instance, this);
+    }
+
+    private async Task LoginAsync(LoginRequest request)
+    {
+        if (_isLoggingIn)
+        {
+            _context.Complain($"Closed client {_from}: it sent a login before the reply to its last one");
+            _link.Close();
+            return;
+        }
+
+        _isLoggingIn = true;
+        var login = await _context.LoginAsync(_credentials, request).ConfigureAwait(false);
+        (_principal, _isLoggingIn) = (login.Principal, false);
+        Tell(login.Reply, ActorRefs.NoSender);
     }
 
     /// <summary>Until it has taken most of its answers.</summary>

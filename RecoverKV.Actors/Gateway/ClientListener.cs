@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Akka.Actor;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Contracts;
@@ -51,16 +52,22 @@ internal sealed class ClientListener
 
     /// <summary>A connection that has greeted as a client. That of a node's front does not count in the
     /// metrics.</summary>
-    internal void Enter(Socket socket, Stream stream, FrameReader incoming, bool isFront = false)
+    internal void Enter(
+        Socket socket, Stream stream, FrameReader incoming, bool isFront = false, ClientCredentials? credentials = null)
     {
+        credentials ??= new ClientCredentials(socket.RemoteEndPoint, isEncrypted: false, null);
         incoming.MaxLength = _context.FrameSize;
         var link = new FrameLink(socket, stream, _strand, incoming, budget: _outgoing);
         var connection = new ClientConnection(
-            _system.Provider, this, link, $"{socket.RemoteEndPoint}", isFront ? null : NodeMetrics.Of(_system));
+            _system.Provider, this, link, $"{socket.RemoteEndPoint}", credentials,
+            isFront ? null : NodeMetrics.Of(_system));
         _connections.TryAdd(connection, 0);
         if (_closed) link.Close();
         _ = BeginAsync(connection);
     }
+
+    internal Task<Login> LoginAsync(ClientCredentials credentials, LoginRequest request) =>
+        credentials.LoginAsync(request, _context, NodeAccess.Of(_system));
 
     internal void Leave(ClientConnection connection) => _connections.TryRemove(connection, out _);
 

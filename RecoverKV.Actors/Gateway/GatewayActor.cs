@@ -2,8 +2,10 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Replica;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Gateway;
@@ -55,11 +57,11 @@ internal sealed class GatewayActor : UntypedActor
             case UnknownMessage unknown:
                 Sender.Tell(new Unsupported(unknown.Manifest));
                 break;
-            case StopNode stop when !Allows(stop.Secret):
-                Refuse(stop.Id);
+            case StopNode stop when Refusal(stop, stop.Id, stop.Secret) is { } refusal:
+                Sender.Tell(refusal);
                 break;
-            case PartitionNode partition when !Allows(partition.Secret):
-                Refuse(partition.Id);
+            case PartitionNode partition when Refusal(partition, partition.Id, partition.Secret) is { } refusal:
+                Sender.Tell(refusal);
                 break;
             case StopNode stop:
                 Stop(stop);
@@ -79,13 +81,21 @@ internal sealed class GatewayActor : UntypedActor
         }
     }
 
-    private bool Allows(string? secret) =>
-        _settings.Chaos
-        || _settings.ChaosSecret.Length > 0 && secret is not null && CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(_settings.ChaosSecret));
-
-    private void Refuse(long id) =>
-        Sender.Tell(new AdminReply(id, false, "fault injection is disabled on this node (recoverkv.chaos = off)"));
+    // Fault injection needs the chaos secret, or else the setting and the role root. It must work without a replica.
+    private AdminReply? Refusal(IClientMessage order, long id, string? secret)
+    {
+        if (_settings.ChaosSecret.Length > 0 && secret is not null && CryptographicOperations.FixedTimeEquals(
+            Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(_settings.ChaosSecret)))
+            return null;
+        if (!_settings.Chaos)
+            return new AdminReply(id, false, "fault injection is disabled on this node (recoverkv.chaos = off)");
+        var (access, principal) = (NodeAccess.Of(Context.System), IConnection.PrincipalOf(Sender));
+        var denial = new AccessRules(access.State, principal).Check(Requirements.Of(order), ActionText.Of(order));
+        if (denial is not null)
+            access.Audit.Replied(principal, IConnection.OriginOf(Sender), denial.Error, denial.Text);
+        else if (access.State.IsEnabled) access.Audit.Administered(principal, ActionText.Of(order));
+        return denial?.ToOrder(id);
+    }
 
     private void Stop(StopNode stop)
     {
@@ -133,6 +143,9 @@ internal sealed class GatewayActor : UntypedActor
                 break;
             case MembershipRequest request:
                 Sender.Tell(new MembershipReply(request.Id, MembershipStatus.NotSequencer, OutOfService));
+                break;
+            case AccessRequest request:
+                Sender.Tell(new AccessReply(request.Id, ReadStatus.NotAlive));
                 break;
             case NodeStatusRequest request:
                 var self = _settings.Self;

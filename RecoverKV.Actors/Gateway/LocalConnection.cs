@@ -10,11 +10,12 @@ namespace RecoverKV.Actors.Gateway;
 /// encoding. Thread-safe.</summary>
 /// <param name="system">The node's actor system.</param>
 /// <param name="gateway">The gateway.</param>
+/// <param name="principal">For whom the client acts.</param>
 /// <param name="received">Receives the replies. It runs on the replica's executor, so it must be brief.</param>
 /// <param name="takesChanges">Whether the client can take more watch events now.</param>
 internal sealed class LocalConnection(
-    ExtendedActorSystem system, IActorRef gateway, Action<IClientMessage> received, Func<bool> takesChanges)
-    : MinimalActorRef
+    ExtendedActorSystem system, IActorRef gateway, Principal principal, Action<IClientMessage> received,
+    Func<bool> takesChanges) : MinimalActorRef, IConnection
 {
     private static long s_last;
     private readonly Strand _strand = Strands.Of(system);
@@ -25,6 +26,12 @@ internal sealed class LocalConnection(
 
     /// <inheritdoc/>
     public override IActorRefProvider Provider { get; } = system.Provider;
+
+    /// <inheritdoc/>
+    public Principal Principal => principal;
+
+    /// <inheritdoc/>
+    public string From => "a front of this node";
 
     /// <summary>R14: whether the client can take more watch events now.</summary>
     public bool TakesChanges => takesChanges();

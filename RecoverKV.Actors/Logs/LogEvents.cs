@@ -45,6 +45,11 @@ internal static class LogEvents
     public static readonly LogEventType ReplacementCancelled = new(2221, nameof(ReplacementCancelled), Warning);
     public static readonly LogEventType ReplacementDelayed = new(2222, nameof(ReplacementDelayed), Warning);
 
+    // Audit
+    public static readonly LogEventType AccessDenied = new(2300, nameof(AccessDenied), Warning);
+    public static readonly LogEventType LoginFailed = new(2301, nameof(LoginFailed), Warning);
+    public static readonly LogEventType AdministrativeAction = new(2302, nameof(AdministrativeAction), Information);
+
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);
     public static readonly LogEventType StateTransferAbandoned = new(3001, nameof(StateTransferAbandoned), Information);

@@ -13,10 +13,12 @@ internal sealed class NodeMetrics : Setup
 {
     private static readonly Front[] Fronts = Enum.GetValues<Front>();
     private static readonly RequestKind[] Kinds = Enum.GetValues<RequestKind>();
+    private static readonly AuthEvent[] AuthEvents = Enum.GetValues<AuthEvent>();
     private static readonly NodeMetrics Unobserved = new();
 
     private readonly RequestMetrics[] _requests;
     private readonly long[] _connections = new long[Fronts.Length];
+    private readonly long[] _authEvents = new long[AuthEvents.Length];
     private readonly Histogram<double>? _journalSyncs;
     private readonly Histogram<int>? _batchSizes;
     private long _elections;
@@ -49,7 +51,17 @@ internal sealed class NodeMetrics : Setup
         meter.CreateObservableCounter(
             "recoverkv.sequencer.changes", () => Volatile.Read(ref _sequencerChanges), null,
             "Times that this node accepted another node as the sequencer.");
+        meter.CreateObservableCounter(
+            "recoverkv.auth.events",
+            () => AuthEvents.Select(
+                kind => new Measurement<long>(Volatile.Read(ref _authEvents[(int)kind]), Label("event", kind))),
+            null, "Logins, refusals and administrative actions.");
+        meter.CreateObservableGauge(
+            "recoverkv.auth.enabled", () => IsAuthEnabled ? 1 : 0, null, "Whether authentication is enabled.");
     }
+
+    /// <summary>Whether authentication is enabled, as far as this node has applied the log.</summary>
+    public bool IsAuthEnabled { get; set; }
 
     /// <summary>The open connections of all fronts.</summary>
     public long Connections => Fronts.Sum(ConnectionsOf);
@@ -94,6 +106,9 @@ internal sealed class NodeMetrics : Setup
 
     /// <summary>The sequencer has sent a batch of this many writes.</summary>
     public void BatchSent(int requests) => _batchSizes?.Record(requests);
+
+    /// <summary>Counts an event of the audit log.</summary>
+    public void Count(AuthEvent kind) => Interlocked.Increment(ref _authEvents[(int)kind]);
 
     /// <summary>This node is the candidate of an election.</summary>
     public void ElectionBegun() => Interlocked.Increment(ref _elections);

@@ -43,6 +43,22 @@ internal enum RequestKind
     Admin,
 }
 
+/// <summary>What the audit log counts.</summary>
+internal enum AuthEvent
+{
+    /// <summary>A password was correct.</summary>
+    Login,
+
+    /// <summary>A password, a token or a node's proof was refused.</summary>
+    Unauthenticated,
+
+    /// <summary>A request was refused for lack of a user or a permission.</summary>
+    Denied,
+
+    /// <summary>Something was done that needs the role root.</summary>
+    Administration,
+}
+
 /// <summary>How a request ended.</summary>
 internal enum RequestResult
 {

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
@@ -9,7 +10,8 @@ namespace RecoverKV.Actors.Network;
 /// <summary>A connection that has completed its handshake.</summary>
 /// <param name="Request">The verified handshake request.</param>
 /// <param name="Stream">The stream for all further frames.</param>
-internal sealed record AcceptedConnection(HandshakeRequest Request, Stream Stream);
+/// <param name="Client">What is known about the other side if it is a client.</param>
+internal sealed record AcceptedConnection(HandshakeRequest Request, Stream Stream, ClientCredentials? Client = null);
 
 /// <summary>
 /// Runs the handshake of an incoming connection: reads its role and checks that the other side may take it.
@@ -44,6 +46,14 @@ internal sealed class ConnectionAcceptor(
             if (await ReceiveAsync(socket, stream, incoming, limit).ConfigureAwait(false) is not { } request)
                 return null;
             var refusal = await DecideAsync(socket, stream, incoming, request, secured, limit).ConfigureAwait(false);
+            if (refusal is null && request.Role == Role.Client)
+            {
+                var client = new ClientCredentials(socket.RemoteEndPoint, secured is not null, secured?.Certificate);
+                var response = new HandshakeResponse(HandshakeRequest.Version, Nonce: client.Nonce);
+                await Handshake.SendAsync(stream, response.Encode(), limit).ConfigureAwait(false);
+                return accepted = new AcceptedConnection(request, stream, client);
+            }
+
             if (refusal is null) return accepted = new AcceptedConnection(request, stream);
             if (refusal.Length > 0) await RefuseAsync(socket, stream, request, refusal, limit).ConfigureAwait(false);
             return null;
@@ -119,11 +129,9 @@ internal sealed class ConnectionAcceptor(
             return "this node has too many connections";
         }
 
-        if (request.Role != Role.Client)
-            return await NodeHandshake.AcceptAsync(stream, incoming, context, request, limit).ConfigureAwait(false);
-        await Handshake.SendAsync(stream, new HandshakeResponse(HandshakeRequest.Version).Encode(), limit)
-            .ConfigureAwait(false);
-        return null;
+        return request.Role == Role.Client
+            ? null
+            : await NodeHandshake.AcceptAsync(stream, incoming, context, request, limit).ConfigureAwait(false);
     }
 
     private string? ObjectionTo(HandshakeRequest request, Secured? secured) =>

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using RecoverKV.Actors.Configuration;
@@ -16,7 +15,7 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
 {
     // Peers try again within seconds.
     private const long Recent = 15_000;
-    private readonly Lazy<byte[]> _secret = SecretOf(settings);
+    private readonly Lazy<byte[]> _secret = ClusterSecret.Of(settings);
     private Refusing? _refusal;
     private readonly TaskCompletionSource<IActorRef> _gateway = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -90,15 +89,6 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     /// <summary>What keeps the node from its peers, in one line; null if nothing does.</summary>
     public string? DescribeProblems() =>
         (Identity().Standing == NodeStanding.Waiting ? JoinProblem : null) ?? Unreachable.Describe(Peers.IsExpected);
-
-    private static Lazy<byte[]> SecretOf(NodeSettings settings)
-    {
-        if (settings.Secret.Length > 0 || settings.Tls.On) return new(Encoding.UTF8.GetBytes(settings.Secret));
-        if (settings.Members.Count > 1 || settings.Pool.IsJoining)
-            return new(Encoding.UTF8.GetBytes(LocalSecret.ReadOrMake()));
-        // A single node runs without the file, and needs it only when its first peer connects.
-        return new(() => Hosts.IsLoopback(settings.Self.Host) ? Encoding.UTF8.GetBytes(LocalSecret.OrEmpty()) : []);
-    }
 
     private sealed record Refusing(string Text, long At);
 

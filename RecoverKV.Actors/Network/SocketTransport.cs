@@ -256,12 +256,12 @@ internal sealed class SocketTransport : Transport
         if (accepted is null) return;
         try
         {
-            var (request, stream) = accepted;
+            var (request, stream, client) = accepted;
             PeerConnector.Prepare(socket);
             var from = (IPEndPoint)socket.RemoteEndPoint!;
             if (request.Role == Role.Client)
             {
-                _clients.Enter(socket, stream, incoming, request.IsFront);
+                _clients.Enter(socket, stream, incoming, request.IsFront, client);
             }
             else if (request.Role == Role.Node)
             {

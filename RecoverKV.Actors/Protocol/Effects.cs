@@ -18,6 +18,9 @@ public interface ICaller
 /// Kept by the core.</summary>
 public sealed class Share
 {
+    /// <summary>R16: who the client is. The host sets it before each of its requests.</summary>
+    internal Principal Principal { get; set; } = Principal.Anonymous;
+
     internal int Writes { get; set; }
 
     internal long WriteBytes { get; set; }
@@ -57,6 +60,10 @@ public abstract record Effect
 
     /// <summary>R11, R15: reach the nodes at the addresses of a roster that this replica may not accept.</summary>
     internal sealed record UseAddresses(Roster Roster) : Effect;
+
+    /// <summary>R16: a write that needs the role root has been applied. Audit it, and use the users and roles as they
+    /// are now.</summary>
+    internal sealed record Administered(WriteRequest Request) : Effect;
 
     /// <summary>Answer a write.</summary>
     public sealed record AnswerWrite(ICaller Caller, WriteAnswer Answer) : Effect;

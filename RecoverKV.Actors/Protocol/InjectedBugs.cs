@@ -180,4 +180,16 @@ internal enum InjectedBugs : long
 
     /// <summary>R15: a replica that replays its journal keeps the members of the oldest view in it.</summary>
     OldViewReplayed = 1L << 54,
+
+    /// <summary>R16: a watch goes on after its permission has been revoked.</summary>
+    WatchOutlivesPermission = 1L << 55,
+
+    /// <summary>R16: any user may use any session.</summary>
+    SessionOwnerIgnored = 1L << 56,
+
+    /// <summary>R16: the retry of a transaction reads the key history without a check of its permissions.</summary>
+    RetryNotChecked = 1L << 57,
+
+    /// <summary>R16: a linearizable read does not wait for a revocation that may be committed elsewhere.</summary>
+    RevocationNotAwaited = 1L << 58,
 }

@@ -36,6 +36,12 @@ public sealed partial class ReplicaCore
     /// <summary>The uid of the last write in the state.</summary>
     public Uid Applied => State.Applied;
 
+    /// <inheritdoc cref="ReplicaLog.ExpectedAccessChange"/>
+    internal Uid ExpectedAccessChange => _parts.Log.ExpectedAccessChange;
+
+    /// <inheritdoc cref="ReadLease.IsValidAt"/>
+    internal bool HasReadLease(TimeSpan now) => _parts.Lease.IsValidAt(now);
+
     /// <summary>How many uids up to the committed one are missing.</summary>
     public long Gap => _parts.Log.Entries.Held.CountMissing(new UidRange(Applied.Next, Committed));
 

@@ -33,7 +33,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Lease = new ReadLease(context, Service, Log, machine);
         Watches = new WatchService(context, Log, machine, Lease, blocked);
         Reads = new ReadService(context, Log, machine, Lease, Isolation, blocked, Watches);
-        Leadership = new Leadership(Service, Log, machine, Quota, Ticks, Identity, tellSequencer);
+        Leadership = new Leadership(Service, Log, machine, Quota, Ticks, Identity, Lease, tellSequencer);
         ClientLeases = new LeaseService(context, Log, machine, Lease, Leadership);
         Upkeep = new Upkeep(context, Service, Log, machine, Quota, Leadership, ClientLeases);
         Applier = new Applier(context, Log, machine, Lease, Reads, ClientLeases, integrity, Leadership);

@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Actor;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
@@ -12,7 +13,7 @@ namespace RecoverKV.Actors.Replica;
 /// large are the messages: a step makes no more than <see cref="StepBytes"/> of answers to reads for one client, who
 /// then asks again. Used by one actor.
 /// </summary>
-internal sealed class Callers(int maxMessageBytes)
+internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
 {
     /// <summary>The most bytes of answers to reads of one client in one step.</summary>
     internal const long StepBytes = 8L * 1024 * 1024;
@@ -47,7 +48,7 @@ internal sealed class Callers(int maxMessageBytes)
             _callers.Add(client, caller = new Caller(client));
         }
 
-        caller.UsedAt = now;
+        (caller.UsedAt, caller.Share.Principal) = (now, IConnection.PrincipalOf(client));
         return caller;
     }
 
@@ -79,15 +80,17 @@ internal sealed class Callers(int maxMessageBytes)
     }
 
     /// <summary>Keeps what is told of a watch until <see cref="Flush"/>.</summary>
-    public void Answer(ICaller to, WatchAnswer answer) => Waiting(to).Watches.Add(answer);
+    public void Answer(ICaller to, WatchAnswer answer) =>
+        Waiting(Audited(to, answer.Error, answer.Text)).Watches.Add(answer);
 
     /// <summary>Keeps an answer until <see cref="Flush"/>.</summary>
-    public void Answer(ICaller to, WriteAnswer answer) => Waiting(to).Writes.Add(answer);
+    public void Answer(ICaller to, WriteAnswer answer) =>
+        Waiting(Audited(to, answer.Error, answer.Text)).Writes.Add(answer);
 
     /// <summary>Keeps an answer until <see cref="Flush"/>.</summary>
     public void Answer(ICaller to, ReadAnswer answer)
     {
-        var caller = Waiting(to);
+        var caller = Waiting(Audited(to, answer.Error, answer.Text));
         var bytes = Math.Min(SizeOf(answer), maxMessageBytes);
         if (answer.Status == ReadStatus.Done && !MayAnswer(caller, bytes))
         {
@@ -115,9 +118,13 @@ internal sealed class Callers(int maxMessageBytes)
             : new ScanReply(page.Id, ReadStatus.Invalid, [], default, null,
                 $"a value of {page.Items[0].Version.Value.Length} bytes does not fit in recoverkv.frame-size");
 
-    /// <summary>Sends an answer that is a message of its own.</summary>
-    public static void Send(ICaller to, IClientMessage message, IActorRef sender) =>
-        ((Caller)to).Client.Tell(message, sender);
+    /// <summary>Sends a page of a scan at once.</summary>
+    public void Send(ICaller to, ScanReply page, IActorRef sender) =>
+        Audited(to, page.Error, page.Text).Client.Tell(page, sender);
+
+    /// <summary>Sends a reply about leases at once.</summary>
+    public void Send(ICaller to, LeaseReply reply, IActorRef sender) =>
+        Audited(to, reply.Error, reply.Text).Client.Tell(reply, sender);
 
     /// <summary>Sends all kept answers; the view goes with those that need it.</summary>
     public void Flush(Func<ClusterView> view, IActorRef sender)
@@ -152,9 +159,16 @@ internal sealed class Callers(int maxMessageBytes)
         _waiting.Clear();
     }
 
-    private Caller Waiting(ICaller to)
+    private Caller Audited(ICaller to, AccessError error, string? text)
     {
         var caller = (Caller)to;
+        if (error != AccessError.None)
+            audit?.Replied(caller.Share.Principal, IConnection.OriginOf(caller.Client), error, text);
+        return caller;
+    }
+
+    private Caller Waiting(Caller caller)
+    {
         if (caller.Writes.Count + caller.Reads.Count + caller.Watches.Count == 0) _waiting.Add(caller);
         return caller;
     }

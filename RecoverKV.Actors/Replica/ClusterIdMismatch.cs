@@ -22,6 +22,7 @@ internal static class ClusterIdMismatch
             ScanRequest scan => scan.Cluster,
             WatchRequest watch => watch.Cluster,
             LeaseRequest leases => leases.Cluster,
+            AccessRequest query => query.Cluster,
             _ => Guid.Empty,
         };
         if (wanted == own || wanted == Guid.Empty || own == Guid.Empty) return null;
@@ -33,6 +34,7 @@ internal static class ClusterIdMismatch
             WatchRequest watch => new WatchReplies(
                 [new WatchAnswer(watch.Id, WatchStatus.OtherStore, [], 0)], view()),
             LeaseRequest leases => new LeaseReply(leases.Id, ReadStatus.OtherStore, [], view()),
+            AccessRequest query => new AccessReply(query.Id, ReadStatus.OtherStore) { View = view() },
             _ => null,
         };
     }

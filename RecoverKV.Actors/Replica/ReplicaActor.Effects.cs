@@ -44,14 +44,18 @@ internal sealed partial class ReplicaActor
                     break;
                 case Effect.AnswerScan scan:
                     var view = scan.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
-                    Callers.Send(scan.Caller, _callers.Fit(scan.Reply) with { View = view }, _gateway);
+                    _callers.Send(scan.Caller, _callers.Fit(scan.Reply) with { View = view }, _gateway);
                     break;
                 case Effect.AnswerWatch watch:
                     _callers.Answer(watch.Caller, watch.Answer);
                     break;
                 case Effect.AnswerLeases leases:
                     var leader = leases.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
-                    Callers.Send(leases.Caller, leases.Reply with { View = leader }, _gateway);
+                    _callers.Send(leases.Caller, leases.Reply with { View = leader }, _gateway);
+                    break;
+                case Effect.Administered administered:
+                    _access.State = _core.State.Access;
+                    _access.Audit.Applied(administered.Request);
                     break;
                 case Effect.ApplyMore:
                     Strands.TellAfterWaitingWork(Context.System, Self, effect);

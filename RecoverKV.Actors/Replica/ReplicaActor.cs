@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
@@ -52,7 +53,9 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private DiskReads _reads = null!;
     private NodeReport _report = null!;
     private ReplicaTicks _ticks = null!;
+    private AccessGate _gate = null!;
 
+    private readonly NodeAccess _access = NodeAccess.Of(Context.System);
     private readonly Callers _callers;
     private readonly PeerLinks _links;
     private readonly SequencerLink _sequencer;
@@ -111,7 +114,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             Props.Create(() => new CheckpointWriter(folder.Store, PersistenceId))
                 .WithDispatcher(AkkaConfig.StoreDispatcher),
             "store");
-        _callers = new Callers(_core.Options.AnswerBytes);
+        _callers = new Callers(_core.Options.AnswerBytes, _access.Audit);
         _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
         _sequencer = new SequencerLink(Context, settings, _options, gateway, _links, () => ViewFor(0));
     }
@@ -175,6 +178,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core, _checkpoints, _folder, new DiskQuota(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
         _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _log);
         _ticks = new ReplicaTicks(_core, Timers, Now);
+        _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
+        _access.State = _core.State.Access;
         _storeWriter.Tell(CheckpointWriter.MoveLog.Instance);
         // R10: an earlier run may have copied a part of a peer's state.
         if (restored?.Incoming is { } taken && taken.At > _core.Applied) _core.ResumeTransfer(taken);
@@ -234,6 +239,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         // After a failed recovery, the node is about to stop.
         if (_replay is not null) return;
+        var deferred = message as AccessGate.Deferred;
+        message = deferred?.Request ?? message;
         switch (message)
         {
             case PeerEnvelope envelope when _core.View.Epoch == Epoch.Zero && HasSmallLimits(envelope.Header):
@@ -257,9 +264,18 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
                     "The sequencer has failed; this node steps down, and an election follows");
                 _core.SequencerFailed(Now);
                 break;
-            case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest
+            case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest or AccessRequest
                 when ClusterIdMismatch.Refusal(message, _folder.Cluster, () => ViewFor(0)) is { } refusal:
                 Sender.Tell(refusal, _gateway);
+                break;
+            case WatchProgressRequest:
+                _core.ReportWatchProgress(Caller);
+                break;
+            case PartitionNode partition:
+                // The gateway has checked it.
+                SetPartition(partition);
+                break;
+            case IClientMessage request when !_gate.Admits(Now, request, deferred?.WaitsFor):
                 break;
             case WriteBatch writes:
                 // The gateway knew no sequencer, so the client is redirected.
@@ -278,11 +294,10 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             case CancelWatch cancel:
                 _core.CancelWatch(Caller, cancel.Id);
                 break;
-            case WatchProgressRequest:
-                _core.ReportWatchProgress(Caller);
-                break;
             case MembershipRequest request:
-                Sender.Tell(MembershipRequests.Answer(request, _core, Now, ViewFor(0)), _gateway);
+                var reply = MembershipRequests.Answer(request, _core, Now, ViewFor(0));
+                if (reply.Status == MembershipStatus.Done) _gate.Served(request);
+                Sender.Tell(reply, _gateway);
                 break;
             case LeaseRequest leases:
                 _core.Ask(Now, Caller, leases);
@@ -337,9 +352,6 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case NodeStatusRequest request:
                 Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room), _gateway);
-                break;
-            case PartitionNode partition:
-                SetPartition(partition);
                 break;
             case CheckpointNode request:
                 // Whoever wants another one does not go on with the one that there is.

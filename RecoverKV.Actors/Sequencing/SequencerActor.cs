@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
@@ -39,7 +40,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     public SequencerActor(NodeSettings settings, ProtocolOptions options, IActorRef gateway, ClusterView view)
     {
         (_sequencer, _heartbeatInterval) = (new Sequencer(options), options.HeartbeatInterval);
-        _callers = new Callers(options.AnswerBytes);
+        _callers = new Callers(options.AnswerBytes, NodeAccess.Of(Context.System).Audit);
         _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
         (_gateway, _view, _currentView) = (gateway, view, () => _view!);
     }

@@ -19,6 +19,12 @@ internal interface IStateMachine
     /// <summary>How much space the state takes.</summary>
     StateUsage Usage { get; }
 
+    /// <summary>R16: the users and roles.</summary>
+    AccessState Access { get; }
+
+    /// <summary>R16: the last expected uid that changes them; one that is applied if none does.</summary>
+    Uid ExpectedAccessChange { get; }
+
     /// <summary>R5: the request is on this replica's disk, so it may already be committed elsewhere.</summary>
     void Expect(Uid uid, WriteRequest request);
 
@@ -30,7 +36,7 @@ internal interface IStateMachine
     /// <param name="limit">The last uid to apply.</param>
     /// <param name="budget">About how many keys may be deleted.</param>
     /// <param name="answers">Receives the responses; null if nobody waits for them here.</param>
-    void Apply(IAppliedLog log, Uid limit, long budget, List<WriteAnswer>? answers);
+    void Apply(IAppliedLog log, Uid limit, long budget, List<AppliedWrite>? answers);
 
     /// <summary>R9: the response to a request that has been executed; null if it has not.</summary>
     WriteAnswer? AnswerTo(WriteRequest request);
@@ -71,7 +77,13 @@ internal interface IAppliedLog
 
     /// <summary>The request at this uid has been applied completely.</summary>
     void Applied(Uid uid);
+
+    /// <summary>R16: a request that needs the role root has just taken effect.</summary>
+    void Administered(WriteRequest request);
 }
+
+/// <summary>A request that has been applied, and its response.</summary>
+internal readonly record struct AppliedWrite(WriteRequest Request, WriteAnswer Answer);
 
 /// <summary>How much space a state takes, in bytes.</summary>
 /// <param name="Memory">Its keys, values and leases in memory.</param>

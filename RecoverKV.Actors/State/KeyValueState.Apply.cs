@@ -59,15 +59,19 @@ public sealed partial class KeyValueState
 
     private WriteAnswer? Begin(Uid uid, WriteRequest request, bool forget, long maxBytes, ref long budget)
     {
+        var (isOwn, rules) = (request.Session == OfSequencer, RulesFor(request.Principal));
+        if (!isOwn && RefuseStranger(request, rules) is { } refusal) return refusal;
         if (request.Session == 0)
         {
-            Sessions.Open(uid);
+            Sessions.Open(uid, OwnerOf(request));
             return new WriteAnswer(0, request.Number, WriteStatus.Done, uid.Value, [], Revision: Revision);
         }
 
-        if (request.Session != OfSequencer && Sessions.Settled(uid, request) is { } settled)
-            return AsFirst(request, settled, maxBytes);
+        if (!isOwn && Sessions.Settled(uid, request) is { } settled) return AsFirst(request, settled, maxBytes);
         var point = _keys.History.Last;
+        if (!isOwn && rules.Check(request) is { } denial)
+            return Complete(uid, request, forget, point, WriteStatus.Invalid, [], null, denial);
+        _leases.Writer = rules.Rights;
         if (request.Command is { } command)
         {
             var run = new CommandRun(this, uid, command, maxBytes);
@@ -75,25 +79,29 @@ public sealed partial class KeyValueState
         }
 
         var status = Execute(uid, request, out var previous);
-        return Complete(uid, request, forget, point, status, previous, null);
+        return Complete(uid, request, forget, point, status, previous, null, null);
     }
 
     private WriteAnswer? Continue(PausedCommand command, Uid uid, WriteRequest request, bool forget, ref long budget)
     {
         var run = command.Run;
         _paused = run.Advance(ref budget) ? null : command;
-        return IsPaused ? null : Complete(uid, request, forget, command.Point, run.Status, [], run.Outcome);
+        if (IsPaused) return null;
+        return Complete(uid, request, forget, command.Point, run.Status, [], run.Outcome, run.Failure);
     }
 
     private WriteAnswer Complete(
         Uid uid, WriteRequest request, bool forget, long point, WriteStatus status, Version?[] previous,
-        TransactionOutcome? outcome)
+        TransactionOutcome? outcome, Denial? denial)
     {
         // All changes of a request are one revision.
         if (_keys.History.Last > point) Revision++;
         if (LacksPast) ForgetPast();
         var answer = new WriteAnswer(
-            request.Session, request.Number, status, uid.Value, previous, Revision: Revision, Transaction: outcome);
+            request.Session, request.Number, status, uid.Value, previous, denial?.Text, false, Revision, outcome)
+        {
+            Error = denial?.Error ?? AccessError.None,
+        };
         if (request.Session != OfSequencer && !forget) Sessions.Keep(answer);
         return answer;
     }

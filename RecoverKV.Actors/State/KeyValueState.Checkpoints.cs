@@ -9,10 +9,13 @@ public sealed partial class KeyValueState
     // Up to this change earlier captures have history.
     private long _captured;
 
+    // The users and roles that earlier captures have.
+    private AccessState _capturedAccess = AccessState.Empty;
+
     /// <summary>R10: what all of it has.</summary>
     internal StateTotals Totals => new(
         Revision, Count, Digest, Sessions.Count, Sessions.Bytes, LacksPast ? -Compacted : Compacted, _leases.Count,
-        _keys.History.First, _keys.History.Last, _leases.Clock.Reading);
+        _keys.History.First, _keys.History.Last, _leases.Clock.Reading, _access.Records.Count);
 
     /// <summary>R10: begins to hand over what was changed since the last capture, as it is now. One at a
     /// time.</summary>
@@ -27,10 +30,22 @@ public sealed partial class KeyValueState
         var history = _keys.History.RowsBehind(_captured);
         _captured = _keys.History.Last;
         var capture = new StateCapture(
-            Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, losesOrder);
+            Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, CaptureAccess(),
+            losesOrder);
         _keys.Changed.Begin(movesOn);
         Sessions.Changed.Begin(Sessions.All);
         return capture;
+    }
+
+    private StatePart? CaptureAccess()
+    {
+        var (before, now) = (_capturedAccess.Records, _access.Records);
+        _capturedAccess = _access;
+        return before == now ? null : new StatePart
+        {
+            EndedAccess = [.. before.Keys.Where(id => !now.ContainsKey(id))],
+            Access = [.. now.Values.Where(record => before.GetValueOrDefault(record.Id) != record)],
+        };
     }
 
     /// <summary>R10: what a capture handed over, or may yet, is of no use: the next one has all.</summary>
@@ -39,8 +54,13 @@ public sealed partial class KeyValueState
         _keys.Changed.Forget();
         _leases.Forget();
         Sessions.Changed.Forget();
-        _captured = 0;
+        (_captured, _capturedAccess) = (0, AccessState.Empty);
     }
+
+    /// <summary>R10: puts the users and roles of a checkpoint back.</summary>
+    /// <exception cref="FormatException">A record is malformed.</exception>
+    internal void Restore(IEnumerable<AccessRecord> records) =>
+        _capturedAccess = _access = records.Aggregate(_access, (state, record) => state.With(record));
 
     /// <summary>R10: puts a lease of a checkpoint back, into a state that nothing was applied to; before the
     /// keys.</summary>

@@ -41,6 +41,7 @@ public sealed partial class KeyValueState
         _storedLength = key => Find(key)?.Value.Length ?? 0;
         _leases = new LeaseTable(mostGone);
         _keys = new KeySpace(_leases, mostGone);
+        _leasedKeys = new LeasedKeys(_leases, _keys);
         _expected = new DirtyKeys(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
     }
 
@@ -81,14 +82,14 @@ public sealed partial class KeyValueState
     public long Bytes => _keys.Keys.Bytes + _leases.Count * LeaseTable.BytesOfLease;
 
     /// <summary>
-    /// A sum over all keys of a hash of key, uid, value and revisions, and over all leases: it does not depend on the
-    /// order in which keys came, and changes with each write at the cost of hashing the old version and the new one.
-    /// Replicas with equal <see cref="Applied"/> have equal digests.
+    /// A sum over all keys of a hash of key, uid, value and revisions, and over all leases, users and roles: it does
+    /// not depend on the order in which keys came, and changes with each write at the cost of hashing the old version
+    /// and the new one. Replicas with equal <see cref="Applied"/> have equal digests.
     /// </summary>
-    public ulong Digest => _paused?.Digest ?? _keys.Digest + _leases.Digest;
+    public ulong Digest => _paused?.Digest ?? _keys.Digest + _leases.Digest + _access.Digest;
 
     /// <summary>About the most that a checkpoint of it takes.</summary>
-    public long FileBytes => _keys.Keys.FileBytes + _keys.HistoryBytes + Sessions.Bytes;
+    public long FileBytes => _keys.Keys.FileBytes + _keys.HistoryBytes + Sessions.Bytes + _access.Bytes;
 
     /// <summary>By how much <see cref="Bytes"/> grows at most when the request is applied; 0 if it adds
     /// nothing.</summary>
@@ -111,15 +112,23 @@ public sealed partial class KeyValueState
     public string? Check(WatchRequest request) => Limits.Check(request);
 
     /// <summary>R5: the request is on this replica's disk, and may already be committed elsewhere.</summary>
-    public void Expect(Uid uid, WriteRequest request) => _expected.Add(uid, request);
+    public void Expect(Uid uid, WriteRequest request)
+    {
+        _expected.Add(uid, request);
+        if (request.Command is ChangeAccess && !HasBug(InjectedBugs.RevocationNotAwaited)) ExpectedAccessChange = uid;
+    }
 
     /// <summary>R5: nothing is expected any more.</summary>
-    public void ExpectNothing() => _expected.Clear();
+    public void ExpectNothing()
+    {
+        _expected.Clear();
+        ExpectedAccessChange = Uid.Zero;
+    }
 
     /// <summary>R5: the last uid that must be applied before the read is answered; one that is applied if there is
     /// none.
     /// </summary>
-    public Uid WaitsFor(Read read) => _expected.LastOf(read, Applied);
+    public Uid WaitsFor(Read read) => Uid.Max(_expected.LastOf(read, Applied), ExpectedAccessChange);
 
     /// <summary>R13: takes some of the history that is given up out of memory. Changes nothing that can be
     /// read.</summary>
@@ -129,9 +138,12 @@ public sealed partial class KeyValueState
     /// <param name="request">The request.</param>
     /// <param name="maxBytes">As above.</param>
     public WriteAnswer? Answered(WriteRequest request, long maxBytes) =>
-        Sessions.Find(request) is { } answer ? AsFirst(request, answer, maxBytes) : null;
+        Sessions.Find(request) is { } answer && RefuseStranger(request, RulesFor(request.Principal)) is null
+            ? AsFirst(request, answer, maxBytes)
+            : null;
 
-    // What a transaction read is read again as it was, if history reaches back to all of it.
+    // What a transaction read is read again as it was, if history reaches back to all of it. R16: that uses the body of
+    // the retry, which need not be the body that was checked and executed.
     private WriteAnswer AsFirst(WriteRequest request, WriteAnswer answer, long maxBytes)
     {
         if (answer.Transaction is not { IsOmitted: true } kept
@@ -139,6 +151,9 @@ public sealed partial class KeyValueState
             return answer;
         var before = answer.Revision - (kept.Changed ? 1 : 0);
         if (before < Compacted) return answer;
+        if (new AccessRules(_access, request.Principal).Check(request) is not null
+            && !HasBug(InjectedBugs.RetryNotChecked))
+            return answer;
         var run = new TransactionRun(
             _keys, _leases, new Uid(answer.Uid), before + 1,
             HasBug(InjectedBugs.RetryReadsAnew) ? _keys.History.Last : _keys.History.LastOf(before), true, maxBytes);

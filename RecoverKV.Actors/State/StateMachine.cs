@@ -42,6 +42,12 @@ internal sealed class StateMachine : IStateMachine
         _state.AppliedBytes);
 
     /// <inheritdoc/>
+    public AccessState Access => _state.Access;
+
+    /// <inheritdoc/>
+    public Uid ExpectedAccessChange => _state.ExpectedAccessChange;
+
+    /// <inheritdoc/>
     public Queries Queries { get; }
 
     /// <inheritdoc/>
@@ -60,7 +66,7 @@ internal sealed class StateMachine : IStateMachine
     public void ExpectNothing() => _state.ExpectNothing();
 
     /// <inheritdoc/>
-    public void Apply(IAppliedLog log, Uid limit, long budget, List<WriteAnswer>? answers)
+    public void Apply(IAppliedLog log, Uid limit, long budget, List<AppliedWrite>? answers)
     {
         var compacted = _state.Compacted;
         var prefetched = Applied;
@@ -68,7 +74,7 @@ internal sealed class StateMachine : IStateMachine
         {
             var uid = Applied.Next;
             if (uid > prefetched) prefetched = Prefetch(log, uid, limit);
-            if (TryApply(uid, log.RequestAt(uid), ref budget, answers)) log.Applied(uid);
+            if (TryApply(log, uid, ref budget, answers)) log.Applied(uid);
         }
 
         // A watcher that has missed nothing must not have to resume elsewhere from a revision that is gone.
@@ -103,8 +109,9 @@ internal sealed class StateMachine : IStateMachine
         return last;
     }
 
-    private bool TryApply(Uid uid, WriteRequest request, ref long budget, List<WriteAnswer>? answers)
+    private bool TryApply(IAppliedLog log, Uid uid, ref long budget, List<AppliedWrite>? answers)
     {
+        var (request, access, compacted) = (log.RequestAt(uid), Access, _state.Compacted);
         var firstChange = _state.LastAppliedChange + 1;
         var forget = answers is null && _state.HasBug(InjectedBugs.SessionsNotReplicated);
         if (!IsPaused) _wasBegunUnanswered = answers is null;
@@ -115,8 +122,11 @@ internal sealed class StateMachine : IStateMachine
         }
 
         Watches.Applied(firstChange);
+        if (Access != access && !_state.HasBug(InjectedBugs.WatchOutlivesPermission)) Watches.EndForbidden();
+        if (Access != access || (access.IsEnabled && _state.Compacted != compacted && request.Principal is not null))
+            log.Administered(request);
         // If this node began to lead during a pause, the client gets what a retry would get.
-        answers?.Add(_wasBegunUnanswered ? AnswerTo(request) ?? answer : answer);
+        answers?.Add(new AppliedWrite(request, _wasBegunUnanswered ? AnswerTo(request) ?? answer : answer));
         return true;
     }
 }

@@ -10,7 +10,8 @@ internal interface ILocalNode
 
     /// <summary>Connects a client, and returns the function that sends a request. That function returns false while the
     /// node is not running.</summary>
+    /// <param name="principal">For whom the client acts.</param>
     /// <param name="received">Receives the replies on a thread of the node, so it must be brief.</param>
     /// <param name="lost">Called when the node has stopped, so that replies may be missing.</param>
-    Func<IClientMessage, bool> Connect(Action<IClientMessage> received, Action lost);
+    Func<IClientMessage, bool> Connect(Principal principal, Action<IClientMessage> received, Action lost);
 }

@@ -32,7 +32,8 @@ internal sealed class NodeConnections(
     internal static long Now => Uptime.Now;
 
     /// <summary>Reaches this node without a socket from now on. To be called before the first message.</summary>
-    internal void UseLocal(ILocalNode node) => _local = (node.Address, node.Connect(
+    internal void UseLocal(ILocalNode node, Principal principal) => _local = (node.Address, node.Connect(
+        principal,
         message =>
         {
             // The write pipeline has its own lock, so its replies need not wait for the loop's thread to wake.

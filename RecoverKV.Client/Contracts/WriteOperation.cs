@@ -50,6 +50,10 @@ public enum OperationKind
     /// <summary>A <see cref="Contracts.Transaction"/> whose conditions may cover any number of keys.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     UnboundedTransaction = 10,
+
+    /// <summary>A change of the users and roles.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    ChangeAccess = 11,
 }
 
 /// <summary>One operation of an atomic write.</summary>

@@ -110,7 +110,8 @@ internal sealed record HandshakeRequest(
 /// <summary>The response to a <see cref="HandshakeRequest"/> (message <c>Welcome</c> of recoverkv.proto).</summary>
 /// <param name="Version">The agreed protocol version, or 0 if the connection is refused.</param>
 /// <param name="Refusal">The reason for a refusal.</param>
-/// <param name="Nonce">Between nodes: random bytes that the other side's proof must cover.</param>
+/// <param name="Nonce">Random bytes that the other side's proof must cover. A node that sends them to a client
+/// supports logins.</param>
 /// <param name="Proof">Between nodes: proof that the sender knows the cluster's secret.</param>
 /// <param name="Identity">Who the sender is, if the request asks for that. The proof covers it.</param>
 internal sealed record HandshakeResponse(

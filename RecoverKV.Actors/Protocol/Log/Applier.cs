@@ -45,7 +45,7 @@ internal sealed class Applier(
         var budget = log.Entries.IsReplaying ? long.MaxValue : context.Options.DeletesPerStep;
         // A step that resumes a request ends with it, so that what cannot begin during a pause gets its turn.
         var limit = machine.IsPaused ? machine.Applied.Next : log.Applicable;
-        List<WriteAnswer>? answers = leadership.HasSequencer ? [] : null;
+        List<AppliedWrite>? answers = leadership.HasSequencer ? [] : null;
         machine.Apply(this, limit, budget, answers);
         if (answers is { Count: > 0 }) leadership.Applied(answers);
         lease.Applied(machine.Applied);
@@ -63,5 +63,10 @@ internal sealed class Applier(
     {
         log.Entries.Applied(uid);
         integrity.Applied(uid);
+    }
+
+    void IAppliedLog.Administered(WriteRequest request)
+    {
+        if (!log.Entries.IsReplaying) context.Emit(new Effect.Administered(request));
     }
 }

@@ -14,10 +14,11 @@ public readonly record struct LogEntry(
     /// <summary>Roughly what it takes in memory beyond the request's bytes.</summary>
     private const int Overhead = 64;
 
-    private readonly byte _commandVersion = Decoded?.Command switch
+    private readonly byte _commandVersion = Decoded switch
     {
-        AdvanceLeaseClock => Header.LeaseClockVersion,
-        Transaction { IsUnbounded: true } => Header.UnboundedVersion,
+        { Command: ChangeAccess } or { Principal: not null } => Header.AccessVersion,
+        { Command: AdvanceLeaseClock } => Header.LeaseClockVersion,
+        { Command: Transaction { IsUnbounded: true } } => Header.UnboundedVersion,
         _ => 0,
     };
 

@@ -155,6 +155,10 @@ internal sealed class ReplicaLog
     /// <summary>R4: extends <see cref="Applicable"/> as far as possible.</summary>
     public void ExtendApplicable() => Applicable = Uid.Max(Applicable, Uid.Min(Committed, Contiguous));
 
+    /// <summary>R16: the last uid on this disk that may change the users and roles; one that is applied if none
+    /// may.</summary>
+    public Uid ExpectedAccessChange => Uid.Max(_machine.ExpectedAccessChange, UnexpectedTo);
+
     /// <summary>R5: tells the state machine which writes may already be committed elsewhere. Those are the ones on this
     /// disk, because nothing is committed without an in-sync replica.</summary>
     public void ExpectDurable()

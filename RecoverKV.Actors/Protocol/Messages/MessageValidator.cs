@@ -54,7 +54,7 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
     private static bool Is(StateTotals totals) =>
         Is(totals.Revision) && Is(totals.Keys) && Is(totals.Sessions) && Is(totals.SessionBytes)
         && totals.Compacted > long.MinValue && Is(Math.Abs(totals.Compacted)) && Is(totals.Leases)
-        && Is(totals.FirstChange) && Is(totals.LastChange) && Is(totals.LeaseClock);
+        && Is(totals.FirstChange) && Is(totals.LastChange) && Is(totals.LeaseClock) && Is(totals.Access);
 
     private static bool Is(long number) => number is >= 0 and <= Most;
 

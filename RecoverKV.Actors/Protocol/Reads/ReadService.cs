@@ -45,7 +45,7 @@ internal sealed class ReadService(
         while (waiting.AnyUpTo(machine.Applied))
         {
             var request = waiting.Take();
-            if (request.Read is { } read) Answer(request.Caller, _queries.Answer(read, age: 0));
+            if (request.Read is { } read) Answer(request.Caller, AnswerOf(request.Caller, read, age: 0));
             else if (request.Watch is { } watch) watches.BeginWaiting(request.Caller, watch);
             else Answer(request.Caller, request.Scan!);
         }
@@ -68,18 +68,18 @@ internal sealed class ReadService(
     private ReadAnswer? TryAnswer(ICaller caller, ReadConsistency consistency, Read read, bool hasLease)
     {
         if (_queries.Check(read) is { } invalid) return new ReadAnswer(read.Id, ReadStatus.Invalid, [], 0, invalid);
-        if (consistency == ReadConsistency.Stale) return _queries.Answer(read, lease.Age);
+        if (consistency == ReadConsistency.Stale) return AnswerOf(caller, read, lease.Age);
         if (!hasLease)
         {
             // An age of zero would mean linearizable.
             return consistency == ReadConsistency.Available && AnswersAlone(context.Now)
-                ? _queries.Answer(read, lease.Age is var age and not 0 ? age : 1)
+                ? AnswerOf(caller, read, lease.Age is var age and not 0 ? age : 1)
                 : new ReadAnswer(read.Id, ReadStatus.NotAlive, []);
         }
 
         var waitFor = Uid.Max(_queries.WaitsFor(read), log.UnexpectedTo);
         if (waitFor <= machine.Applied || context.HasBug(InjectedBugs.PendingReadsServed))
-            return _queries.Answer(read, age: 0);
+            return AnswerOf(caller, read, age: 0);
         return waiting.TryAdd(caller, read, waitFor) ? null : new ReadAnswer(read.Id, ReadStatus.Busy, []);
     }
 
@@ -94,10 +94,13 @@ internal sealed class ReadService(
         }
     }
 
+    private ReadAnswer AnswerOf(ICaller caller, Read read, long age) =>
+        _queries.Answer(caller.Share.Principal, read, age);
+
     private void Answer(ICaller caller, ReadAnswer answer) => context.Emit(new Effect.AnswerRead(caller, answer));
 
     private void Answer(ICaller caller, ScanRequest scan) =>
-        context.Emit(new Effect.AnswerScan(caller, _queries.Answer(scan)));
+        context.Emit(new Effect.AnswerScan(caller, _queries.Answer(caller.Share.Principal, scan)));
 
     private void Refuse(ICaller caller, ScanRequest scan, ReadStatus status, string? text = null) =>
         context.Emit(new Effect.AnswerScan(caller, new ScanReply(scan.Id, status, [], default, Text: text)));

@@ -21,11 +21,13 @@ internal sealed class WatchService(
     public void Begin(ICaller caller, WatchRequest request)
     {
         _waiting.Remove((caller, request.Id));
+        // A watch from a given revision misses no write, but it too depends on the permissions.
+        var waitFor = request.From > 0 ? log.ExpectedAccessChange : log.Contiguous;
         if (machine.Queries.Check(request) is { } invalid) Refuse(caller, request, WatchStatus.Invalid, invalid);
         else if (!lease.IsValid) Refuse(caller, request, WatchStatus.NotAlive);
-        else if (request.From > 0 || log.Contiguous <= machine.Applied || context.HasBug(InjectedBugs.WatchWithoutWait))
+        else if (waitFor <= machine.Applied || context.HasBug(InjectedBugs.WatchWithoutWait))
             _watches.Begin(caller, request);
-        else if (blocked.TryAdd(caller, request, log.Contiguous) is { } copy) _waiting[(caller, request.Id)] = copy;
+        else if (blocked.TryAdd(caller, request, waitFor) is { } copy) _waiting[(caller, request.Id)] = copy;
         else Refuse(caller, request, WatchStatus.Busy);
     }
 

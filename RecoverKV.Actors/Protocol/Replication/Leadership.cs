@@ -11,7 +11,7 @@ namespace RecoverKV.Actors.Protocol;
 /// and ends with <see cref="Resign"/>.</remarks>
 internal sealed class Leadership(
     ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota, TickMonitor ticks, PeerIdentity identity,
-    Action<SequencerInput> tell)
+    ReadLease lease, Action<SequencerInput> tell)
 {
     // The epoch of the tenure's first view; null outside a tenure.
     private Epoch? _firstEpoch;
@@ -104,7 +104,7 @@ internal sealed class Leadership(
 
     /// <summary>Answers the sequencer's question about writes.</summary>
     public void OnLookUp(SequencerOutput.LookUp lookUp) => tell(new SequencerInput.LookedUp(
-        [.. lookUp.Requests.Select(request => new WriteLookup(machine.AnswerTo(request), machine.SpaceFor(request)))],
+        [.. lookUp.Requests.Select(request => new WriteLookup(AnswerTo(request), machine.SpaceFor(request)))],
         TakeStatus()));
 
     /// <summary>Passes on an acknowledgement, or a member's notice that it is leaving, if this node leads its
@@ -122,7 +122,7 @@ internal sealed class Leadership(
     }
 
     /// <summary>R4: passes on the responses to requests that have been applied.</summary>
-    public void Applied(List<WriteAnswer> answers) => tell(new SequencerInput.Applied(answers, TakeStatus()));
+    public void Applied(List<AppliedWrite> answers) => tell(new SequencerInput.Applied(answers, TakeStatus()));
 
     /// <summary>R13: asks the sequencer to log requests that no client sent.</summary>
     public void Propose(IReadOnlyList<WriteRequest> requests) => tell(new SequencerInput.Propose(requests));
@@ -140,7 +140,13 @@ internal sealed class Leadership(
 
     private ReplicaStatus TakeStatus() => _reported = new ReplicaStatus(
         quota.Report, log.Entries.Compacted, service.DiskTrouble, machine.Compaction.LacksPast, service.IsLeaving,
-        ticks.Lateness.IsSlow);
+        ticks.Lateness.IsSlow, machine.Access);
+
+    // R16: a write is refused without a log entry only if a linearizable read would see the same users and roles.
+    private WriteAnswer? AnswerTo(WriteRequest request) => machine.AnswerTo(request)
+        ?? (machine.Access.IsEnabled && lease.IsValid && log.ExpectedAccessChange <= machine.Applied
+            ? new AccessRules(machine.Access, request.Principal).Check(request)?.To(request)
+            : null);
 
     private StateSlice? NextSlice() => machine.IsPaused ? null : machine.SliceAfter(_comparedSlice);
 }

@@ -9,8 +9,8 @@ namespace RecoverKV.Actors.Protocol;
 /// </summary>
 /// <remarks>
 /// <para>Most writes are admitted at once. Three kinds are first looked up in the state machine, by a message to the
-/// replica: a write that may be a retry, one whose size depends on the stored data, and one that would be refused. A retry
-/// of an executed write thus gets its response even while the cluster is full or busy. A retry that goes unnoticed does
+/// replica: a write that may be a retry, one whose size depends on the stored data, and one that would be refused. A
+/// retry of an executed write thus gets its response even while the cluster is full or busy. An unnoticed retry does
 /// no harm, because the state machine executes a request only once however often it is logged (R9).</para>
 /// <para>A lookup cannot miss a write that is being applied. The replica's messages arrive in order, so a write is
 /// either still open here when the result arrives, or it was applied before the lookup.</para>
@@ -36,11 +36,21 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
     public bool Submit(ICaller caller, IReadOnlyList<WriteRequest> requests, Conditions conditions)
     {
         List<WriteRequest>? unknown = null;
-        foreach (var request in requests.Items())
+        var (access, principal) = (conditions.Status.Access, caller.Share.Principal);
+        var rules = new AccessRules(access, principal);
+        // R16: until there are users, entries stay as older nodes know them.
+        var isStamped = !access.IsEmpty && principal.Kind != PrincipalKind.Anonymous;
+        foreach (var sent in requests.Items())
         {
-            if (context.Limits.Check(request) is { } invalid)
-                context.Refuse(caller, request, WriteStatus.Invalid, invalid);
-            else if (unknown is not null || !TryAdmit(caller, request, conditions)) (unknown ??= []).Add(request);
+            if (context.Limits.Check(sent) is { } invalid)
+            {
+                context.Refuse(caller, sent, WriteStatus.Invalid, invalid);
+                continue;
+            }
+
+            var request = isStamped ? WriteRequestCodec.Stamp(sent, principal) : sent;
+            if (unknown is not null || rules.Check(request) is not null || !TryAdmit(caller, request, conditions))
+                (unknown ??= []).Add(request);
         }
 
         if (unknown is null) return true;
@@ -105,11 +115,23 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
     private (WriteStatus Status, string? Reason)? Refusal(
         ICaller caller, WriteRequest request, long space, Conditions conditions)
     {
+        // The gRPC endpoint of an older node cannot say who it is.
+        if (AccessRules.WritesReservedKeys(caller.Share.Principal, request)
+            && !(conditions.Status.Access.IsEmpty && conditions.View?.Followers.HasOlder(Header.AccessVersion) == true))
+        {
+            return conditions.View is null || conditions.View.Followers.OlderThan(Header.AccessVersion) is not null
+                ? (WriteStatus.Busy, null)
+                : (WriteStatus.Invalid, AccessRules.ReservedKeys);
+        }
+
         if (request.NeedsNewBuild)
         {
             // The members of the next view are not known yet, or the log has yet to say where key history begins.
             if (conditions.View is null || conditions.Status.LacksPast) return (WriteStatus.Busy, null);
-            if (conditions.View.Followers.OlderThan(new LogEntry(conditions.Epoch, request).Version) is { } older)
+            // Once the cluster has users, no member that is older than them can be in-sync.
+            var version = new LogEntry(conditions.Epoch, request).Version;
+            if ((conditions.Status.Access.IsEmpty || version > Header.AccessVersion)
+                && conditions.View.Followers.OlderThan(version) is { } older)
             {
                 return (WriteStatus.Busy,
                     $"{older} runs an older version that does not support this request; upgrade it first");

@@ -111,7 +111,7 @@ internal sealed class Sequencer
             case SequencerInput.Applied applied:
                 // One message carries both, so that each write counts either as in flight or as stored.
                 _replica = applied.Status;
-                foreach (var answer in applied.Answers) _queue.Complete(answer);
+                foreach (var (request, answer) in applied.Writes) _queue.Complete(request, answer);
                 break;
             case SequencerInput.LookedUp lookedUp:
                 _replica = lookedUp.Status;

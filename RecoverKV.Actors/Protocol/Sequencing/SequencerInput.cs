@@ -70,7 +70,7 @@ internal abstract record SequencerInput
 
     /// <summary>R4: the responses to the requests that the replica has just applied, and its status after
     /// them.</summary>
-    public sealed record Applied(List<WriteAnswer> Answers, ReplicaStatus Status) : SequencerInput;
+    public sealed record Applied(List<AppliedWrite> Writes, ReplicaStatus Status) : SequencerInput;
 
     /// <summary>The reply to the oldest open <see cref="SequencerOutput.LookUp"/>, one result for each
     /// request.</summary>
@@ -93,10 +93,12 @@ internal abstract record SequencerInput
 /// <param name="LacksPast">R13: whether the log has yet to say where the key history begins.</param>
 /// <param name="IsLeaving">R8: whether the node is shutting down.</param>
 /// <param name="IsSlow">R8: whether its ticks have been late for several windows.</param>
+/// <param name="Access">R16: the users and roles that it has applied.</param>
 internal readonly record struct ReplicaStatus(
-    SpaceReport Space, Uid Truncated, string? DiskTrouble, bool LacksPast, bool IsLeaving, bool IsSlow);
+    SpaceReport Space, Uid Truncated, string? DiskTrouble, bool LacksPast, bool IsLeaving, bool IsSlow,
+    AccessState Access);
 
 /// <summary>What the state machine knows about a request.</summary>
-/// <param name="Answer">Its response if it has been executed; otherwise null.</param>
+/// <param name="Answer">Its response if it has been executed or is not permitted; otherwise null.</param>
 /// <param name="Space">By how many bytes it can grow the state at most.</param>
 internal readonly record struct WriteLookup(WriteAnswer? Answer, long Space);

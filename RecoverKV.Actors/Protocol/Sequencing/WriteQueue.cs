@@ -13,10 +13,18 @@ namespace RecoverKV.Actors.Protocol;
 internal sealed class WriteQueue(ProtocolContext context)
 {
     private readonly ProtocolOptions _options = context.Options;
-    private readonly Dictionary<(long Session, long Number), OpenWrite> _open = [];
+    private readonly Dictionary<WriteId, OpenWrite> _open = [];
     private readonly Queue<WriteRequest> _queued = new();
     private long _openBytes;
     private long _arrivals;
+
+    // R16: with the principal, so that a guessed session and number cannot take over another user's response.
+    private readonly record struct WriteId(long Session, long Number, Principal? Principal)
+    {
+        public static WriteId Of(WriteRequest request) => new(request.Session, request.Number, request.Principal);
+
+        public override int GetHashCode() => HashCode.Combine(Session, Number);
+    }
 
     // Without a caller, the write is inherited from an earlier sequencer and nobody has asked for its response here.
     private readonly record struct OpenWrite(ICaller? Caller, WriteRequest Request, long Space, long Arrival);
@@ -39,17 +47,16 @@ internal sealed class WriteQueue(ProtocolContext context)
     /// <summary>If the write is open, its response will go to this caller instead, and the result is true.</summary>
     public bool TryTakeOver(ICaller caller, WriteRequest request)
     {
-        if (!_open.TryGetValue((request.Session, request.Number), out var write)) return false;
+        if (!_open.TryGetValue(WriteId.Of(request), out var write)) return false;
         Charge(write, -1);
-        Charge(_open[(request.Session, request.Number)] = write with { Caller = caller }, 1);
+        Charge(_open[WriteId.Of(request)] = write with { Caller = caller }, 1);
         return true;
     }
 
     /// <summary>Accepts a write that is not open, and that needs at most this much space.</summary>
     public void Open(ICaller? caller, WriteRequest request, long space)
     {
-        ref var write = ref CollectionsMarshal.GetValueRefOrAddDefault(
-            _open, (request.Session, request.Number), out var exists);
+        ref var write = ref CollectionsMarshal.GetValueRefOrAddDefault(_open, WriteId.Of(request), out var exists);
         if (!exists) Charge(write = new OpenWrite(caller, request, space, ++_arrivals), 1);
     }
 
@@ -96,10 +103,10 @@ internal sealed class WriteQueue(ProtocolContext context)
         _queued.Clear();
         Bytes = 0;
         for (var i = 0; i < inherited.Length; i++) Open(null, inherited[i], space[i]);
-        var logged = inherited.Select(request => (request.Session, request.Number)).ToHashSet();
+        var logged = inherited.Select(WriteId.Of).ToHashSet();
         foreach (var write in _open.Values.OrderBy(write => write.Arrival))
         {
-            var id = (write.Request.Session, write.Request.Number);
+            var id = WriteId.Of(write.Request);
             if (logged.Contains(id)) continue;
             if (write.Caller is null) Close(id);
             else Enqueue(write.Request);
@@ -107,15 +114,15 @@ internal sealed class WriteQueue(ProtocolContext context)
     }
 
     /// <summary>Sends the response to the client that waits for it, if any, and closes the write.</summary>
-    public void Complete(WriteAnswer answer)
+    public void Complete(WriteRequest request, WriteAnswer answer)
     {
-        if (Close((answer.Session, answer.Number)) is { } caller) context.Emit(new Effect.AnswerWrite(caller, answer));
+        if (Close(WriteId.Of(request)) is { } caller) context.Emit(new Effect.AnswerWrite(caller, answer));
     }
 
     /// <summary>Closes a write without a result.</summary>
     public void Refuse(WriteRequest request, WriteStatus status, string? reason = null)
     {
-        if (Close((request.Session, request.Number)) is { } caller) context.Refuse(caller, request, status, reason);
+        if (Close(WriteId.Of(request)) is { } caller) context.Refuse(caller, request, status, reason);
     }
 
     /// <summary>Closes all writes without a result.</summary>
@@ -124,7 +131,7 @@ internal sealed class WriteQueue(ProtocolContext context)
         foreach (var write in _open.Values) Refuse(write.Request, status);
     }
 
-    private ICaller? Close((long Session, long Number) id)
+    private ICaller? Close(WriteId id)
     {
         if (!_open.Remove(id, out var write)) return null;
         Charge(write, -1);

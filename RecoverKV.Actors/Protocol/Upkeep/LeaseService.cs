@@ -26,6 +26,8 @@ internal sealed class LeaseService(
 
     private sealed record Held(ICaller Caller, LeaseRequest Request, TimeSpan Until)
     {
+        public Principal Principal { get; } = Caller.Share.Principal;
+
         public int Size => HeldRequestSize + Request.Leases.Count;
     }
 
@@ -41,7 +43,8 @@ internal sealed class LeaseService(
     {
         var held = new Held(caller, request, context.Now + MaxHeldTime);
         // A keep-alive that has to wait for other writes still counts, because the lease's time keeps running.
-        if (IsCounting && machine.Applied < log.Contiguous) machine.Leases.TryRenew(context.Now, request);
+        if (IsCounting && machine.Applied < log.Contiguous && machine.Leases.Check(held.Principal, request) is null)
+            machine.Leases.TryRenew(context.Now, request);
         if (!MayAnswer) Refuse(held);
         else if (LastRelevantWrite(request) is not { } uid) AnswerWhenRenewed(held);
         else if (TryHold(held))
@@ -98,7 +101,9 @@ internal sealed class LeaseService(
 
     private void AnswerWhenRenewed(Held held)
     {
-        if (machine.Leases.TryRenew(context.Now, held.Request)) Answer(held);
+        if (machine.Leases.Check(held.Principal, held.Request) is { } denial)
+            context.Emit(new Effect.AnswerLeases(held.Caller, denial.To(held.Request)));
+        else if (machine.Leases.TryRenew(context.Now, held.Request)) Answer(held);
         else if (TryHold(held)) _awaitingRenewal.Enqueue(held);
     }
 
@@ -112,7 +117,8 @@ internal sealed class LeaseService(
 
     private void Answer(Held held) => context.Emit(new Effect.AnswerLeases(
         held.Caller,
-        new LeaseReply(held.Request.Id, ReadStatus.Done, machine.Leases.Answer(context.Now, held.Request))));
+        new LeaseReply(
+            held.Request.Id, ReadStatus.Done, machine.Leases.Answer(context.Now, held.Principal, held.Request))));
 
     private void Refuse(Held held) =>
         context.Emit(new Effect.AnswerLeases(held.Caller, new LeaseReply(held.Request.Id, ReadStatus.NotAlive, [])));

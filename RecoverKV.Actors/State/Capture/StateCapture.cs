@@ -16,13 +16,15 @@ internal sealed class StateCapture
 
     private readonly IEnumerator<(long Id, LeaseRecord? Record)> _leases;
     private readonly Queue<HistoryRow> _history;
+    private StatePart? _access;
     private bool _isAtHistory;
 
     internal StateCapture(
         Uid uid, StateTotals totals, bool isAll, IEnumerable<HistoryRow> history,
-        IEnumerable<(long, LeaseRecord?)> leases, ChangedKeys keys, ChangedSessions sessions, bool losesOrder) =>
-        (Uid, Totals, IsAll, _history, _leases, _keys, _sessions, _losesOrder) =
-        (uid, totals, isAll, new(history), leases.GetEnumerator(), keys, sessions, losesOrder);
+        IEnumerable<(long, LeaseRecord?)> leases, ChangedKeys keys, ChangedSessions sessions, StatePart? access,
+        bool losesOrder) =>
+        (Uid, Totals, IsAll, _history, _leases, _keys, _sessions, _access, _losesOrder) =
+        (uid, totals, isAll, new(history), leases.GetEnumerator(), keys, sessions, access, losesOrder);
 
     /// <summary>The point of the log that it shows.</summary>
     public Uid Uid { get; }
@@ -40,12 +42,18 @@ internal sealed class StateCapture
     {
         // History last: it does not change meanwhile, as keys do that wait.
         var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions)
-            ?? NextHistory(bytes);
+            ?? NextAccess() ?? NextHistory(bytes);
         if (part is null) return null;
         part.HistoryFrom = Totals.FirstChange;
         if (_losesOrder)
             for (var i = 0; i < part.Sessions.Count; i++)
                 part.Sessions[i] = part.Sessions[i] with { Used = part.Sessions[i].Id };
+        return part;
+    }
+
+    private StatePart? NextAccess()
+    {
+        (var part, _access) = (_access, null);
         return part;
     }
 

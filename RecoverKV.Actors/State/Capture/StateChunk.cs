@@ -16,6 +16,9 @@ internal enum StateKind
 
     /// <summary>Sessions, by their ids.</summary>
     Sessions = 3,
+
+    /// <summary>The records of users and roles, by their ids.</summary>
+    Access = 4,
 }
 
 /// <summary>R10: where the transfer of a state has come.</summary>
@@ -35,7 +38,7 @@ internal sealed record TakenState(Uid At, StateCursor After, long Keys, long Byt
 /// <summary>R10: what a state at one uid has as a whole.</summary>
 /// <param name="Revision">Its revision.</param>
 /// <param name="Keys">How many keys it has.</param>
-/// <param name="Digest">The digest of its keys and leases.</param>
+/// <param name="Digest">The digest of its keys, leases, users and roles.</param>
 /// <param name="Sessions">How many sessions it has.</param>
 /// <param name="SessionBytes">Roughly what their answers take in memory.</param>
 /// <param name="Compacted">R13: the first revision that can be read; below 0 if the log has not said so yet: see
@@ -44,9 +47,10 @@ internal sealed record TakenState(Uid At, StateCursor After, long Keys, long Byt
 /// <param name="FirstChange">The first change that history needs; there may be more.</param>
 /// <param name="LastChange">The last change.</param>
 /// <param name="LeaseClock">R13: the reading of the lease clock.</param>
+/// <param name="Access">R16: how many records of users and roles it has.</param>
 internal sealed record StateTotals(
     long Revision, long Keys, ulong Digest, long Sessions, long SessionBytes, long Compacted = 0, long Leases = 0,
-    long FirstChange = 1, long LastChange = 0, long LeaseClock = 0)
+    long FirstChange = 1, long LastChange = 0, long LeaseClock = 0, long Access = 0)
 {
     /// <summary>How many changes its history has.</summary>
     public long Changes => Math.Max(0, LastChange - FirstChange + 1);
@@ -65,7 +69,8 @@ internal sealed record StateTotals(
         return found with { LeaseClock = LeaseClock } == this
             ? null
             : $"found {found.Keys} of {Keys} keys, {found.Leases} of {Leases} leases, {found.Sessions} of {Sessions} "
-                + $"sessions and {found.LastChange} of {LastChange} changes; if the counts agree, the data differs";
+                + $"sessions, {found.Access} of {Access} records of users and roles, and {found.LastChange} of "
+                + $"{LastChange} changes; if the counts agree, the data differs";
     }
 }
 

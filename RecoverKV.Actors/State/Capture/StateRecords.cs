@@ -17,7 +17,8 @@ internal readonly record struct KeyRecord(
 /// <param name="LowWater">Requests with lower numbers are not answered any more.</param>
 /// <param name="Used">The uid of its last use: sessions are evicted in the order of these.</param>
 /// <param name="Answers">The kept answers, ascending by their numbers.</param>
-internal sealed record SessionRecord(long Id, long LowWater, long Used, WriteAnswer[] Answers)
+/// <param name="Owner">R16: the <see cref="Rights.Owner"/> that opened it; 0 if no user did.</param>
+internal sealed record SessionRecord(long Id, long LowWater, long Used, WriteAnswer[] Answers, long Owner = 0)
 {
     /// <summary>With the answers of another part of it, which may have come before.</summary>
     public SessionRecord With(SessionRecord part)
@@ -62,8 +63,14 @@ internal sealed class StatePart
     /// <summary>Sessions that were opened or used.</summary>
     public List<SessionRecord> Sessions { get; } = [];
 
+    /// <summary>R16: the ids of users and roles that were deleted.</summary>
+    public List<long> EndedAccess { get; init; } = [];
+
+    /// <summary>R16: the records of users and roles that were added or changed.</summary>
+    public List<AccessRecord> Access { get; init; } = [];
+
     /// <summary>Roughly what it takes.</summary>
     public long Bytes => Keys.Sum(k => (long)k.Key.Length + k.Value.Length)
         + History.Sum(r => (long)r.Bytes.Length) + 32L * Leases.Count
-        + Sessions.Sum(s => s.Answers.Sum(SessionTable.Size));
+        + Sessions.Sum(s => s.Answers.Sum(SessionTable.Size)) + Access.Sum(r => (long)r.Bytes.Length);
 }

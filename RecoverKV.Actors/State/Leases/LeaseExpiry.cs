@@ -38,12 +38,14 @@ internal sealed class LeaseExpiry
     /// <summary>Whether the lease clock has started, or an entry that starts it may yet be committed.</summary>
     public bool IsClockRunning => _clock.IsRunning;
 
-    /// <summary>Whether a request that is not applied yet grants or ends one of these leases.</summary>
+    /// <summary>Whether a request that is not applied yet grants or ends one of these leases, or may change who can
+    /// renew them.</summary>
     public static bool Concerns(Uid uid, WriteRequest request, HashSet<long> leases) => request.Command switch
     {
         GrantLease grant => leases.Contains(grant.Lease == 0 ? uid.Value : grant.Lease),
         RevokeLease revoke => leases.Contains(revoke.Lease),
         EndLeases ended => ended.Leases.Any(due => leases.Contains(due.Lease)),
+        ChangeAccess => true,
         _ => false,
     };
 
@@ -91,13 +93,18 @@ internal sealed class LeaseExpiry
         return isLogged;
     }
 
-    /// <summary>The response to a request about leases.</summary>
-    public LeaseState[] Answer(TimeSpan now, LeaseRequest request)
+    /// <summary>R16: why a principal may not make this request; null if it may.</summary>
+    public Denial? Check(Principal principal, LeaseRequest request) => _state.RulesFor(principal).Check(request);
+
+    /// <summary>The response to a request about leases that has passed <see cref="Check"/>.</summary>
+    public LeaseState[] Answer(TimeSpan now, Principal principal, LeaseRequest request)
     {
         if (request.Question == LeaseQuestion.List)
         {
             var from = request.Leases.Count == 0 ? 1 : request.Leases[0];
-            return [.. _state.Leases.From(from, ClientLimits.BatchItems).Select(lease => StateOf(lease, 0))];
+            var rules = _state.RulesFor(principal);
+            var visible = _state.Leases.From(from).Where(lease => rules.MaySee(lease.Record.Id));
+            return [.. visible.Take(ClientLimits.BatchItems).Select(lease => StateOf(lease, 0))];
         }
 
         var keyBytes = request.Question == LeaseQuestion.Show ? _answerBytes / Math.Max(1, request.Leases.Count) : 0;

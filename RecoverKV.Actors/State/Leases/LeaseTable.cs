@@ -20,6 +20,9 @@ internal sealed class Lease(LeaseRecord record)
     /// <summary>Its keys, by their slots; null while it never had one.</summary>
     public HashSet<int>? Slots { get; set; }
 
+    /// <summary>R16: rights that are known to cover writing all of its keys. It is not part of the state.</summary>
+    public Rights? WritableBy { get; set; }
+
     /// <summary>When it ends, by the clock of the sequencer: no part of the state.</summary>
     public TimeSpan Ends { get; set; }
 
@@ -63,15 +66,18 @@ internal sealed class LeaseTable(int mostChanged)
     /// <summary>Told of each that is granted.</summary>
     public Action<Lease>? Granted { get; set; }
 
+    /// <summary>R16: the rights under which the current write was allowed; null if it was not checked.</summary>
+    public Rights? Writer { get; set; }
+
     /// <summary>The lease with this id.</summary>
     public Lease? Find(long id) => _leases.GetValueOrDefault(id);
 
     /// <summary>All of them, in no order.</summary>
     public IEnumerable<Lease> All => _leases.Values;
 
-    /// <summary>Those of clients with this id or a higher one, by their ids, so many at most.</summary>
-    public IEnumerable<Lease> From(long id, int most) =>
-        _leases.Values.Where(l => l.Record.Id >= Math.Max(id, 1)).OrderBy(l => l.Record.Id).Take(most);
+    /// <summary>Those of clients with this id or a higher one, by their ids.</summary>
+    public IEnumerable<Lease> From(long id) =>
+        _leases.Values.Where(l => l.Record.Id >= Math.Max(id, 1)).OrderBy(l => l.Record.Id);
 
     /// <summary>Makes one whose id no other one has.</summary>
     public Lease Grant(LeaseRecord record)
@@ -113,7 +119,10 @@ internal sealed class LeaseTable(int mostChanged)
     /// <summary>The key at a slot ends with this lease from now on; 0: with none.</summary>
     public void Bind(int slot, long id)
     {
-        if (id != 0) (_leases[id].Slots ??= []).Add(slot);
+        if (id == 0) return;
+        var lease = _leases[id];
+        (lease.Slots ??= []).Add(slot);
+        if (lease.WritableBy != Writer) lease.WritableBy = null;
     }
 
     /// <summary>The key at a slot does not end with this lease any more.</summary>

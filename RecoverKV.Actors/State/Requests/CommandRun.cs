@@ -28,6 +28,9 @@ internal sealed class CommandRun
     /// <summary>The outcome of a complete transaction.</summary>
     public TransactionOutcome? Outcome { get; private set; }
 
+    /// <summary>Why a change of users and roles failed.</summary>
+    public Denial? Failure { get; private set; }
+
     private KeySpace Keys => _state.Keys;
 
     private LeaseTable Leases => _state.Leases;
@@ -71,6 +74,10 @@ internal sealed class CommandRun
                 return [];
             case Compact compact:
                 Status = _state.Compact(compact.Revision);
+                return [];
+            case ChangeAccess change:
+                Failure = _state.Change(uid, change);
+                if (Failure is not null) Status = WriteStatus.Invalid;
                 return [];
             default:
                 throw new InvariantViolationException("unknown kind of command");

@@ -32,8 +32,10 @@ internal sealed class Queries(KeyValueState state, int answerBytes)
     public Uid WaitsFor(Read read) => state.WaitsFor(read);
 
     /// <summary>The response to a read, with its age in milliseconds; 0 means linearizable.</summary>
-    public ReadAnswer Answer(Read read, long age) => state.Answer(read, age);
+    public ReadAnswer Answer(Principal principal, Read read, long age) =>
+        state.RulesFor(principal).Check(read)?.To(read) ?? state.Answer(read, age);
 
     /// <summary>The next page of a scan.</summary>
-    public ScanReply Answer(ScanRequest scan) => state.Answer(scan, Math.Min(ScanPageBytes, answerBytes));
+    public ScanReply Answer(Principal principal, ScanRequest scan) =>
+        state.RulesFor(principal).Check(scan)?.To(scan) ?? state.Answer(scan, Math.Min(ScanPageBytes, answerBytes));
 }

@@ -38,6 +38,7 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         if (request.Session < 0 || request.Number <= 0) return "the session or request number is out of range";
         if (request.LowWater < 0 || request.LowWater > request.Number)
             return "the low-water mark is negative or greater than the request number";
+        if (request.Principal is not null) return "only the sequencer can say who sent a write";
         if (request.Session == 0)
             return request.Operations.Length == 0 && request.Command is null ? null : "a write requires a session";
         if (request.Encoded.Length > Request) return $"a write must not exceed {Request} bytes";
@@ -114,9 +115,26 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         GrantLease grant => CheckTimeToLive(grant.TimeToLive),
         Compact { Revision: <= 0 } => "a revision must be at least 1",
         RevokeLease or Compact => null,
+        ChangeAccess change => Check(change),
         AdvanceLeaseClock => "only the sequencer can advance the lease clock",
         _ => "only the sequencer can expire leases",
     };
+
+    private string? Check(ChangeAccess change)
+    {
+        var action = change.Action;
+        if (action is >= AccessAction.AddUser and <= AccessAction.RevokeRole && !Principal.IsName(change.User))
+            return BadName("user");
+        if (action >= AccessAction.GrantRole && !Principal.IsName(change.Role)) return BadName("role");
+        if (!change.Hash.IsEmpty && !PasswordHash.IsValid(change.Hash.Span)) return "the password hash is malformed";
+        if (action < AccessAction.GrantPermission) return null;
+        return change.Permission is not { Range: { IsEmpty: false } range }
+            ? "a permission needs a range that is not empty"
+            : CheckOwn(range);
+    }
+
+    private static string BadName(string of) =>
+        $"the name of a {of} must have 1 to {Principal.MaxNameBytes} bytes and no control characters";
 
     private static string? CheckTimeToLive(long milliseconds) =>
         milliseconds is > 0 and <= ClientLimits.TimeToLive ? null

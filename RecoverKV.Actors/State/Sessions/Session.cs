@@ -7,6 +7,9 @@ internal sealed class Session(long id)
     /// <summary>The uid that opened it.</summary>
     public long Id { get; } = id;
 
+    /// <summary>R16: the <see cref="Rights.Owner"/> that opened it; 0 if no user did.</summary>
+    public long Owner { get; init; }
+
     /// <summary>The client needs no answer to requests with lower numbers, or it kept too many.</summary>
     public long LowWater { get; set; } = 1;
 
@@ -29,5 +32,5 @@ internal sealed class Session(long id)
     public bool IsCaptured { get; set; }
 
     /// <summary>R10: as it is now.</summary>
-    public SessionRecord Record => new(Id, LowWater, Used, Answers.ToArray());
+    public SessionRecord Record => new(Id, LowWater, Used, Answers.ToArray(), Owner);
 }

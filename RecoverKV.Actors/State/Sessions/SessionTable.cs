@@ -38,9 +38,12 @@ public sealed class SessionTable
     public long Bytes { get; private set; }
 
     /// <summary>Opens a session whose id is the uid of the entry.</summary>
-    public void Open(Uid uid)
+    public void Open(Uid uid) => Open(uid, 0);
+
+    /// <summary>R16: the same for a user.</summary>
+    internal void Open(Uid uid, long owner)
     {
-        var session = new Session(uid.Value) { Used = uid.Value };
+        var session = new Session(uid.Value) { Used = uid.Value, Owner = owner };
         session.Node = _leastRecentFirst.AddLast(session);
         _sessions.Add(session.Id, session);
         _changed.Changing(session);
@@ -50,6 +53,9 @@ public sealed class SessionTable
     /// <summary>The answer to a request that was executed, if it is still kept. Changes nothing.</summary>
     public WriteAnswer? Find(WriteRequest request) =>
         SessionOf(request.Session) is { } session ? Find(session, request) : null;
+
+    /// <summary>R16: whether a session is open and has this owner.</summary>
+    internal bool IsOwnedBy(long session, long owner) => SessionOf(session)?.Owner == owner;
 
     // Requests come in runs of one session.
     private Session? SessionOf(long id) =>
@@ -108,7 +114,7 @@ public sealed class SessionTable
     /// <summary>R10: puts a session of a checkpoint back, of all the one that was used last.</summary>
     internal void Restore(SessionRecord record)
     {
-        var session = new Session(record.Id) { Used = record.Used, LowWater = record.LowWater };
+        var session = new Session(record.Id) { Used = record.Used, LowWater = record.LowWater, Owner = record.Owner };
         foreach (var answer in record.Answers)
         {
             session.Answers.Add(answer);

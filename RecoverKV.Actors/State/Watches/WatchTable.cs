@@ -10,6 +10,7 @@ namespace RecoverKV.Actors.State;
 internal sealed class Watch(ICaller caller, WatchRequest request)
 {
     public ICaller Caller { get; } = caller;
+    public Principal Principal { get; } = caller.Share.Principal;
     public long Id { get; } = request.Id;
     public KeyRange Range { get; } = request.Range;
 
@@ -94,6 +95,13 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     /// <summary>Begins a watch, or says why not.</summary>
     public void Begin(ICaller caller, WatchRequest request)
     {
+        if (state.RulesFor(caller.Share.Principal).CheckReading(request.Range) is { } denial)
+        {
+            End(caller, request.Id);
+            tell(caller, denial.ToWatch(request.Id));
+            return;
+        }
+
         var from = request.From == 0 ? state.Revision + 1 : request.From;
         if (from < state.Compacted)
         {
@@ -146,6 +154,17 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         {
             End(caller);
             tell(caller, new WatchAnswer(0, WatchStatus.NotAlive, [], 0));
+        }
+    }
+
+    /// <summary>R16: the users and roles have changed. Ends the watches that are no longer allowed.</summary>
+    public void EndForbidden()
+    {
+        foreach (var watch in _watches.Values.SelectMany(own => own.Values).ToArray())
+        {
+            if (state.RulesFor(watch.Principal).CheckReading(watch.Range) is not { } denial) continue;
+            End(watch.Caller, watch.Id);
+            tell(watch.Caller, denial.ToWatch(watch.Id));
         }
     }
 

@@ -122,6 +122,8 @@ internal static class AdminCodec
         writer.Bytes(3, part.Part.Span);
         writer.Id(4, part.Cluster);
         writer.Int(5, part.FrameSize);
+        writer.Int(6, (long)part.Error);
+        writer.String(7, part.Text);
         return writer;
     }
 
@@ -131,6 +133,8 @@ internal static class AdminCodec
         ReadOnlyMemory<byte> part = default;
         var cluster = Guid.Empty;
         var frame = 0;
+        string? text = null;
+        var error = AccessError.None;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -141,11 +145,13 @@ internal static class AdminCodec
                 case 3: part = reader.Bytes(); break;
                 case 4: cluster = reader.Id(); break;
                 case 5: frame = reader.Int32(); break;
+                case 6: error = reader.AccessError(); break;
+                case 7: text = reader.OptionalString(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new BackupPart(id, at, part, cluster, frame);
+        return new BackupPart(id, at, part, cluster, frame) { Error = error, Text = text };
     }
 
     internal static WireWriter Encode(AdminReply reply)
@@ -154,6 +160,7 @@ internal static class AdminCodec
         writer.Int(1, reply.Id);
         writer.Bool(2, reply.Done);
         writer.String(3, reply.Text);
+        writer.Int(4, (long)reply.Error);
         return writer;
     }
 
@@ -162,6 +169,7 @@ internal static class AdminCodec
         long id = 0;
         var done = false;
         string? text = null;
+        var error = AccessError.None;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -170,11 +178,12 @@ internal static class AdminCodec
                 case 1: id = reader.Int(); break;
                 case 2: done = reader.Bool(); break;
                 case 3: text = reader.OptionalString(); break;
+                case 4: error = reader.AccessError(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new AdminReply(id, done, text);
+        return new AdminReply(id, done, text) { Error = error };
     }
 
     internal static WireWriter EncodeManifest(string manifest)

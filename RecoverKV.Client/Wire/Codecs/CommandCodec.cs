@@ -20,6 +20,7 @@ internal static class CommandCodec
         Compact => OperationKind.Compact,
         EndLeases => OperationKind.EndLeases,
         AdvanceLeaseClock => OperationKind.AdvanceLeaseClock,
+        ChangeAccess => OperationKind.ChangeAccess,
         _ => throw new ArgumentException($"{command.GetType().Name} is not a command.", nameof(command)),
     };
 
@@ -41,6 +42,9 @@ internal static class CommandCodec
                 break;
             case Compact m:
                 writer.Int(1, m.Revision);
+                break;
+            case ChangeAccess m:
+                AccessCodec.Write(writer, m);
                 break;
             case AdvanceLeaseClock m:
                 writer.Int(1, m.Elapsed);
@@ -73,6 +77,7 @@ internal static class CommandCodec
                 return ReadTransaction(encoded, Depth, ref elements) with { IsUnbounded = true };
             case OperationKind.EndLeases: return ReadEndLeases(encoded, ref elements);
             case OperationKind.AdvanceLeaseClock: return ReadAdvanceLeaseClock(encoded, ref elements);
+            case OperationKind.ChangeAccess: return AccessCodec.DecodeChange(encoded);
         }
 
         long first = 0, second = 0;

@@ -52,6 +52,8 @@ internal static class LeasesCodec
         }
 
         if (reply.View is { } view) ClusterCodec.Write(writer, 4, view);
+        writer.Int(5, (long)reply.Error);
+        writer.String(6, reply.Text);
         return writer;
     }
 
@@ -61,6 +63,8 @@ internal static class LeasesCodec
         var status = ReadStatus.Done;
         var leases = new List<LeaseState>();
         ClusterView? view = null;
+        string? text = null;
+        var error = AccessError.None;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -70,11 +74,13 @@ internal static class LeasesCodec
                 case 2: status = reader.ReadStatus(); break;
                 case 3: ClientLimits.Add(leases, DecodeState(reader.Bytes()), ClientLimits.BatchItems); break;
                 case 4: view = ClusterCodec.DecodeView(reader.Bytes()); break;
+                case 5: error = reader.AccessError(); break;
+                case 6: text = reader.OptionalString(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new LeaseReply(id, status, leases, view);
+        return new LeaseReply(id, status, leases, view) { Error = error, Text = text };
     }
 
     private static LeaseState DecodeState(ReadOnlyMemory<byte> encoded)

@@ -49,6 +49,7 @@ internal static class MembershipCodec
         writer.Int(2, (long)reply.Status);
         writer.String(3, reply.Reason);
         if (reply.View is { } view) ClusterCodec.Write(writer, 4, view);
+        writer.Int(5, (long)reply.Error);
         return writer;
     }
 
@@ -64,6 +65,7 @@ internal static class MembershipCodec
                 case 2: reply = reply with { Status = reader.MembershipStatus() }; break;
                 case 3: reply = reply with { Reason = reader.OptionalString() }; break;
                 case 4: reply = reply with { View = ClusterCodec.DecodeView(reader.Bytes()) }; break;
+                case 5: reply = reply with { Error = reader.AccessError() }; break;
                 default: reader.Skip(); break;
             }
         }

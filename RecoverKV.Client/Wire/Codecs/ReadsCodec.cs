@@ -70,6 +70,7 @@ internal static class ReadsCodec
             WritesCodec.Write(writer, 3, answer.Versions);
             writer.Int(4, answer.AgeMilliseconds);
             writer.String(5, answer.Text);
+            writer.Int(6, (long)answer.Error);
             writer.End(mark);
         }
 
@@ -125,6 +126,7 @@ internal static class ReadsCodec
         Version?[] versions = [];
         var count = 0;
         string? text = null;
+        var error = AccessError.None;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -139,10 +141,11 @@ internal static class ReadsCodec
                     break;
                 case 4: age = reader.Int(); break;
                 case 5: text = reader.OptionalString(); break;
+                case 6: error = reader.AccessError(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new ReadAnswer(id, status, versions, age, text);
+        return new ReadAnswer(id, status, versions, age, text) { Error = error };
     }
 }

@@ -75,6 +75,7 @@ internal static class ScanCodec
         writer.Int(7, reply.Uid);
         writer.Int(8, reply.Revision);
         writer.Int(9, reply.Count);
+        writer.Int(10, (long)reply.Error);
         return writer;
     }
 
@@ -86,6 +87,7 @@ internal static class ScanCodec
         ReadOnlyMemory<byte> next = default;
         ClusterView? view = null;
         string? text = null;
+        var error = AccessError.None;
         long uid = 0, revision = 0, count = 0;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
@@ -101,11 +103,12 @@ internal static class ScanCodec
                 case 7: uid = reader.Int(); break;
                 case 8: revision = reader.Int(); break;
                 case 9: count = reader.Int(); break;
+                case 10: error = reader.AccessError(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new ScanReply(id, status, items, next, view, text, uid, revision, count);
+        return new ScanReply(id, status, items, next, view, text, uid, revision, count) { Error = error };
     }
 
     private static ScanItem DecodeItem(ReadOnlyMemory<byte> encoded)

@@ -87,6 +87,7 @@ internal static class WatchesCodec
 
             writer.Int(4, answer.Revision);
             writer.String(5, answer.Text);
+            writer.Int(6, (long)answer.Error);
             writer.End(mark);
         }
 
@@ -122,6 +123,7 @@ internal static class WatchesCodec
         var status = WatchStatus.Done;
         List<WatchChange>? changes = null;
         string? text = null;
+        var error = AccessError.None;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -132,11 +134,12 @@ internal static class WatchesCodec
                 case 3: (changes ??= new(1)).Add(DecodeChange(reader.Bytes())); break;
                 case 4: revision = reader.Int(); break;
                 case 5: text = reader.OptionalString(); break;
+                case 6: error = reader.AccessError(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new WatchAnswer(id, status, changes is null ? [] : changes, revision, text);
+        return new WatchAnswer(id, status, changes is null ? [] : changes, revision, text) { Error = error };
     }
 
     private static WatchChange DecodeChange(ReadOnlyMemory<byte> encoded)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>Values that have no form of their own on the wire, and their checks.</summary>
@@ -5,7 +7,7 @@ internal static class WireEnums
 {
     /// <summary>The value of an enum field. Values that this version does not know are refused.</summary>
     internal static OperationKind OperationKind(ref this WireReader reader) =>
-        (OperationKind)Within(reader.Int(), (int)Contracts.OperationKind.UnboundedTransaction);
+        (OperationKind)Within(reader.Int(), (int)Contracts.OperationKind.ChangeAccess);
 
     internal static WriteStatus WriteStatus(ref this WireReader reader) =>
         (WriteStatus)Within(reader.Int(), (int)Contracts.WriteStatus.KeyUnknown);
@@ -42,6 +44,13 @@ internal static class WireEnums
 
     internal static NodeStanding NodeStanding(ref this WireReader reader) =>
         (NodeStanding)Within(reader.Int(), (int)Contracts.NodeStanding.Removed);
+
+    internal static AccessError AccessError(ref this WireReader reader) =>
+        reader.Member(Contracts.AccessError.TooLarge);
+
+    /// <summary>A value of an enum whose members are numbered from 0 to the given one.</summary>
+    internal static T Member<T>(ref this WireReader reader, T last) where T : struct, Enum =>
+        Unsafe.BitCast<int, T>(Within(reader.Int(), Unsafe.BitCast<T, int>(last)));
 
     /// <summary>A string field whose empty form stands for null.</summary>
     internal static string? OptionalString(ref this WireReader reader) =>

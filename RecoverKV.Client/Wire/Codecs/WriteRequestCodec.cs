@@ -54,6 +54,28 @@ public static class WriteRequestCodec
         };
     }
 
+    /// <summary>R16: the same request, with who sent it.</summary>
+    internal static WriteRequest Stamp(WriteRequest request, Principal principal)
+    {
+        var stamp = PrincipalCodec.Encode(principal);
+        var writer = new WireWriter(request.Encoded.Length + stamp.Length + 16);
+        writer.Raw(request.Encoded.Span);
+        writer.AlwaysBytes(6, stamp);
+        return new WriteRequest
+        {
+            Session = request.Session,
+            Number = request.Number,
+            LowWater = request.LowWater,
+            Operations = request.Operations,
+            Command = request.Command,
+            NeedsNewBuild = request.NeedsNewBuild,
+            Elements = request.Elements,
+            ReturnPrevious = request.ReturnPrevious,
+            Principal = principal,
+            Encoded = writer.Memory,
+        };
+    }
+
     /// <summary>Reads a request. Keys and values are slices of <paramref name="encoded"/>.</summary>
     /// <exception cref="FormatException">The bytes are no request.</exception>
     public static WriteRequest Decode(ReadOnlyMemory<byte> encoded)
@@ -62,6 +84,7 @@ public static class WriteRequestCodec
         WriteOperation[] operations = [];
         var returnPrevious = false;
         Command? command = null;
+        Principal? principal = null;
         var (elements, needsNewBuild) = (0, false);
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
@@ -86,6 +109,7 @@ public static class WriteRequestCodec
                     operations[elements++] = operation;
                     break;
                 case 5: returnPrevious = reader.Bool(); break;
+                case 6: principal = PrincipalCodec.Decode(reader.Bytes()); break;
                 default: reader.Skip(); break;
             }
         }
@@ -100,6 +124,7 @@ public static class WriteRequestCodec
             NeedsNewBuild = needsNewBuild,
             Elements = command is null ? elements : 1 + elements,
             ReturnPrevious = returnPrevious,
+            Principal = principal,
             Encoded = encoded,
         };
     }

@@ -60,6 +60,7 @@ internal static class WritesCodec
             writer.Bool(7, answer.PreviousOmitted);
             writer.Int(8, answer.Revision);
             if (answer.Transaction is { } transaction) CommandCodec.Write(writer, 9, transaction);
+            writer.Int(10, (long)answer.Error);
             writer.End(mark);
         }
 
@@ -139,6 +140,7 @@ internal static class WritesCodec
         var count = 0;
         string? text = null;
         var omitted = false;
+        var error = AccessError.None;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -157,10 +159,14 @@ internal static class WritesCodec
                 case 7: omitted = reader.Bool(); break;
                 case 8: revision = reader.Int(); break;
                 case 9: transaction = CommandCodec.ReadOutcome(reader.Bytes()); break;
+                case 10: error = reader.AccessError(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new WriteAnswer(session, number, status, uid, previous, text, omitted, revision, transaction);
+        return new WriteAnswer(session, number, status, uid, previous, text, omitted, revision, transaction)
+        {
+            Error = error,
+        };
     }
 }

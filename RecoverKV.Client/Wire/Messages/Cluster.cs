@@ -120,7 +120,14 @@ public sealed record BackupRequest(long Id, long At, ReadOnlyMemory<byte> After)
 /// <param name="FrameSize">The largest message of that store, in bytes.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Guid Cluster = default, int FrameSize = 0)
-    : IClientMessage;
+    : IClientMessage
+{
+    /// <summary>Why it was refused, if users and roles are the reason.</summary>
+    internal AccessError Error { get; init; }
+
+    /// <summary>The same in one line.</summary>
+    internal string? Text { get; init; }
+}
 
 /// <summary>The answer to <see cref="StopNode"/>, <see cref="PartitionNode"/> and
 /// <see cref="CheckpointNode"/>.</summary>
@@ -128,7 +135,11 @@ public sealed record BackupPart(long Id, long At, ReadOnlyMemory<byte> Part, Gui
 /// <param name="Done">Whether it was done, or is under way.</param>
 /// <param name="Text">Why not, or what was done, in one line.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage;
+public sealed record AdminReply(long Id, bool Done, string? Text = null) : IClientMessage
+{
+    /// <summary>Why it was refused, if users and roles are the reason.</summary>
+    internal AccessError Error { get; init; }
+}
 
 /// <summary>
 /// What <c>ClientCodec</c> makes of a message whose manifest this version does not know, so that the receiver can say

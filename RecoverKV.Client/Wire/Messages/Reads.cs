@@ -56,7 +56,11 @@ public enum ReadStatus
 /// <param name="Text">What is wrong with the request, if <see cref="ReadStatus.Invalid"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadAnswer(
-    long Id, ReadStatus Status, Version?[] Versions, long AgeMilliseconds = 0, string? Text = null);
+    long Id, ReadStatus Status, Version?[] Versions, long AgeMilliseconds = 0, string? Text = null)
+{
+    /// <summary>Why it was refused, if users and roles are the reason.</summary>
+    internal AccessError Error { get; init; }
+}
 
 /// <summary>Answers to reads of one client, of one or several of its batches.</summary>
 /// <param name="Answers">At least one.</param>
@@ -102,4 +106,8 @@ public sealed record ScanRequest(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScanReply(
     long Id, ReadStatus Status, IReadOnlyList<ScanItem> Items, ReadOnlyMemory<byte> Next, ClusterView? View = null,
-    string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage;
+    string? Text = null, long Uid = 0, long Revision = 0, long Count = 0) : IClientMessage
+{
+    /// <summary>Why it was refused, if users and roles are the reason.</summary>
+    internal AccessError Error { get; init; }
+}

@@ -34,7 +34,8 @@ public enum WatchStatus
     /// that can be watched.</summary>
     Compacted = 2,
 
-    /// <summary>There is none: the request breaks a limit, as the text says.</summary>
+    /// <summary>There is none: the request breaks a limit or lacks a permission, as the text says. An open watch ends
+    /// this way when its permission is revoked.</summary>
     Invalid = 3,
 
     /// <summary>There is none: too many watch here. Try again after a while, or elsewhere.</summary>
@@ -60,7 +61,11 @@ public readonly record struct WatchChange(KeyValue Item, KeyValue? Previous = nu
 /// <param name="Text">What is wrong, if <see cref="WatchStatus.Invalid"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchAnswer(
-    long Id, WatchStatus Status, IReadOnlyList<WatchChange> Changes, long Revision, string? Text = null);
+    long Id, WatchStatus Status, IReadOnlyList<WatchChange> Changes, long Revision, string? Text = null)
+{
+    /// <summary>Why it was refused, if users and roles are the reason.</summary>
+    internal AccessError Error { get; init; }
+}
 
 /// <summary>What a node tells one client of its watches.</summary>
 /// <param name="Answers">At least one.</param>

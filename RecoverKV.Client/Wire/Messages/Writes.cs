@@ -32,6 +32,9 @@ public sealed class WriteRequest
     /// <summary>Whether it has what builds before there were commands and counters do not know.</summary>
     internal bool NeedsNewBuild { get; init; }
 
+    /// <summary>R16: who sent it. The sequencer adds this once the cluster has users.</summary>
+    internal Principal? Principal { get; init; }
+
     /// <summary>Of how many operations, conditions and the like it consists.</summary>
     internal int Elements { get; init; }
 
@@ -126,7 +129,11 @@ public enum WriteStatus
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WriteAnswer(
     long Session, long Number, WriteStatus Status, long Uid, Version?[] Previous, string? Text = null,
-    bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null);
+    bool PreviousOmitted = false, long Revision = 0, TransactionOutcome? Transaction = null)
+{
+    /// <summary>Why it was refused, if users and roles are the reason.</summary>
+    internal AccessError Error { get; init; }
+}
 
 /// <summary>Answers to requests of one client, of one or several of its batches.</summary>
 /// <param name="Answers">At least one.</param>

@@ -52,7 +52,8 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _node = backend.Node ?? throw Elsewhere();
-        _connection = _node.Connect(Received, () => Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes);
+        _connection = _node.Connect(
+            Principal.Anonymous, Received, () => Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes);
         var reading = ReadAsync(requests, end.Token);
         var second = TimeSpan.FromSeconds(1);
         await using var ticks = new System.Threading.Timer(

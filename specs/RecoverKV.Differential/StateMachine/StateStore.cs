@@ -71,7 +71,7 @@ internal sealed class StateStore : IStore
         Request.ShowLease { Lease: var id } => new Answer(null, _state.Revision, Leases: [Show(id)]),
         Request.ListLeases => new Answer(
             null, _state.Revision,
-            Leases: [.. _state.Leases.From(1, int.MaxValue).Select(l => new LeaseState(l.Record.Id, 0, 0, []))]),
+            Leases: [.. _state.Leases.From(1).Select(l => new LeaseState(l.Record.Id, 0, 0, []))]),
         _ => throw new InvalidOperationException($"a request of unknown kind: {request}"),
     };
 

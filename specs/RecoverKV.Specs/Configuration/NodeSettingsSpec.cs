@@ -118,6 +118,8 @@ public class NodeSettingsSpec
         { "otlp.protocol", "grpc", "http", s => s.Otlp.UsesGrpc },
         { "otlp.interval", "15s", "1s", s => s.Otlp.Interval },
         { "tls.client-certificates", "required", "optional", s => s.Tls.ClientsNeedCertificates },
+        { "auth.token-ttl", "5m", "1h", s => s.Auth.TokenLifetime },
+        { "auth.passwords-without-tls", "off", "on", s => s.Auth.AllowsPasswordsWithoutTls },
         { "log-level", "WARNING", "DEBUG", s => s.LogLevel },
         { "log-format", "text", "json", s => s.LogFormat },
         { "frame-size", "4MiB", "8 MiB", s => s.FrameSize },

@@ -48,6 +48,7 @@ internal sealed class ProbedNode : IAsyncDisposable
     {
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var connection = _own.Current!.Connect(
+            Principal.Anonymous,
             _ =>
             {
                 blocked.SetResult();

@@ -59,7 +59,7 @@ public sealed class LeasesOfStateSpec
         Assert.True(LeaseOf("a") < 0 && LeaseOf("b") < 0 && LeaseOf("a") != LeaseOf("b"));
         Assert.Equal(500, _kit.State.Leases.Find(LeaseOf("a"))!.Record.TimeToLive);
         // No client sees it among its own.
-        Assert.Empty(_kit.State.Leases.From(long.MinValue, 10));
+        Assert.Empty(_kit.State.Leases.From(long.MinValue));
         _kit.Do(Then(put));
         Assert.Equal(2, _kit.State.Leases.Count);
         _kit.Put("a", "stays");

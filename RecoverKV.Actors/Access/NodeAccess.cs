@@ -1,0 +1,150 @@
+using System.Text;
+using Akka.Actor;
+using Akka.Event;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Access;
+
+/// <summary>Authenticates the clients of all fronts of a node, away from the replica's executor. Thread-safe.</summary>
+/// <remarks>A login may use a copy of the users that is out of date. That is safe, because its principal names the
+/// password that it used, and each request is checked against the state that answers it.</remarks>
+internal sealed class NodeAccess : IExtension
+{
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly Login NotEnabled = Login.Failed(LoginStatus.NotEnabled, "authentication is not enabled");
+
+    private static readonly Login Unavailable = Login.Failed(
+        LoginStatus.Unavailable, "this node cannot check the login now, because it is busy or not in sync");
+
+    private readonly ExtendedActorSystem _system;
+    private readonly ListenerContext? _context;
+    private readonly NodeMetrics _metrics;
+    private readonly AuthSettings _settings;
+    private readonly PasswordVerifier _passwords = new(Clock);
+    private readonly Tokens _tokens;
+    private volatile AccessState? _state;
+
+    private NodeAccess(ExtendedActorSystem system)
+    {
+        (_system, _context, _metrics) = (system, ListenerContext.Of(system), NodeMetrics.Of(system));
+        _settings = _context?.Settings.Auth ?? AuthSettings.Default;
+        _tokens = new Tokens(_settings.TokenLifetime, TimeProvider.System);
+        Audit = new AuditLog(Logging.GetLogger(system, typeof(AuditLog)).Write, _metrics, Clock);
+    }
+
+    private sealed class Provider : ExtensionIdProvider<NodeAccess>
+    {
+        public override NodeAccess CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+
+    /// <summary>The users and roles that this node's replica has applied; empty until it has started.</summary>
+    public AccessState State
+    {
+        get => _state ?? AccessState.Empty;
+        set => (_state, _metrics.IsAuthEnabled) = (value, value.IsEnabled);
+    }
+
+    /// <summary>The node's audit log.</summary>
+    public AuditLog Audit { get; }
+
+    /// <summary>That of the node that an actor system belongs to.</summary>
+    public static NodeAccess Of(ActorSystem system) => system.WithExtension<NodeAccess, Provider>();
+
+    /// <summary>Whether passwords and tokens may cross this connection.</summary>
+    public bool AcceptsPasswords(Origin origin) =>
+        origin.IsEncrypted || origin.IsLoopback || _settings.AllowsPasswordsWithoutTls;
+
+    /// <summary>Logs in with a password, and issues a token.</summary>
+    public async Task<Login> LoginAsync(string name, string password, Origin origin)
+    {
+        var isCurrent = await RefreshAsync().ConfigureAwait(false);
+        var state = State;
+        var user = state.Users.GetValueOrDefault(name);
+        if (!state.IsEnabled && (user is null || !AcceptsPasswords(origin)))
+            return isCurrent ? NotEnabled : Unavailable;
+        if (!AcceptsPasswords(origin)) return NeedsTls(user?.Name, origin);
+        var status = Principal.IsName(name) && Encoding.UTF8.GetByteCount(password) <= PasswordHash.MaxPasswordBytes
+            ? await _passwords.VerifyAsync(name, user, password, origin).ConfigureAwait(false)
+            : LoginStatus.Refused;
+        if (status == LoginStatus.Done)
+        {
+            Audit.LoggedIn();
+            return _tokens.Issue(user!);
+        }
+
+        if (status == LoginStatus.Unavailable) return Unavailable;
+        var reason = status == LoginStatus.Refused
+            ? "the user name or the password is wrong"
+            : $"too many logins have failed; try again in {Math.Max(1, _passwords.Wait(name, origin))} s";
+        Audit.LoginFailed(user?.Name, $"{origin}", reason);
+        if (status == LoginStatus.Refused && !isCurrent) return Unavailable;
+        return state.IsEnabled || !isCurrent ? Login.Failed(status, reason) : NotEnabled;
+    }
+
+    /// <summary>Logs in with a token. That is quick, and completes at once, if the token is valid.</summary>
+    public ValueTask<Login> ResumeAsync(string token, Origin origin) =>
+        AcceptsPasswords(origin) && _tokens.Verify(token, State) is { } login
+            ? new(login)
+            : new(ResumeAfterRefreshAsync(token, origin));
+
+    /// <summary>Checks a request that a front answers without the gateway. Returns why it is refused, or
+    /// null.</summary>
+    /// <param name="principal">Who asks.</param>
+    /// <param name="requirement">Anything but permissions, which only the state machine can check.</param>
+    /// <param name="action">What is asked for, as a verb phrase.</param>
+    /// <param name="origin">From where.</param>
+    public async Task<Denial?> RequireAsync(Principal principal, Requirement requirement, string action, Origin origin)
+    {
+        await RefreshAsync().ConfigureAwait(false);
+        var denial = _state is { } state
+            ? new AccessRules(state, principal).Check(requirement, action)
+            : new Denial(AccessError.Unauthenticated, "this node has not loaded its users yet");
+        if (denial is not null) Audit.Replied(principal, $"{origin}", denial.Error, denial.Text);
+        return denial;
+    }
+
+    /// <summary>Waits until <see cref="State"/> has every change that has been acknowledged. Returns false if the
+    /// replica cannot tell, because it has no read lease.</summary>
+    public async Task<bool> RefreshAsync()
+    {
+        if (_context is not { Gateway: { IsCompletedSuccessfully: true } gateway }) return false;
+        var reply = new TaskCompletionSource<IClientMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var connection = new LocalConnection(
+            _system, await gateway.ConfigureAwait(false), Principal.Anonymous, message => reply.TrySetResult(message),
+            static () => true);
+        connection.Send(new AccessRequest(1, AccessQuestion.Status));
+        await ((Task)reply.Task.WaitAsync(RefreshTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply.Task is { IsCompleted: true, Result: AccessReply { Status: ReadStatus.Done } };
+    }
+
+    private static long Clock() => Environment.TickCount64;
+
+    // The token may come from a node that has applied more than this one.
+    private async Task<Login> ResumeAfterRefreshAsync(string token, Origin origin)
+    {
+        var isCurrent = await RefreshAsync().ConfigureAwait(false);
+        var state = State;
+        if (AcceptsPasswords(origin) && _tokens.Verify(token, state) is { } login) return login;
+        if (!isCurrent) return Unavailable;
+        if (!state.IsEnabled) return NotEnabled;
+        if (!AcceptsPasswords(origin)) return NeedsTls(null, origin);
+        const string reason = "the token is invalid or has expired";
+        Audit.LoginFailed(null, $"{origin}", reason);
+        return Login.Failed(LoginStatus.Refused, reason);
+    }
+
+    private Login NeedsTls(string? user, Origin origin)
+    {
+        const string reason = "this node accepts passwords from other machines only over TLS, unless "
+            + "recoverkv.auth.passwords-without-tls = on";
+        Audit.LoginFailed(user, $"{origin}", reason);
+        return Login.Failed(LoginStatus.NeedsTls, reason);
+    }
+}

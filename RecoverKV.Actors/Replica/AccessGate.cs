@@ -1,0 +1,76 @@
+using Akka.Actor;
+using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Replica;
+
+/// <summary>
+/// R16: checks the requests that the replica's host serves without the state machine, and answers those about users
+/// and roles. Like a read, such a request first waits for a change of the users that may be committed elsewhere. Used
+/// by one actor.
+/// </summary>
+/// <param name="core">The replica.</param>
+/// <param name="audit">The node's audit log.</param>
+/// <param name="context">The replica's actor.</param>
+/// <param name="view">The replica's view, for redirects.</param>
+internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext context, Func<ClusterView> view)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>A request that has waited, and the uid that it waits for.</summary>
+    public sealed record Deferred(IClientMessage Request, Uid WaitsFor);
+
+    /// <summary>Returns whether the host may serve the request of the current sender now. Otherwise the request has
+    /// been answered here, or comes again as a <see cref="Deferred"/>.</summary>
+    public bool Admits(TimeSpan now, IClientMessage request, Uid? waitsFor)
+    {
+        var requirement = Requirements.Of(request);
+        if (request is not AccessRequest && requirement is Requirement.Nothing or Requirement.Permissions) return true;
+        var (sender, hasLease) = (context.Sender, core.HasReadLease(now));
+        if (hasLease && (waitsFor ?? core.ExpectedAccessChange) is var uid && uid > core.Applied)
+        {
+            context.System.Scheduler.ScheduleTellOnce(Pause, context.Self, new Deferred(request, uid), sender);
+            return false;
+        }
+
+        var (state, principal) = (core.State.Access, IConnection.PrincipalOf(sender));
+        if (request is AccessRequest query)
+        {
+            var reply = hasLease
+                ? AccessQueries.Answer(state, principal, query)
+                : new AccessReply(query.Id, ReadStatus.NotAlive) { View = view() };
+            audit.Replied(principal, IConnection.OriginOf(sender), reply.Error, reply.Text);
+            sender.Tell(reply);
+            return false;
+        }
+
+        if (new AccessRules(state, principal).Check(requirement, ActionText.Of(request)) is not { } denial)
+        {
+            if (request is CheckpointNode or BackupRequest { After.IsEmpty: true }) Served(request);
+            return true;
+        }
+
+        audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);
+        if (Refusal(request, denial) is { } refusal) sender.Tell(refusal);
+        return false;
+    }
+
+    /// <summary>The host has served a request of the current sender.</summary>
+    public void Served(IClientMessage request)
+    {
+        if (core.State.Access.IsEnabled && Requirements.Of(request) == Requirement.Root)
+            audit.Administered(IConnection.PrincipalOf(context.Sender), ActionText.Of(request));
+    }
+
+    private IClientMessage? Refusal(IClientMessage request, Denial denial) => request switch
+    {
+        MembershipRequest change =>
+            new MembershipReply(change.Id, MembershipStatus.Invalid, denial.Text, view()) { Error = denial.Error },
+        BackupRequest backup => new BackupPart(backup.Id, -1, default) { Error = denial.Error, Text = denial.Text },
+        CheckpointNode checkpoint => denial.ToOrder(checkpoint.Id),
+        _ => null,
+    };
+}

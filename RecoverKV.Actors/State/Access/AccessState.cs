@@ -1,0 +1,110 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>R16: the users and roles at one uid. It is immutable, so checkpoints, the sequencer and logins on other
+/// threads can use it while the replica goes on.</summary>
+internal sealed class AccessState
+{
+    /// <summary>The limit of all records together.</summary>
+    public const long MaxBytes = 4 * 1024 * 1024;
+
+    private static readonly ImmutableSortedDictionary<string, UserEntry> NoUsers =
+        ImmutableSortedDictionary.Create<string, UserEntry>(StringComparer.Ordinal);
+
+    private static readonly ImmutableSortedDictionary<string, RoleEntry> NoRoles =
+        ImmutableSortedDictionary.Create<string, RoleEntry>(StringComparer.Ordinal);
+
+    private readonly Contents _contents;
+    private ConcurrentDictionary<string, Rights>? _rights;
+
+    private AccessState(Contents contents) => _contents = contents;
+
+    private readonly record struct Contents(
+        AccessSwitch Switch, ImmutableSortedDictionary<string, UserEntry> Users,
+        ImmutableSortedDictionary<string, RoleEntry> Roles, ImmutableSortedDictionary<long, AccessRecord> Records,
+        ulong Digest, long Bytes);
+
+    /// <summary>That of a cluster in which nothing has been changed yet.</summary>
+    public static AccessState Empty { get; } = new(new Contents(
+        new AccessSwitch(false, 1), NoUsers, NoRoles, ImmutableSortedDictionary<long, AccessRecord>.Empty, 0, 0));
+
+    /// <summary>Whether nothing has been changed yet. After the first change all members support users.</summary>
+    public bool IsEmpty => Revision == 1;
+
+    /// <summary>Whether authentication is enabled.</summary>
+    public bool IsEnabled => _contents.Switch.IsEnabled;
+
+    /// <inheritdoc cref="AccessSwitch.Revision"/>
+    public long Revision => _contents.Switch.Revision;
+
+    /// <summary>The users by their names.</summary>
+    public ImmutableSortedDictionary<string, UserEntry> Users => _contents.Users;
+
+    /// <summary>The roles by their names.</summary>
+    public ImmutableSortedDictionary<string, RoleEntry> Roles => _contents.Roles;
+
+    /// <summary>All of it as checkpoints store it, by id.</summary>
+    public ImmutableSortedDictionary<long, AccessRecord> Records => _contents.Records;
+
+    /// <summary>What it adds to the digest of the state.</summary>
+    public ulong Digest => _contents.Digest;
+
+    /// <summary>The size of all records.</summary>
+    public long Bytes => _contents.Bytes;
+
+    /// <summary>The same with this record, in place of one with its id.</summary>
+    /// <exception cref="FormatException">The record is malformed.</exception>
+    public AccessState With(AccessRecord record)
+    {
+        var contents = WithoutRecord(record.Id);
+        contents = contents with
+        {
+            Records = contents.Records.Add(record.Id, record),
+            Digest = contents.Digest + record.Digest,
+            Bytes = contents.Bytes + record.Bytes.Length,
+        };
+        return new AccessState(record.Decode() switch
+        {
+            UserEntry user => contents with { Users = Users.SetItem(user.Name, user) },
+            RoleEntry role => contents with { Roles = Roles.SetItem(role.Name, role) },
+            var other => contents with { Switch = (AccessSwitch)other },
+        });
+    }
+
+    /// <summary>The same with this entry, in place of one with its id.</summary>
+    public AccessState With(AccessEntry entry) => With(AccessRecord.Of(entry));
+
+    /// <summary>The same without this user.</summary>
+    public AccessState Without(UserEntry user) => new(WithoutRecord(user.Id) with { Users = Users.Remove(user.Name) });
+
+    /// <summary>The same without this role, which no user may have.</summary>
+    public AccessState Without(RoleEntry role) => new(WithoutRecord(role.Id) with { Roles = Roles.Remove(role.Name) });
+
+    /// <summary>What a principal may do while authentication is enabled; null if it is no current user.</summary>
+    public Rights? RightsOf(Principal? principal)
+    {
+        if (principal is null or { Kind: PrincipalKind.Anonymous }) return null;
+        if (principal.Kind == PrincipalKind.Node) return Rights.OfNode;
+        var cache = _rights ??= new ConcurrentDictionary<string, Rights>(1, 4, StringComparer.Ordinal);
+        if (!cache.TryGetValue(principal.Name, out var rights))
+        {
+            if (!Users.TryGetValue(principal.Name, out var user)) return null;
+            rights = cache.GetOrAdd(user.Name, new Rights(user, user.Roles.Select(Roles.GetValueOrDefault)));
+        }
+
+        if (principal.Login != 0 && principal.Login != rights.User!.Login) return null;
+        return principal.Kind == PrincipalKind.GrpcEndpoint ? rights.WithReservedKeys : rights;
+    }
+
+    private Contents WithoutRecord(long id) => Records.TryGetValue(id, out var old)
+        ? _contents with
+        {
+            Records = Records.Remove(id),
+            Digest = Digest - old.Digest,
+            Bytes = Bytes - old.Bytes.Length,
+        }
+        : _contents;
+}

@@ -1,0 +1,27 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.State;
+
+/// <summary>R16: why a request is refused, or why a change of users and roles failed.</summary>
+/// <param name="Error">The reason.</param>
+/// <param name="Text">The same in one line. It names no key but those of the request.</param>
+internal sealed record Denial(AccessError Error, string Text)
+{
+    /// <summary>The response to a write that is refused without being executed.</summary>
+    public WriteAnswer To(WriteRequest request) =>
+        new(request.Session, request.Number, WriteStatus.Invalid, 0, [], Text) { Error = Error };
+
+    public ReadAnswer To(Read read) => new(read.Id, ReadStatus.Invalid, [], 0, Text) { Error = Error };
+
+    public ScanReply To(ScanRequest scan) =>
+        new(scan.Id, ReadStatus.Invalid, [], default, Text: Text) { Error = Error };
+
+    public LeaseReply To(LeaseRequest request) =>
+        new(request.Id, ReadStatus.Invalid, []) { Error = Error, Text = Text };
+
+    public AccessReply To(AccessRequest request) => new(request.Id, ReadStatus.Invalid) { Error = Error, Text = Text };
+
+    public WatchAnswer ToWatch(long id) => new(id, WatchStatus.Invalid, [], 0, Text) { Error = Error };
+
+    public AdminReply ToOrder(long id) => new(id, false, Text) { Error = Error };
+}

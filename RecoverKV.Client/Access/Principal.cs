@@ -1,0 +1,69 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Client.Contracts;
+
+/// <summary>The kinds of <see cref="Principal"/>.</summary>
+internal enum PrincipalKind
+{
+    /// <summary>A client that has not said who it is.</summary>
+    Anonymous = 0,
+
+    /// <summary>A user.</summary>
+    User = 1,
+
+    /// <summary>The original's gRPC endpoint: a user that may also read and write the reserved prefix.</summary>
+    GrpcEndpoint = 2,
+
+    /// <summary>A node, which may do everything.</summary>
+    Node = 3,
+}
+
+/// <summary>Who makes a request, as the node has established it. Whether that user exists, and what it may do, is
+/// decided at the request's place in the log.</summary>
+/// <param name="Kind">Its kind.</param>
+/// <param name="Name">The name of the user.</param>
+/// <param name="Login">The uid of the write that set the password with which the user logged in; 0 for a user that a
+/// certificate or a setting names.</param>
+internal sealed record Principal(PrincipalKind Kind, string Name = "", long Login = 0)
+{
+    /// <summary>The longest name of a user or a role, in UTF-8 bytes.</summary>
+    internal const int MaxNameBytes = 128;
+
+    /// <summary>The name of the administrator, and of the role that may do everything.</summary>
+    internal const string Root = "root";
+
+    private const string CommonNameOid = "2.5.4.3";
+
+    internal static Principal Anonymous { get; } = new(PrincipalKind.Anonymous);
+
+    internal static Principal Node { get; } = new(PrincipalKind.Node);
+
+    /// <summary>A user that a certificate or a setting names; anonymous if no user can have the name.</summary>
+    internal static Principal Named(string? name) =>
+        name is not null && IsName(name) ? new Principal(PrincipalKind.User, name) : Anonymous;
+
+    /// <summary>The user of a verified certificate; anonymous unless it has exactly one common name.</summary>
+    internal static Principal Of(X509Certificate2? certificate) =>
+        certificate?.SubjectName.EnumerateRelativeDistinguishedNames()
+            .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonNameOid)
+            .ToList() is [var only]
+            ? Named(only.GetSingleElementValue())
+            : Anonymous;
+
+    /// <summary>Whether a user or a role can have this name.</summary>
+    internal static bool IsName(string name) =>
+        name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= MaxNameBytes && !name.Any(char.IsControl);
+
+    /// <summary>A name as messages and logs show it.</summary>
+    internal static string Quote(string name) => $"'{LogSanitizer.Clean(name, MaxNameBytes)}'";
+
+    /// <inheritdoc/>
+    public override string ToString() => Kind switch
+    {
+        PrincipalKind.Node => "a node",
+        _ when Name.Length > 0 => $"user {Quote(Name)}",
+        _ => "an anonymous client",
+    };
+}
