@@ -17,6 +17,7 @@ internal sealed class GatewayLink : IDisposable
 
     private readonly ConcurrentDictionary<long, Pending> _pending = new();
     private readonly OwnNode _own;
+    private readonly Principal _principal;
 
     // One timer for all requests, because a timer for each would cost more than a read.
     // It runs only while there are any.
@@ -25,7 +26,10 @@ internal sealed class GatewayLink : IDisposable
     private volatile Run? _run;
     private long _lastId;
 
-    public GatewayLink(OwnNode own) => (_own, _sweeps) = (own, new(_ => Sweep()));
+    /// <param name="own">The node.</param>
+    /// <param name="principal">For whom it asks; anonymous by default.</param>
+    public GatewayLink(OwnNode own, Principal? principal = null) =>
+        (_own, _principal, _sweeps) = (own, principal ?? Principal.Anonymous, new(_ => Sweep()));
 
     private sealed record Run(RecoverKvNode Node, LocalConnection Connection);
 
@@ -38,12 +42,18 @@ internal sealed class GatewayLink : IDisposable
 
     private LocalConnection? Connection => _own.Current is not { } node ? null
         : _run is { } run && run.Node == node ? run.Connection
-        : (_run = new Run(node, node.Connect(Principal.Anonymous, Received, static () => true))).Connection;
+        : (_run = new Run(node, node.Connect(_principal, Received, static () => true))).Connection;
 
     public async ValueTask<ScanReply?> ScanAsync(ScanRequest request)
     {
         var id = Interlocked.Increment(ref _lastId);
         return await AskAsync(id, request with { Id = id }) as ScanReply;
+    }
+
+    public async ValueTask<AccessReply?> AskAsync(AccessRequest request)
+    {
+        var id = Interlocked.Increment(ref _lastId);
+        return await AskAsync(id, request with { Id = id }) as AccessReply;
     }
 
     public async ValueTask<NodeStatus?> StatusAsync()
@@ -72,6 +82,7 @@ internal sealed class GatewayLink : IDisposable
     {
         if (message is ScanReply page) Complete(page.Id, page);
         else if (message is NodeStatus status) Complete(status.Id, status);
+        else if (message is AccessReply reply) Complete(reply.Id, reply);
     }
 
     private void Complete(long id, IClientMessage? reply)

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
@@ -74,7 +73,7 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
 
     /// <inheritdoc/>
     public Func<IClientMessage, bool> Connect(Principal principal, Action<IClientMessage> received, Action lost) =>
-        new Link(this, principal, received, lost).TrySend;
+        new LocalLinks(this).Connect(principal, received, lost);
 
     private void CheckStanding()
     {
@@ -84,35 +83,6 @@ internal sealed class OwnNode(NodeSettings settings, NodeMetrics? metrics = null
             // Asynchronously, because this runs on the replica's executor.
             if (view.AllNodes.All(node => node.Node != Settings.Self.Node.Name)) _ = _removed.CancelAsync();
             else if (_removed.IsCancellationRequested) _removed = new CancellationTokenSource();
-        }
-    }
-
-    /// <summary>One client's connection to whichever run of the node is current.</summary>
-    private sealed class Link(OwnNode own, Principal principal, Action<IClientMessage> received, Action lost)
-    {
-        private readonly Lock _gate = new();
-        private (RecoverKvNode? Node, LocalConnection Connection) _latest;
-
-        public bool TrySend(IClientMessage message)
-        {
-            if (own.Current is not { Completion.IsCompleted: false } node) return false;
-            // The replica keeps a write, so it gets the encoded copy and none of the caller's memory.
-            if (message is WriteBatch(var requests, var cluster))
-                message = new WriteBatch([.. requests.Select(r => WriteRequestCodec.Decode(r.Encoded))], cluster);
-            ConnectionTo(node).Send(message);
-            return true;
-        }
-
-        private LocalConnection ConnectionTo(RecoverKvNode node)
-        {
-            lock (_gate)
-            {
-                if (_latest.Node == node) return _latest.Connection;
-                _latest = (node, node.Connect(principal, received, static () => true));
-                node.MembershipChanged += view => received(view);
-                _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
-                return _latest.Connection;
-            }
         }
     }
 }
