@@ -71,15 +71,14 @@ public sealed class RecoverKvStore
     /// background, fails over between nodes, and closes the client when it stops. It needs no configuration.
     /// </summary>
     /// <param name="contactPoints">One or more nodes, each as <c>host:port</c> of its native port.</param>
-    /// <param name="options">Timeouts and TLS settings, or null for the defaults.</param>
+    /// <param name="options">Timeouts, TLS settings and credentials, or null for the defaults.</param>
     /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
     public static Props Props(IEnumerable<string> contactPoints, RecoverKvClientOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(contactPoints);
         string[] points = [.. contactPoints];
-        ContactPoint.ParseAll(points);
         options ??= new RecoverKvClientOptions();
-        options.Validate();
+        options.Validate(ContactPoint.ParseAll(points));
         return StoreActor.PropsFor(
             () => new ClientSource(points, options, followsNewCluster: false), new StoreLimits());
     }

@@ -14,7 +14,7 @@ internal sealed class RecoverKvHealthCheck(IRecoverKvClient client, TimeSpan tim
         limit.CancelAfter(timeout);
         try
         {
-            await client.GetAsync("health", ReadConsistency.Linearizable, limit.Token).ConfigureAwait(false);
+            await ReadAsync(limit.Token).ConfigureAwait(false);
             return HealthCheckResult.Healthy();
         }
         catch (RecoverKvException e)
@@ -27,6 +27,19 @@ internal sealed class RecoverKvHealthCheck(IRecoverKvClient client, TimeSpan tim
             return new HealthCheckResult(context.Registration.FailureStatus, string.Create(
                 CultureInfo.InvariantCulture,
                 $"A read did not complete within {timeout.TotalSeconds:0.###} s. {cause}"));
+        }
+    }
+
+    private async Task ReadAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await client.GetAsync("health", ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        }
+        catch (PermissionDeniedException)
+        {
+            // The login works. The member list shows a quorum too, and needs no permission.
+            await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         }
     }
 }

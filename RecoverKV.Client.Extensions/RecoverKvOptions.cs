@@ -30,6 +30,15 @@ public sealed class RecoverKvOptions
     /// <summary>The files for TLS. Connections are not encrypted if none is set.</summary>
     public RecoverKvTlsOptions Tls { get; } = new();
 
+    /// <inheritdoc cref="RecoverKvClientOptions.User"/>
+    public string? User { get; set; }
+
+    /// <summary>The password of <see cref="User"/>. Take it from a secret store, not from a settings file.</summary>
+    public string? Password { get; set; }
+
+    /// <inheritdoc cref="RecoverKvClientOptions.AllowPasswordWithoutTls"/>
+    public bool AllowPasswordWithoutTls { get; set; }
+
     /// <summary>Takes the values that a configuration section has, and keeps the others.</summary>
     /// <exception cref="InvalidOperationException">A value has the wrong format.</exception>
     internal void Read(IConfiguration section)
@@ -38,6 +47,9 @@ public sealed class RecoverKvOptions
         Deadline = Duration(section.GetSection(nameof(Deadline))) ?? Deadline;
         ConnectTimeout = Duration(section.GetSection(nameof(ConnectTimeout))) ?? ConnectTimeout;
         Tls.Read(section.GetSection(nameof(Tls)));
+        User = section[nameof(User)] ?? User;
+        Password = section[nameof(Password)] ?? Password;
+        AllowPasswordWithoutTls = Flag(section.GetSection(nameof(AllowPasswordWithoutTls))) ?? AllowPasswordWithoutTls;
     }
 
     /// <summary>Validates the options and converts them for the core client.</summary>
@@ -51,11 +63,20 @@ public sealed class RecoverKvOptions
             Deadline = Deadline,
             ConnectTimeout = ConnectTimeout,
             Tls = Tls.Resolve(),
+            User = string.IsNullOrEmpty(User) ? null : User,
+            Password = string.IsNullOrEmpty(Password) ? null : Password,
+            AllowPasswordWithoutTls = AllowPasswordWithoutTls,
         };
-        options.Validate();
+        var endpoints = Parse(Endpoints);
+        options.Validate(ContactPoint.ParseAll(endpoints));
+        return (endpoints, options);
+    }
+
+    private static string[] Parse(string endpoints)
+    {
         try
         {
-            return (EndpointList.Parse(Endpoints), options);
+            return EndpointList.Parse(endpoints);
         }
         catch (ArgumentException e)
         {
@@ -68,6 +89,13 @@ public sealed class RecoverKvOptions
         && setting.GetChildren().Select(item => item.Value).ToArray() is [_, ..] items
         ? string.Join(',', items)
         : setting.Value;
+
+    private static bool? Flag(IConfigurationSection setting) => setting.Value switch
+    {
+        null or "" => null,
+        var text when bool.TryParse(text, out var flag) => flag,
+        var text => throw new InvalidOperationException($"{setting.Path} is \"{text}\"; expected true or false."),
+    };
 
     // TimeSpan alone would read "1" as one day.
     private static TimeSpan? Duration(IConfigurationSection setting) => setting.Value switch

@@ -98,6 +98,10 @@ internal sealed class ClientCore
                 Map.Offer(reply.View, from);
                 PendingRequests.Answer(reply.Id, reply);
                 break;
+            case AccessReply reply:
+                Map.Offer(reply.View, from);
+                PendingRequests.Answer(reply.Id, reply);
+                break;
             case BackupPart part:
                 PendingRequests.Answer(part.Id, part);
                 break;
@@ -120,6 +124,15 @@ internal sealed class ClientCore
         Reads.Lost(route);
         Watches.Lost(route);
         PendingRequests.Lost(route);
+    }
+
+    /// <summary>The client logs in to a node again, on a new connection. Of the old one, only the replies to writes
+    /// still arrive.</summary>
+    internal void ConnectionReplaced(NodeRoute route)
+    {
+        Reads.Lost(route);
+        Watches.Lost(route);
+        PendingRequests.SendAgain(route);
     }
 
     /// <summary>A large message of a node is on its way: it is not silent.</summary>

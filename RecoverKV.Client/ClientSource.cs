@@ -21,7 +21,8 @@ internal sealed class ClientSource : IAsyncDisposable
     /// the previous client refuses to use.</param>
     internal ClientSource(IReadOnlyList<string> contactPoints, RecoverKvClientOptions options, bool followsNewCluster)
     {
-        (_contactPoints, _options, _followsNewCluster) = (contactPoints, options, followsNewCluster);
+        (_contactPoints, _followsNewCluster) = (contactPoints, followsNewCluster);
+        _options = options with { DefersLoginFailure = true };
         _connected = ConnectAsync();
     }
 
@@ -99,7 +100,8 @@ internal sealed class ClientSource : IAsyncDisposable
             try
             {
                 var client = await RecoverKvClient.ConnectAsync(_contactPoints!, _options, end).ConfigureAwait(false);
-                _options.Listener?.Connected();
+                if (client.LoginFailure is { } failure) _options.Listener?.ConnectFailed(failure);
+                else _options.Listener?.Connected();
                 return client;
             }
             catch (NotDoneException e)

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Contracts;
+
 namespace RecoverKV.Client;
 
 /// <summary>
@@ -21,6 +23,9 @@ public class NotDoneException : RecoverKvException
 
     /// <summary>Whether the node runs a release that does not know the request.</summary>
     internal bool IsUnsupported { get; init; }
+
+    /// <summary>The node's reason, if users and roles are the reason.</summary>
+    internal AccessError AccessError { get; init; }
 }
 
 /// <summary>

@@ -60,6 +60,9 @@ public sealed class Lease : IAsyncDisposable
     /// <summary>What it was for has ended before it: it cannot be relied on any more.</summary>
     internal void Lose() => _client!.Lose(_kept!);
 
+    /// <inheritdoc cref="KeptLease.Refusal"/>
+    internal NotDoneException? Refusal => _kept!.Refusal;
+
     /// <summary>
     /// Revokes the lease, which deletes its keys. A failure is not reported; the lease then expires after its time to
     /// live.

@@ -18,6 +18,7 @@ public sealed partial class RecoverKvClient
     private readonly ClusterEvents _events;
     private readonly TaskCompletionSource _found = new();
     private readonly ContactPoint[] _contacts;
+    private readonly PasswordLogin? _login;
     private int _disposed;
 
     private RecoverKvClient(RecoverKvClientOptions options, ContactPoint[] contacts)
@@ -28,10 +29,16 @@ public sealed partial class RecoverKvClient
         _poolQueue = new PoolQueue(Loop, _sweeps.Wake);
         _telemetry = new ClientTelemetry(contacts[0], _poolQueue.Add);
         _events = new ClusterEvents(_telemetry, options.Listener);
-        _connections = new NodeConnections(Loop, options.Tls, Received, Lost, StillComing);
+        _login = options.User is null ? null : new PasswordLogin(options, Loop);
+        _connections = new NodeConnections(Loop, options.Tls, Received, Lost, StillComing)
+        {
+            Login = options.Delegation is { } delegation ? new DelegatedLogin(delegation) : _login,
+            Replaced = ConnectionReplaced,
+        };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
         _core.Map.AskContacts = AskContacts;
+        _core.Map.LoginFailure = () => _connections.Login?.Failure;
         _connections.IsFront = options.IsFront;
         if (options.LocalNode is { } node)
             _connections.UseLocal(node, options.Delegation?.Principal ?? Principal.Anonymous);
@@ -48,6 +55,9 @@ public sealed partial class RecoverKvClient
 
     /// <summary>Whether it was disposed of.</summary>
     internal bool IsDisposed => Volatile.Read(ref _disposed) != 0;
+
+    /// <summary>Why a node refused the client's password, as a sentence; null if none did.</summary>
+    internal string? LoginFailure => _login?.Failure is { } failure ? $"T{failure[1..]}." : null;
 
     private ClusterView View => Map.Table!.View;
 
@@ -80,6 +90,7 @@ public sealed partial class RecoverKvClient
         try
         {
             await client.FindAsync(end.Token).ConfigureAwait(false);
+            if (!options.DefersLoginFailure) client.CheckLogin();
             return client;
         }
         catch (OperationCanceledException e)
@@ -97,6 +108,14 @@ public sealed partial class RecoverKvClient
             await client.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    // A view arrives only after the login on its connection.
+    private void CheckLogin()
+    {
+        if (_login is null) return;
+        if (LoginFailure is { } failure) throw new AuthenticationFailedException(failure);
+        _options.CheckPasswordTargets(Map.Table!.Nodes.Select(node => node.Where));
     }
 
     /// <summary>Asks the contact points for a view until one names who leads. If nobody leads as far as that one
@@ -145,6 +164,11 @@ public sealed partial class RecoverKvClient
         if (Map.Find(node) is not { } route) return;
         _core.Lost(route);
         if (!IsDisposed) _events.Lost(route, _connections.Failure(node));
+    }
+
+    private void ConnectionReplaced(ContactPoint node)
+    {
+        if (Map.Find(node) is { } route) _core.ConnectionReplaced(route);
     }
 
     private void StillComing(ContactPoint from)

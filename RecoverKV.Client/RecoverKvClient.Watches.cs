@@ -15,6 +15,8 @@ public sealed partial class RecoverKvClient
     /// resume has been compacted. Read the range again and watch from there.</exception>
     /// <exception cref="NotDoneException">Thrown by the enumeration: the client was closed, or the nodes now belong to
     /// a different cluster.</exception>
+    /// <exception cref="AccessDeniedException">Thrown by the enumeration: the user may not read the range, or may no
+    /// longer do so.</exception>
     /// <exception cref="InvalidRequestException">The range or the revision is invalid.</exception>
     /// <remarks>
     /// <para>The watch starts when the enumeration starts. To read a range and then follow its changes, start at the

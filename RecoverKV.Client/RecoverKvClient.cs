@@ -32,31 +32,33 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
 {
     /// <summary>Discovers the cluster and connects to it.</summary>
     /// <param name="contactPoints">One or more nodes, each as <c>host:port</c>. One running node is enough.</param>
-    /// <param name="options">Timeouts and TLS settings, or null for the defaults.</param>
+    /// <param name="options">Timeouts, TLS settings and credentials, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the attempt to connect.</param>
     /// <returns>The connected client.</returns>
     /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
     /// <exception cref="NotDoneException">No node answered within
     /// <see cref="RecoverKvClientOptions.ConnectTimeout"/>.</exception>
+    /// <exception cref="AuthenticationFailedException">A node refused the user or the password.</exception>
     public static Task<RecoverKvClient> ConnectAsync(
         IEnumerable<string> contactPoints, RecoverKvClientOptions? options = null,
         CancellationToken cancellationToken = default)
     {
         options ??= new RecoverKvClientOptions();
-        options.Validate();
         var points = ContactPoint.ParseAll(contactPoints);
+        options.Validate(points);
         return ClientCall.Run(() => FindClusterAsync(points, options, cancellationToken));
     }
 
     /// <summary>Discovers the cluster and connects to it.</summary>
     /// <param name="endpoints">One or more nodes, separated by commas, each as <c>host:port</c> or as a host with the
     /// default port 4051. One running node is enough.</param>
-    /// <param name="options">Timeouts and TLS settings, or null for the defaults.</param>
+    /// <param name="options">Timeouts, TLS settings and credentials, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the attempt to connect.</param>
     /// <returns>The connected client.</returns>
     /// <exception cref="ArgumentException">An endpoint or an option is invalid.</exception>
     /// <exception cref="NotDoneException">No node answered within
     /// <see cref="RecoverKvClientOptions.ConnectTimeout"/>.</exception>
+    /// <exception cref="AuthenticationFailedException">A node refused the user or the password.</exception>
     [OverloadResolutionPriority(-1)]
     public static Task<RecoverKvClient> ConnectAsync(
         string endpoints, RecoverKvClientOptions? options = null, CancellationToken cancellationToken = default) =>

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Diagnostics;
@@ -24,6 +26,26 @@ public sealed record RecoverKvClientOptions
     /// </summary>
     public TlsOptions? Tls { get; init; }
 
+    /// <summary>
+    /// The user to log in as, with <see cref="Password"/>. If it is null, the common name of the client's certificate
+    /// is the user. A user has no effect while the cluster's authentication is disabled.
+    /// </summary>
+    public string? User { get; init; }
+
+    /// <summary>The password of <see cref="User"/>. <see cref="object.ToString"/> does not show it.</summary>
+    public string? Password { get; init; }
+
+    /// <summary>
+    /// Whether passwords may be sent without <see cref="Tls"/> to hosts other than <c>localhost</c> and the loopback
+    /// addresses. Anybody on the network can then read them. The nodes also need
+    /// <c>recoverkv.auth.passwords-without-tls = on</c>.
+    /// </summary>
+    public bool AllowPasswordWithoutTls { get; init; }
+
+    /// <summary>Whether a refused password fails the calls, and not the attempt to connect. For components that
+    /// connect in the background.</summary>
+    internal bool DefersLoginFailure { get; init; }
+
     /// <summary>Goes with orders to stop and cut nodes, which do them even with <c>recoverkv.chaos = off</c> if it is
     /// their <c>recoverkv.chaos-secret</c>; null: none.</summary>
     internal string? ChaosSecret { get; init; }
@@ -48,6 +70,44 @@ public sealed record RecoverKvClientOptions
         Check(Deadline, nameof(Deadline));
         Check(ConnectTimeout, nameof(ConnectTimeout));
         CheckTls();
+        if (User is null != Password is null)
+            throw new ArgumentException($"{nameof(User)} and {nameof(Password)} must be set together.");
+        if (User is not null && !Principal.IsName(User))
+            throw new ArgumentException(
+                $"{nameof(User)} must have 1 to {Principal.MaxNameBytes} bytes and no control characters.");
+        if (Password is not null) CheckPassword(Password);
+    }
+
+    /// <summary>Validates the options for a client with these contact points.</summary>
+    internal void Validate(IEnumerable<ContactPoint> contacts)
+    {
+        Validate();
+        if (Password is not null) CheckPasswordTargets(contacts);
+    }
+
+    internal static void CheckPassword(string password)
+    {
+        if (Encoding.UTF8.GetByteCount(password) is 0 or > PasswordHash.MaxPasswordBytes)
+            throw new ArgumentException($"{nameof(Password)} must have 1 to {PasswordHash.MaxPasswordBytes} bytes.");
+    }
+
+    internal bool MaySendPasswordTo(string host) =>
+        Tls is not null || AllowPasswordWithoutTls || Hosts.IsLoopback(host);
+
+    /// <exception cref="UnencryptedPasswordException">A password must not be sent to one of them.</exception>
+    internal void CheckPasswordTargets(IEnumerable<ContactPoint> nodes)
+    {
+        if (nodes.FirstOrDefault(node => !MaySendPasswordTo(node.Host)) is { } remote)
+            throw new UnencryptedPasswordException(remote.Host);
+    }
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            CultureInfo.InvariantCulture, $"Deadline = {Deadline}, ConnectTimeout = {ConnectTimeout}, Tls = {Tls}");
+        if (User is not null) builder.Append(CultureInfo.InvariantCulture, $", User = {User}");
+        if (AllowPasswordWithoutTls) builder.Append(", AllowPasswordWithoutTls = True");
+        return true;
     }
 
     private void CheckTls()

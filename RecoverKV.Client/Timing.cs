@@ -14,6 +14,14 @@ internal static class Timing
     /// than a call lasts.</summary>
     internal const int Connect = 2000;
 
+    /// <summary>The time limit of a login. A node hashes one password in about 0.2 s, and others may be queued.
+    /// </summary>
+    internal const int Login = 10_000;
+
+    /// <summary>A refused password is not sent again for this long. A node allows a user 5 failures a minute from one
+    /// address, and other clients may share both.</summary>
+    internal const int PasswordRetry = 30_000;
+
     /// <summary>A connection over which nothing came for so long after something was sent is given up. Long enough that
     /// a busy machine is not taken for a cut line.</summary>
     internal const int ConnectionSilence = 6000;

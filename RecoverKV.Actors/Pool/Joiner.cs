@@ -112,6 +112,7 @@ internal sealed class Joiner(
         ConnectTimeout = TimeSpan.FromSeconds(3),
         Deadline = TimeSpan.FromSeconds(5),
         Tls = settings.Tls.ForClient(),
+        Delegation = new Delegation(Principal.Node, ClusterSecret.ForDelegation(settings)),
     };
 
     private void Report(string problem)

@@ -26,14 +26,28 @@ internal sealed record LeaseStoreSettings(
             throw Invalid("endpoints", "expected a list of one or more nodes, such as [\"127.0.0.1:4051\"].");
         Check("endpoints", () => ContactPoint.ParseAll(endpoints));
         Check("tls", options.Validate);
-        var expireOnRelease = config.GetString("expire-on-release") switch
+        options = options with
         {
-            "on" or "true" or "yes" => true,
-            "off" or "false" or "no" => false,
-            var other => throw Invalid("expire-on-release", $"expected on or off, got \"{other}\"."),
+            User = TextOf(config, "user"),
+            Password = TextOf(config, "password"),
+            AllowPasswordWithoutTls = FlagOf(config, "allow-password-without-tls"),
+            DefersLoginFailure = true,
         };
-        return new([.. endpoints], options, config.GetString("key-prefix") + settings.LeaseName, expireOnRelease);
+        Check("password", () => options.Validate(ContactPoint.ParseAll(endpoints)));
+        return new(
+            [.. endpoints], options, config.GetString("key-prefix") + settings.LeaseName,
+            FlagOf(config, "expire-on-release"));
     }
+
+    private static string? TextOf(Config config, string setting) =>
+        config.GetString(setting) is { Length: > 0 } text ? text : null;
+
+    private static bool FlagOf(Config config, string setting) => config.GetString(setting) switch
+    {
+        "on" or "true" or "yes" => true,
+        "off" or "false" or "no" => false,
+        var other => throw Invalid(setting, $"expected on or off, got \"{other}\"."),
+    };
 
     private static TlsOptions? TlsOf(Config config)
     {
@@ -43,7 +57,7 @@ internal sealed record LeaseStoreSettings(
             ? null
             : throw Invalid("tls.authority", "expected the path of the CA's file, as a client certificate is set.");
 
-        string? PathOf(string name) => config.GetString($"tls.{name}") is { Length: > 0 } path ? path : null;
+        string? PathOf(string name) => TextOf(config, $"tls.{name}");
     }
 
     private static void CheckDuration(string setting, TimeSpan value)

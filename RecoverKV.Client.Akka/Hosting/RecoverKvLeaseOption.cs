@@ -24,6 +24,15 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
     /// <summary>The TLS settings. By default, connections are not encrypted.</summary>
     public TlsOptions? Tls { get; set; }
 
+    /// <summary>The user to log in as. By default, the common name of the client's certificate is the user.</summary>
+    public string? User { get; set; }
+
+    /// <summary>The password of <see cref="User"/>.</summary>
+    public string? Password { get; set; }
+
+    /// <summary>Whether the password may be sent to other machines without TLS. The default is false.</summary>
+    public bool? AllowPasswordWithoutTls { get; set; }
+
     /// <summary>How long the lease outlives a holder that no longer renews it. The default is 120 seconds.</summary>
     public TimeSpan? HeartbeatTimeout { get; set; }
 
@@ -58,10 +67,13 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
         Set("tls.authority", Quote(Tls?.Authority));
         Set("tls.certificate", Quote(Tls?.Certificate));
         Set("tls.key", Quote(Tls?.Key));
+        Set("user", Quote(User));
+        Set("password", Quote(Password));
+        Set("allow-password-without-tls", Flag(AllowPasswordWithoutTls));
         Set("heartbeat-timeout", Duration(HeartbeatTimeout));
         Set("heartbeat-interval", Duration(HeartbeatInterval));
         Set("lease-operation-timeout", Duration(LeaseOperationTimeout));
-        Set("expire-on-release", ExpireOnRelease is { } expire ? expire ? "on" : "off" : null);
+        Set("expire-on-release", Flag(ExpireOnRelease));
         if (hocon.Length > 0) builder.AddHocon(hocon.ToString(), HoconAddMode.Prepend);
         builder.AddHocon(RecoverKvLease.DefaultConfig, HoconAddMode.Append);
 
@@ -73,6 +85,8 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
 
     // The escapes of a HOCON string are those of JSON.
     private static string? Quote(string? text) => text is null ? null : $"\"{JsonEncodedText.Encode(text)}\"";
+
+    private static string? Flag(bool? flag) => flag is { } value ? value ? "on" : "off" : null;
 
     private static string? Duration(TimeSpan? time) =>
         time is { } value ? string.Create(CultureInfo.InvariantCulture, $"{(long)value.TotalMilliseconds}ms") : null;

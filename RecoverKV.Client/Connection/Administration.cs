@@ -192,7 +192,9 @@ internal sealed class Administration(
             if (await requests.AskAsync<BackupPart>(
                 map.Named(node), id => new BackupRequest(id, at, after),
                 deadline / BackupTries, cancellation).ConfigureAwait(false) is { } part)
-                return part;
+                return part.Error == AccessError.None
+                    ? part
+                    : throw map.Refusal(part.Error, "The request failed", part.Text);
         }
 
         return null;
@@ -245,6 +247,7 @@ internal sealed class Administration(
     private NotDoneException NoResponse(NodeRoute node) =>
         new(map.Reachability.Explain($"Node {node.Node} did not respond.", [node]));
 
-    private static NotDoneException Refused(string node, AdminReply reply) =>
-        new($"Node {node} refused the request: {reply.Text ?? "no reason given"}") { Refused = true };
+    private NotDoneException Refused(string node, AdminReply reply) => reply.Error != AccessError.None
+        ? map.Refusal(reply.Error, "The request failed", reply.Text)
+        : new($"Node {node} refused the request: {reply.Text ?? "no reason given"}") { Refused = true };
 }

@@ -61,6 +61,14 @@ internal sealed class ClusterMap
         ? $"{reason} Node {node.Node} has not joined a cluster yet."
         : Reachability.Explain(reason, _table?.Nodes ?? []);
 
+    /// <summary>Why a node refused the client's credentials; null if none did.</summary>
+    internal Func<string?> LoginFailure { get; set; } = static () => null;
+
+    /// <summary>The exception for a refusal. A failed login explains it better than the node's text, which only says
+    /// that the connection has no user.</summary>
+    internal NotDoneException Refusal(AccessError error, string outcome, string? text) =>
+        Refusals.ExceptionOf(error, outcome, Refusals.NeedsLogin(error) ? LoginFailure() ?? text : text);
+
     /// <summary>Whether the client is still looking for the cluster: of two stores it then takes the one that is
     /// led.</summary>
     internal bool Choosing { get; set; }

@@ -10,11 +10,11 @@ internal static class Dialer
 {
     private const string NotANode = "the server is not a RecoverKV node";
 
-    /// <summary>A connection that the node has welcomed.</summary>
+    /// <summary>A connection that the node has accepted, after the login if there is one.</summary>
     /// <exception cref="IOException">The node refused, with its words; or it could not be reached, as
     /// <see cref="SocketException"/> and <see cref="OperationCanceledException"/> tell too.</exception>
     internal static async Task<FrameLink> ConnectAsync(
-        ContactPoint node, EventLoop loop, TlsOptions? tls, bool isFront = false,
+        ContactPoint node, EventLoop loop, TlsOptions? tls, bool isFront = false, ILogin? login = null,
         CancellationToken cancellation = default)
     {
         await loop.YieldAsync().ConfigureAwait(false);
@@ -25,9 +25,13 @@ internal static class Dialer
         {
             var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(HandshakeRequest.MaxLength);
-            await HandshakeAsync(stream, incoming, isFront, limit.Token).ConfigureAwait(false);
+            var nonce = await HandshakeAsync(stream, incoming, isFront, limit.Token).ConfigureAwait(false);
             // The largest that any node may have: answers go up to the node's own frame.
             incoming.MaxLength = ClientLimits.FrameBytesMost;
+            // A node of a release without users sends no nonce.
+            if (login is not null && !nonce.IsEmpty)
+                await login.LogInAsync(node, nonce, request => AskAsync(stream, incoming, request, loop, cancellation))
+                    .ConfigureAwait(false);
             var strand = new Strand(work => loop.Post(work.Execute));
             return new FrameLink(tcp.Socket, stream, strand, incoming) { RunFlush = flush => Flush(flush, loop) };
         }
@@ -45,7 +49,32 @@ internal static class Dialer
         else ClientCall.Start(flush.Execute);
     }
 
-    private static async Task HandshakeAsync(Stream stream, FrameReader incoming, bool isFront, CancellationToken limit)
+    private static async Task<LoginReply> AskAsync(
+        Stream stream, FrameReader incoming, LoginRequest request, EventLoop loop, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var timer = loop.CancelAfter(limit, TimeSpan.FromMilliseconds(Timing.Login));
+        byte[] frame = [.. ClientCodec.Head(request), .. ClientCodec.Encode(request).Memory.Span];
+        try
+        {
+            await Handshake.SendAsync(stream, frame, limit.Token).ConfigureAwait(false);
+            var reply = await Handshake.ReceiveAsync(stream, incoming, limit.Token).ConfigureAwait(false)
+                ?? throw new IOException("the node closed the connection during the login");
+            return ClientCodec.Decode(reply) as LoginReply ?? throw new IOException(NotANode);
+        }
+        catch (FormatException e)
+        {
+            throw new IOException(NotANode, e);
+        }
+        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
+        {
+            throw new IOException("the login timed out", e);
+        }
+    }
+
+    /// <summary>Returns the node's nonce.</summary>
+    private static async Task<ReadOnlyMemory<byte>> HandshakeAsync(
+        Stream stream, FrameReader incoming, bool isFront, CancellationToken limit)
     {
         var request = new HandshakeRequest(Role.Client, IsFront: isFront);
         await Handshake.SendAsync(stream, request.Encode(), limit).ConfigureAwait(false);
@@ -60,7 +89,8 @@ internal static class Dialer
             throw new IOException(NotANode, e);
         }
 
-        var failure = HandshakeResponse.Decode(response) switch
+        var decoded = HandshakeResponse.Decode(response);
+        var failure = decoded switch
         {
             { Version: HandshakeRequest.Version } => null,
             { Refusal: HandshakeResponse.OlderRelease } => HandshakeResponse.OlderRelease,
@@ -68,7 +98,7 @@ internal static class Dialer
             { Refusal: var reason } when reason.Any(char.IsAsciiLetter) => $"the node refused the connection: {reason}",
             _ => NotANode,
         };
-        if (failure is not null) throw new IOException(failure);
+        return failure is null ? decoded!.Nonce : throw new IOException(failure);
     }
 
     private static async Task<Stream> SecureAsync(

@@ -47,6 +47,10 @@ internal sealed class MembershipRequests(
 
             if (request.Cluster == Guid.Empty) request = request with { Cluster = table.View.Cluster };
             var reply = await AskAsync(attempts, node, request, cancellation).ConfigureAwait(false);
+            if (reply is { Error: not AccessError.None })
+                throw mayHaveBegun && request.Action != MembershipAction.List
+                    ? new OutcomeUnknownException($"The change may take effect; its retry was refused: {reply.Reason}")
+                    : map.Refusal(reply.Error, "The request failed", reply.Reason);
             if (reply is { Status: not (MembershipStatus.Pending or MembershipStatus.NotSequencer) }) return reply;
             mayHaveBegun |= reply is not { Status: MembershipStatus.NotSequencer };
             reason = reply switch

@@ -10,14 +10,22 @@ namespace RecoverKV.Client.Connection;
 /// the next connection attempt. If that fails, or if a connection breaks, messages are lost and the owner is notified.
 /// Thread-safe.
 /// </summary>
+/// <remarks>
+/// When the node says that a login is needed, a new connection replaces the current one. The old one stays open for a
+/// while for the replies to its writes: without them, the outcome of those writes would be unknown.
+/// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and needs no disposal.")]
-internal sealed class NodeConnection : ILinkListener
+internal sealed class NodeConnection
 {
     private readonly CancellationTokenSource _closing = new();
     private readonly Lock _gate = new();
     private readonly NodeConnections _owner;
     private readonly List<IClientMessage> _waiting = [];
+
+    // Replaced connections, each with the timer that closes it.
+    private readonly Dictionary<FrameLink, IDisposable> _retired = [];
     private FrameLink? _link;
+    private long _connectedAt;
     private long _retryAt;
 
     // When something was sent that nothing has come after.
@@ -85,20 +93,22 @@ internal sealed class NodeConnection : ILinkListener
     internal void Close()
     {
         FrameLink? link;
+        FrameLink[] retired;
         lock (_gate)
         {
             _closed = true;
-            link = _link;
+            (link, retired) = (_link, [.. _retired.Keys]);
             _waiting.Clear();
         }
 
         _closing.Cancel();
         link?.End();
+        foreach (var old in retired) old.End();
     }
 
-    void ILinkListener.Received(byte[] frame)
+    private void Received(FrameLink link, byte[] frame)
     {
-        Heard(answers: true);
+        var isCurrent = Heard(link, answers: true);
         IClientMessage message;
         try
         {
@@ -110,19 +120,41 @@ internal sealed class NodeConnection : ILinkListener
             return;
         }
 
-        _owner.Received(message, Node);
+        if (isCurrent && !(_owner.Login is { } login && Refusals.NeedsLogin(message) && login.MayRetry))
+        {
+            _owner.Received(message, Node);
+            return;
+        }
+
+        if (isCurrent) Retire(link);
+        if (message is WriteReplies replies) _owner.Received(Refusals.ForRetry(replies), Node);
     }
 
-    void ILinkListener.StillComing()
-    {
-        Heard(answers: false);
-        _owner.StillComing(Node);
-    }
-
-    void ILinkListener.Ended()
+    private void Retire(FrameLink link)
     {
         lock (_gate)
         {
+            if (_closed) return;
+            _retired.Add(link, _owner.Loop.After(TimeSpan.FromMilliseconds(Timing.ConnectionSilence), link.Close));
+            (_link, _askedAt) = (null, 0);
+            // A node that cannot decide on the login yet must not be asked in a tight loop.
+            _retryAt = _connectedAt + Timing.ConnectRetry;
+            _owner.Loop.After(TimeSpan.FromMilliseconds(Math.Max(0, _retryAt - NodeConnections.Now)), ConnectIfDue);
+        }
+
+        _owner.Replaced(Node);
+    }
+
+    private void Ended(FrameLink link)
+    {
+        lock (_gate)
+        {
+            if (_retired.Remove(link, out var timer))
+            {
+                timer.Dispose();
+                return;
+            }
+
             _link = null;
             _askedAt = 0;
         }
@@ -131,12 +163,15 @@ internal sealed class NodeConnection : ILinkListener
         _owner.Lost(Node);
     }
 
-    private void Heard(bool answers)
+    /// <summary>Returns false for a connection that has been replaced.</summary>
+    private bool Heard(FrameLink link, bool answers)
     {
         lock (_gate)
         {
+            if (link != _link) return false;
             _heardAt = NodeConnections.Now;
             if (answers) _askedAt = 0;
+            return true;
         }
     }
 
@@ -157,8 +192,8 @@ internal sealed class NodeConnection : ILinkListener
         string? failure = null;
         try
         {
-            link = await Dialer.ConnectAsync(Node, _owner.Loop, _owner.Tls, _owner.IsFront, _closing.Token)
-                .ConfigureAwait(false);
+            link = await Dialer.ConnectAsync(
+                Node, _owner.Loop, _owner.Tls, _owner.IsFront, _owner.Login, _closing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException
             or InvalidDataException)
@@ -174,7 +209,7 @@ internal sealed class NodeConnection : ILinkListener
             closed = _closed;
             waiting = [.. _waiting];
             _waiting.Clear();
-            Failure = failure;
+            (Failure, _connectedAt) = (failure, NodeConnections.Now);
             if (failure is not null) _retryAt = NodeConnections.Now + Timing.ConnectRetry;
             else if (!closed) (_link, _askedAt, _heardAt) = (link, NodeConnections.Now, 0);
         }
@@ -189,11 +224,23 @@ internal sealed class NodeConnection : ILinkListener
         }
         else
         {
-            link!.Start(this);
+            link!.Start(new Listener(this, link));
             foreach (var message in waiting) Write(link, message);
         }
     }
 
     private static void Write(FrameLink link, IClientMessage message) =>
         link.Write(ClientCodec.Head(message), ClientCodec.Encode(message).Memory);
+
+    private sealed class Listener(NodeConnection connection, FrameLink link) : ILinkListener
+    {
+        public void Received(byte[] frame) => connection.Received(link, frame);
+
+        public void StillComing()
+        {
+            if (connection.Heard(link, answers: false)) connection._owner.StillComing(connection.Node);
+        }
+
+        public void Ended() => connection.Ended(link);
+    }
 }

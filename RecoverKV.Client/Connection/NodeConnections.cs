@@ -28,6 +28,12 @@ internal sealed class NodeConnections(
     /// <summary>Whether the client serves a front of a node.</summary>
     internal bool IsFront { get; set; }
 
+    /// <summary>Logs in on each new connection; null if the client has no credentials.</summary>
+    internal ILogin? Login { get; init; }
+
+    /// <summary>Called on the loop when a connection is replaced in order to log in again.</summary>
+    internal Action<ContactPoint> Replaced { get; init; } = static _ => { };
+
     /// <summary>Monotonic milliseconds.</summary>
     internal static long Now => Uptime.Now;
 

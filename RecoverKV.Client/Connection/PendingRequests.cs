@@ -58,6 +58,15 @@ internal sealed class PendingRequests(Action<NodeRoute, IClientMessage> send, Ev
         }
     }
 
+    /// <summary>Sends the open requests to a node again.</summary>
+    internal void SendAgain(NodeRoute node)
+    {
+        foreach (var (_, question) in _open)
+        {
+            if (question.Node == node && !question.Response.IsCompleted) question.Send();
+        }
+    }
+
     internal void Answer(long id, IClientMessage answer)
     {
         if (_open.TryGetValue(id, out var question)) question.End.TrySetResult(answer);

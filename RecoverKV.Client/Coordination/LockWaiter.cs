@@ -18,6 +18,7 @@ internal sealed class LockWaiter
 
     private readonly RecoverKvClient _client;
     private readonly string _name;
+    private volatile AccessDeniedException? _refusal;
 
     private LockWaiter(RecoverKvClient client, string name, Lease lease, long token)
     {
@@ -115,6 +116,12 @@ internal sealed class LockWaiter
 
             return true;
         }
+        catch (AccessDeniedException e)
+        {
+            // The deletion of the key would go unnoticed from now on.
+            _refusal = e;
+            return true;
+        }
         catch (Exception e) when (e is RecoverKvException or ObjectDisposedException)
         {
             return false;
@@ -195,5 +202,6 @@ internal sealed class LockWaiter
 
     private RecoverKvException Ended() => _client.IsDisposed
         ? new NotDoneException($"Stopped waiting for \"{_name}\": the client was closed.")
-        : new LeaseUnknownException($"Stopped waiting for \"{_name}\": the lease expired or the key was deleted.");
+        : _refusal ?? Lease.Refusal
+            ?? new LeaseUnknownException($"Stopped waiting for \"{_name}\": the lease expired or the key was deleted.");
 }

@@ -28,6 +28,13 @@ internal sealed class KeptLease(long id, long granted, long timeToLive, long sin
     /// <summary>The time between two renewals, in milliseconds.</summary>
     internal long Interval { get; set; } = timeToLive / 3;
 
+    /// <summary>Whether it is renewed in a request of its own, because a request with several leases was
+    /// refused.</summary>
+    internal bool IsSuspect { get; set; }
+
+    /// <summary>The refusal by which it was lost; null if there was none.</summary>
+    internal NotDoneException? Refusal { get; set; }
+
     /// <summary>From then on the nodes may have ended it. Clocks run within 10% of each other's rate.</summary>
     internal long EndsAt => _since + TimeToLive - TimeToLive / 10;
 

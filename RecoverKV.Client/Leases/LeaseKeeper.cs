@@ -5,7 +5,8 @@ namespace RecoverKV.Client.Leases;
 
 /// <summary>
 /// Keeps leases alive: one message for all that are due, to the sequencer, and again until it is answered. A lease is
-/// lost when the sequencer does not know it, or when it may have ended without this client having heard. Thread-safe.
+/// lost when the sequencer does not know it or refuses to renew it, or when it may have ended without this client
+/// having heard. Thread-safe.
 /// </summary>
 internal sealed class LeaseKeeper(
     ClusterMap map, PendingRequests asks, Action<NodeRoute, IClientMessage> send, Func<long> clock)
@@ -79,6 +80,12 @@ internal sealed class LeaseKeeper(
         lock (_gate)
         {
             if (!_questions.Remove(reply.Id, out var question)) return false;
+            if (reply.Error != AccessError.None)
+            {
+                Refused(question.Leases, reply);
+                return true;
+            }
+
             for (var i = 0; i < question.Leases.Length; i++)
             {
                 var lease = question.Leases[i];
@@ -125,7 +132,8 @@ internal sealed class LeaseKeeper(
                 return;
             }
 
-            foreach (var leases in due.Chunk(ClientLimits.BatchItems))
+            foreach (var leases in due.Where(lease => !lease.IsSuspect).Chunk(ClientLimits.BatchItems)
+                .Concat(due.Where(lease => lease.IsSuspect).Chunk(1)))
             {
                 var id = asks.NewId();
                 _questions.Add(id, new Question(sequencer, leases, now, sequencer.Losses));
@@ -150,6 +158,22 @@ internal sealed class LeaseKeeper(
 
         foreach (var lease in leases) lease.Cancel();
         foreach (var lease in leases) lease.WaitForSignal();
+    }
+
+    // The node refuses a request as a whole, and does not say which lease is the cause.
+    private void Refused(KeptLease[] leases, LeaseReply reply)
+    {
+        foreach (var lease in leases)
+        {
+            if (leases.Length > 1 && reply.Error == AccessError.PermissionDenied)
+            {
+                (lease.IsSuspect, lease.NextAt) = (true, 0);
+                continue;
+            }
+
+            lease.Refusal = map.Refusal(reply.Error, "The renewal failed", reply.Text);
+            Lose(lease);
+        }
     }
 
     private void SweepQuestions(long now)
@@ -177,6 +201,7 @@ internal sealed class LeaseKeeper(
 
     private void Told(KeptLease lease, LeaseState state, long askedAt)
     {
+        lease.IsSuspect = false;
         if (state.TimeToLive == 0) Lose(lease);
         else lease.KeptAlive(askedAt);
     }

@@ -25,6 +25,8 @@ internal sealed class LeaseQuestions(ClusterMap map, PendingRequests requests, F
                     node, id => new LeaseRequest(id, question, [lease], table.View.Cluster), end, cancellation)
                     .ConfigureAwait(false);
                 if (reply is { Status: ReadStatus.Done }) return (reply.Leases, asked);
+                if (reply is { Error: not AccessError.None })
+                    throw map.Refusal(reply.Error, "The request failed", reply.Text);
             }
 
             await attempts.PauseAsync(cancellation).ConfigureAwait(false);

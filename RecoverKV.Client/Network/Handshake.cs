@@ -176,7 +176,7 @@ internal static class Handshake
 {
     internal static async Task SendAsync(Stream stream, byte[] frame, CancellationToken cancellation)
     {
-        var writer = new FrameWriter(HandshakeRequest.MaxLength + Frame.Header);
+        var writer = new FrameWriter(frame.Length + Frame.Header);
         writer.TryAdd(frame);
         writer.TryTake(out var bytes);
         await stream.WriteAsync(bytes, cancellation).ConfigureAwait(false);

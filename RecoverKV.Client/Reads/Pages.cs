@@ -41,6 +41,8 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
                 case ReadStatus.Done:
                     Check(page, request);
                     return page;
+                case ReadStatus.Invalid when page.Error != AccessError.None:
+                    throw map.Refusal(page.Error, "The scan failed", page.Text);
                 case ReadStatus.Invalid:
                     throw new InvalidRequestException(
                         $"Node {node.Node} refused the scan: {page.Text ?? "the request exceeds a limit"}.");

@@ -174,9 +174,11 @@ internal sealed class ReadPipeline
         foreach (var read in open) read.Fail(new NotDoneException($"The read failed: {reason}"));
     }
 
-    private static void End(PendingRead read, ReadAnswer answer)
+    private void End(PendingRead read, ReadAnswer answer)
     {
-        if (answer.Status == ReadStatus.Invalid)
+        if (answer.Error != AccessError.None)
+            read.Fail(_map.Refusal(answer.Error, "The read failed", answer.Text));
+        else if (answer.Status == ReadStatus.Invalid)
             read.Fail(new InvalidRequestException(answer.Text ?? "The request exceeds a limit of the cluster."));
         else if (answer.Versions.Length != read.Keys.Length)
             read.Fail(new NotDoneException("The read failed: the node's response does not match the request."));

@@ -69,6 +69,9 @@ internal sealed partial class WatchKeeper
                     $"The watch ended: its revision has been compacted; the oldest available is {answer.Revision}.",
                     answer.Revision));
                 break;
+            case WatchStatus.Invalid when answer.Error != AccessError.None:
+                End(watch, _map.Refusal(answer.Error, "The watch failed", answer.Text));
+                break;
             case WatchStatus.Invalid:
                 End(watch, new InvalidRequestException(answer.Text ?? "The watch exceeds a limit of the cluster."));
                 break;

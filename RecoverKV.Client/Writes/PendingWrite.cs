@@ -27,10 +27,15 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     internal Command? Command { get; init; }
 
     /// <summary>Whether the caller wants the versions before the write.</summary>
-    internal bool ReturnPrevious { get; init; }
+    internal bool ReturnPrevious { get; set; }
 
     /// <summary>Completes a result whose previous versions were omitted, or null to return it as it is.</summary>
     internal Func<WriteResult, Task<WriteResult>>? FillPrevious { get; init; }
+
+    /// <summary>Whether it asks for the previous versions only by default, and reads nothing else. A user who may write
+    /// but not read its keys can then make it without them.</summary>
+    internal bool MayOmitPrevious => ReturnPrevious && FillPrevious is not null && Array.TrueForAll(
+        Operations, static o => o is { Kind: OperationKind.Put or OperationKind.Delete, ExpectedUid: null });
 
     /// <summary>The session and number that the caller chose, or null if the pipeline numbers the write.</summary>
     internal CallerNumber? CallerNumber { get; init; }
@@ -143,6 +148,12 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     internal void End(WriteResult result)
     {
         _registration.Unregister();
+        if (FillPrevious is not null && !ReturnPrevious)
+        {
+            TrySetResult(result with { PreviousOmitted = true });
+            return;
+        }
+
         if (!result.PreviousOmitted || FillPrevious is null || Task.IsCompleted)
         {
             TrySetResult(result);

@@ -60,6 +60,11 @@ internal sealed partial class WritePipeline
                     case WriteStatus.SessionUnknown when write.Session is not null:
                         SessionLost(write);
                         break;
+                    case WriteStatus.Invalid when answer.Error == AccessError.PermissionDenied
+                        && write is { MayOmitPrevious: true, IsSureOfCopies: true }:
+                        write.ReturnPrevious = false;
+                        BackToWaiting(write);
+                        break;
                     default:
                         if (write.UnderWay) _window.Answered(write.Bytes, write.SentAt, now);
                         if (write == _opening) busy |= !Opened(answer);
@@ -103,8 +108,9 @@ internal sealed partial class WritePipeline
         {
             // Nothing can be written; say it rather than ask for ever.
             while (_waiting.Take() is { } write)
-                write.Fail(new NotDoneException(
-                    $"The write was not applied: no session could be opened. {answer.Text}"));
+                write.Fail(answer.Error != AccessError.None
+                    ? Failure(answer)
+                    : new NotDoneException($"The write was not applied: no session could be opened. {answer.Text}"));
             return true;
         }
 
@@ -114,7 +120,7 @@ internal sealed partial class WritePipeline
         return true;
     }
 
-    private static void End(PendingWrite write, WriteAnswer answer)
+    private void End(PendingWrite write, WriteAnswer answer)
     {
         switch (answer.Status)
         {
@@ -132,13 +138,17 @@ internal sealed partial class WritePipeline
                 break;
             default:
                 write.Fail(Failure(answer));
+                // Nobody awaits the request that opens a session.
+                if (write is { Session: null, CallerNumber: null }) _ = write.Task.Exception;
                 break;
         }
     }
 
-    private static RecoverKvException Failure(WriteAnswer answer) => answer.Status switch
+    private RecoverKvException Failure(WriteAnswer answer) => answer.Status switch
     {
         WriteStatus.Full => new StoreFullException($"The write was not applied: {answer.Text ?? "the store is full"}."),
+        WriteStatus.Invalid when answer.Error != AccessError.None =>
+            _map.Refusal(answer.Error, "The write was not applied", answer.Text),
         WriteStatus.Invalid => new InvalidRequestException(answer.Text ?? TooManyKeys),
         WriteStatus.LeaseUnknown => new LeaseUnknownException(
             "The write was not applied: the lease does not exist or has expired."),

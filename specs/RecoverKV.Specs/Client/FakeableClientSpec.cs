@@ -29,7 +29,12 @@ public sealed class FakeableClientSpec
 
     [Fact]
     public void The_interface_has_every_method_of_the_client_but_those_for_administration() => Assert.Equal(
-        ["CheckpointAsync", "CompactAsync", "DisposeAsync", "PartitionAsync", "StopNodeAsync"],
+        [
+            "AddRoleAsync", "AddUserAsync", "ChangePasswordAsync", "CheckpointAsync", "CompactAsync", "DeleteRoleAsync",
+            "DeleteUserAsync", "DisableAuthAsync", "DisposeAsync", "EnableAuthAsync", "GetRoleAsync", "GetUserAsync",
+            "GrantPermissionAsync", "GrantRoleAsync", "IsAuthEnabledAsync", "ListRolesAsync", "ListUsersAsync",
+            "PartitionAsync", "RevokePermissionAsync", "RevokeRoleAsync", "StopNodeAsync",
+        ],
         typeof(RecoverKvClient).GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
             .Select(m => m.Name).Except(typeof(IRecoverKvClient).GetMethods().Select(m => m.Name)).Order());
 
