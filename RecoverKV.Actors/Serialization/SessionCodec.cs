@@ -14,13 +14,14 @@ internal static class SessionCodec
     /// <exception cref="FormatException">They are none.</exception>
     public static WriteAnswer[] Decode(byte[] bytes) => [.. WritesCodec.DecodeReplies(bytes).Answers];
 
-    /// <summary>Of a session.</summary>
-    public static ulong Checksum(long id, long lowWater, long used, ReadOnlySpan<byte> answers)
+    /// <summary>The checksum of a session. Without an owner, it is that of the formats that have no owners.</summary>
+    public static ulong Checksum(long id, long lowWater, long used, long owner, ReadOnlySpan<byte> answers)
     {
-        Span<byte> numbers = stackalloc byte[3 * sizeof(long)];
+        Span<byte> numbers = stackalloc byte[4 * sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(numbers, id);
         BinaryPrimitives.WriteInt64LittleEndian(numbers[8..], lowWater);
         BinaryPrimitives.WriteInt64LittleEndian(numbers[16..], used);
-        return XxHash3.HashToUInt64(answers, (long)XxHash3.HashToUInt64(numbers));
+        BinaryPrimitives.WriteInt64LittleEndian(numbers[24..], owner);
+        return XxHash3.HashToUInt64(answers, (long)XxHash3.HashToUInt64(owner == 0 ? numbers[..24] : numbers));
     }
 }

@@ -16,7 +16,7 @@ internal static class StateCodec
         writer.Bytes(1, cursor.Key.Span);
         if (cursor.Kind == StateKind.Sessions) writer.Int(2, cursor.Number);
         writer.Int(3, cursor.Answers);
-        if (cursor.Kind is StateKind.Leases or StateKind.History)
+        if (cursor.Kind is StateKind.Leases or StateKind.History or StateKind.Access)
         {
             writer.Int(4, (long)cursor.Kind);
             writer.Int(5, cursor.Number);
@@ -44,7 +44,8 @@ internal static class StateCodec
             }
         }
 
-        if (kind is < 0 or > (long)StateKind.History) throw new FormatException("A state cursor has an unknown kind.");
+        if (kind is < 0 or (long)StateKind.Sessions or > (long)StateKind.Access)
+            throw new FormatException("A state cursor has an unknown kind.");
         return session != 0
             ? new StateCursor(StateKind.Sessions, key, session, answers)
             : new StateCursor((StateKind)kind, key, number, answers);
@@ -118,6 +119,7 @@ internal static class StateCodec
         Write(writer, 4, chunk.Totals);
         foreach (var lease in chunk.Part.Leases) Write(writer, 5, lease);
         foreach (var row in chunk.Part.History) Write(writer, 6, row);
+        foreach (var record in chunk.Part.Access) Write(writer, 7, record);
         writer.End(mark);
     }
 
@@ -137,6 +139,7 @@ internal static class StateCodec
                 case 4: totals = ReadTotals(reader.Bytes()); break;
                 case 5: ClientLimits.Add(part.Leases, ReadLease(reader.Bytes()), MaxRecords); break;
                 case 6: ClientLimits.Add(part.History, ReadHistory(reader.Bytes()), MaxRecords); break;
+                case 7: ClientLimits.Add(part.Access, ReadAccess(reader.Bytes()), MaxRecords); break;
                 default: reader.Skip(); break;
             }
         }
@@ -247,12 +250,13 @@ internal static class StateCodec
         writer.Int(2, session.LowWater);
         writer.Int(3, session.Used);
         writer.Bytes(4, SessionCodec.Encode(session.Answers));
+        writer.Int(5, session.Owner);
         writer.End(mark);
     }
 
     private static SessionRecord ReadSession(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, lowWater = 0, used = 0;
+        long id = 0, lowWater = 0, used = 0, owner = 0;
         byte[] answers = [];
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
@@ -263,11 +267,38 @@ internal static class StateCodec
                 case 2: lowWater = reader.Int(); break;
                 case 3: used = reader.Int(); break;
                 case 4: answers = reader.Bytes().ToArray(); break;
+                case 5: owner = reader.Int(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new SessionRecord(id, lowWater, used, SessionCodec.Decode(answers));
+        return new SessionRecord(id, lowWater, used, SessionCodec.Decode(answers), owner);
+    }
+
+    private static void Write(WireWriter writer, int field, AccessRecord record)
+    {
+        var mark = writer.Begin(field);
+        writer.Int(1, record.Id);
+        writer.Bytes(2, record.Bytes.Span);
+        writer.End(mark);
+    }
+
+    private static AccessRecord ReadAccess(ReadOnlyMemory<byte> encoded)
+    {
+        long id = 0;
+        ReadOnlyMemory<byte> bytes = default;
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: id = reader.Int(); break;
+                case 2: bytes = reader.Bytes(); break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return new AccessRecord(id, bytes);
     }
 
     private static void Write(WireWriter writer, int field, StateTotals totals)
@@ -283,13 +314,14 @@ internal static class StateCodec
         writer.Int(8, totals.FirstChange);
         writer.Int(9, totals.LastChange);
         writer.Int(10, totals.LeaseClock);
+        writer.Int(11, totals.Access);
         writer.End(mark);
     }
 
     private static StateTotals ReadTotals(ReadOnlyMemory<byte> encoded)
     {
         long revision = 0, keys = 0, digest = 0, sessions = 0, bytes = 0;
-        long compacted = 0, leases = 0, first = 0, last = 0, clock = 0;
+        long compacted = 0, leases = 0, first = 0, last = 0, clock = 0, access = 0;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -305,12 +337,14 @@ internal static class StateCodec
                 case 8: first = reader.Int(); break;
                 case 9: last = reader.Int(); break;
                 case 10: clock = reader.Int(); break;
+                case 11: access = reader.Int(); break;
                 default: reader.Skip(); break;
             }
         }
 
         return first == 0
             ? StateTotals.WithoutHistory(revision, keys, (ulong)digest, sessions, bytes)
-            : new StateTotals(revision, keys, (ulong)digest, sessions, bytes, compacted, leases, first, last, clock);
+            : new StateTotals(
+                revision, keys, (ulong)digest, sessions, bytes, compacted, leases, first, last, clock, access);
     }
 }

@@ -65,7 +65,7 @@ internal sealed class Transfer
     private static long Changes(StateCursor? place, StateTotals totals) => place?.Kind switch
     {
         StateKind.History => Math.Clamp(place.Number - totals.FirstChange + 1, 0, totals.Changes),
-        StateKind.Sessions => totals.Changes,
+        StateKind.Sessions or StateKind.Access => totals.Changes,
         _ => 0,
     };
 }

@@ -225,7 +225,7 @@ internal static class Backup
             Path.Combine(folder, JournalFile.Name));
         // As a new file: the backup may be read-only.
         using (var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read))
-        using (var to = new FileStream(store, FileMode.CreateNew, FileAccess.Write, FileShare.None))
+        using (var to = PrivateFile.Create(store))
         {
             from.CopyTo(to);
             // Without the seal, and the trailer of a snapshot.

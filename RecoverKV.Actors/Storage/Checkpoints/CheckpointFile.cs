@@ -8,7 +8,7 @@ using SQLitePCL;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R10: a replica's checkpoint in SQLite: its keys, its sessions and the position at which the log continues. One
+/// R10: a replica's checkpoint in SQLite: its keys, sessions, users and the position at which the log continues. One
 /// transaction takes the file from one uid to the next, so a crash never leaves a mixture. Each row has a checksum, and
 /// the state's digest covers all keys. Not thread-safe.
 /// </summary>
@@ -29,8 +29,8 @@ internal sealed class CheckpointFile : IDisposable
     // What follows its name while it is made.
     private const string New = ".new";
 
-    /// <summary>The version of the form that is written.</summary>
-    public const int Format = 4;
+    /// <summary>The newest format. See <see cref="CheckpointSchema.Access"/> for when it is written.</summary>
+    public const int Format = 5;
 
     /// <summary>The first one whose rows have many keys each, and not one.</summary>
     public const int FirstWithBlocks = 3;
@@ -48,7 +48,7 @@ internal sealed class CheckpointFile : IDisposable
     private readonly SqliteConnection _connection;
     private readonly sqlite3_stmt _session, _end;
     private KeyBlocks? _keys;
-    private sqlite3_stmt? _lease, _endLease, _history, _forget;
+    private sqlite3_stmt? _lease, _endLease, _history, _forget, _owner, _access, _endAccess;
 
     // Changes below it are of no use.
     private long _historyFrom;
@@ -65,7 +65,8 @@ internal sealed class CheckpointFile : IDisposable
     {
         (_connection, _log) = (connection, new CheckpointWal(connection, path));
         (Path, _folder) = (path, System.IO.Path.GetDirectoryName(path)!);
-        _session = Prepare("INSERT OR REPLACE INTO sessions VALUES (?, ?, ?, ?, ?)");
+        _session = Prepare(
+            "INSERT OR REPLACE INTO sessions (id, low_water, used, answers, checksum) VALUES (?, ?, ?, ?, ?)");
         _end = Prepare("DELETE FROM sessions WHERE id = ?");
     }
 
@@ -102,6 +103,7 @@ internal sealed class CheckpointFile : IDisposable
     {
         var temporary = path + New;
         JournalFile.Delete(temporary);
+        PrivateFile.Create(temporary).Dispose();
         using (var connection = CheckpointReader.Connect(temporary, SqliteOpenMode.ReadWriteCreate))
             JournalFile.Execute(connection, CheckpointSchema.New);
         FileSync.Flush(temporary);
@@ -144,9 +146,10 @@ internal sealed class CheckpointFile : IDisposable
     {
         _log.Begin();
         BeginChanges(keepsKeys: !all);
-        if (all)
-            JournalFile.Execute(
-                _connection, "DELETE FROM blocks; DELETE FROM sessions; DELETE FROM leases; DELETE FROM history");
+        if (!all) return;
+        JournalFile.Execute(
+            _connection, "DELETE FROM blocks; DELETE FROM sessions; DELETE FROM leases; DELETE FROM history");
+        if (HasAccess(_connection)) JournalFile.Execute(_connection, "DELETE FROM access");
     }
 
     private void BeginChanges(bool keepsKeys = true)
@@ -173,6 +176,10 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>The version of a file's form.</summary>
     internal static long FormatOf(SqliteConnection connection) =>
         (long)JournalFile.Scalar(connection, "PRAGMA user_version")!;
+
+    /// <summary>Whether a file has the tables for users and roles.</summary>
+    internal static bool HasAccess(SqliteConnection connection) =>
+        FormatOf(connection) >= CheckpointSchema.FirstWithAccess;
 
     /// <summary>Writes a part of the changes.</summary>
     public void Write(StatePart part)
@@ -207,7 +214,16 @@ internal sealed class CheckpointFile : IDisposable
             CheckpointRows.Run(_connection, _end);
         }
 
+        if ((part.Access.Count > 0 || part.Sessions.Exists(s => s.Owner != 0)) && !HasAccess(_connection))
+            JournalFile.Execute(_connection, CheckpointSchema.Access);
         foreach (var session in part.Sessions) Put(session);
+        foreach (var id in HasAccess(_connection) ? part.EndedAccess : [])
+        {
+            raw.sqlite3_bind_int64(_endAccess ??= Prepare("DELETE FROM access WHERE id = ?"), 1, id);
+            CheckpointRows.Run(_connection, _endAccess);
+        }
+
+        foreach (var record in part.Access) Put(record);
     }
 
     // Old history goes as its pages are needed. All of it first would make a list of free pages that does not stay in
@@ -286,7 +302,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <inheritdoc cref="CheckpointWal.Sync"/>
     public void Sync() => _log.Sync();
 
-    /// <summary>R10: all keys and sessions that it has.</summary>
+    /// <summary>R10: the totals of all its records.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
     public StateTotals Sum() => CheckpointReader.Sum(_connection);
 
@@ -308,7 +324,8 @@ internal sealed class CheckpointFile : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (var statement in new[] { _session, _end, _lease, _endLease, _history, _forget })
+        foreach (var statement in
+            new[] { _session, _end, _lease, _endLease, _history, _forget, _owner, _access, _endAccess })
             statement?.Dispose();
         _keys?.Dispose();
         try
@@ -355,8 +372,23 @@ internal sealed class CheckpointFile : IDisposable
         raw.sqlite3_bind_int64(_session, 3, session.Used);
         CheckpointRows.BindBytes(_session, 4, answers);
         raw.sqlite3_bind_int64(
-            _session, 5, (long)SessionCodec.Checksum(session.Id, session.LowWater, session.Used, answers));
+            _session, 5,
+            (long)SessionCodec.Checksum(session.Id, session.LowWater, session.Used, session.Owner, answers));
         CheckpointRows.Run(_connection, _session);
+        if (session.Owner == 0) return;
+        _owner ??= Prepare("UPDATE sessions SET owner = ? WHERE id = ?");
+        raw.sqlite3_bind_int64(_owner, 1, session.Owner);
+        raw.sqlite3_bind_int64(_owner, 2, session.Id);
+        CheckpointRows.Run(_connection, _owner);
+    }
+
+    private void Put(AccessRecord record)
+    {
+        _access ??= Prepare("INSERT OR REPLACE INTO access VALUES (?, ?, ?)");
+        raw.sqlite3_bind_int64(_access, 1, record.Id);
+        CheckpointRows.BindBytes(_access, 2, record.Bytes.Span);
+        raw.sqlite3_bind_int64(_access, 3, (long)record.Digest);
+        CheckpointRows.Run(_connection, _access);
     }
 
     private sqlite3_stmt Prepare(string sql) => CheckpointRows.Prepare(_connection, sql);

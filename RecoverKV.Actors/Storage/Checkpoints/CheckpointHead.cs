@@ -18,6 +18,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
     /// <summary>Writes it into a file, in place of the one before.</summary>
     public void Write(SqliteConnection connection)
     {
+        var form = CheckpointFile.FormatOf(connection);
         using var command = connection.CreateCommand();
         command.CommandText = """
             INSERT OR REPLACE INTO checkpoint (
@@ -26,7 +27,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
             VALUES (
               1, $replica, $cluster, $uid, $revision, $compacted, $keys, $digest, $sessions, $session_bytes, $leases,
               $first_change, $last_change, $lease_clock, $log, $checksum)
-            """;
+            """ + (form < CheckpointSchema.FirstWithAccess ? "" : "; UPDATE checkpoint SET access = $access");
         var log = LogBaseCodec.Encode(Base);
         var parameters = command.Parameters;
         parameters.AddWithValue("$replica", Replica);
@@ -42,8 +43,9 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
         parameters.AddWithValue("$first_change", Totals.FirstChange);
         parameters.AddWithValue("$last_change", Totals.LastChange);
         parameters.AddWithValue("$lease_clock", Totals.LeaseClock);
+        parameters.AddWithValue("$access", Totals.Access);
         parameters.AddWithValue("$log", log);
-        parameters.AddWithValue("$checksum", (long)Checksum(log, CheckpointFile.Format));
+        parameters.AddWithValue("$checksum", (long)Checksum(log, form));
         command.ExecuteNonQuery();
     }
 
@@ -56,7 +58,8 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
         command.CommandText =
             "SELECT replica, cluster, log, checksum, revision, keys, digest, sessions, session_bytes"
             + (form == 1 ? "" : ", compacted, leases, first_change, last_change")
-            + (form < CheckpointSchema.FirstWithLeaseAges ? ", 0" : ", lease_clock") + " FROM checkpoint";
+            + (form < CheckpointSchema.FirstWithLeaseAges ? ", 0" : ", lease_clock")
+            + (form < CheckpointSchema.FirstWithAccess ? ", 0" : ", access") + " FROM checkpoint";
         using var reader = command.ExecuteReader();
         if (!reader.Read()) return null;
         if (Enumerable.Range(0, reader.FieldCount).Any(reader.IsDBNull)) throw Damaged();
@@ -67,7 +70,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
             ? StateTotals.WithoutHistory(Number(4), Number(5), (ulong)Number(6), Number(7), Number(8))
             : new StateTotals(
                 Number(4), Number(5), (ulong)Number(6), Number(7), Number(8), Number(9), Number(10), Number(11),
-                Number(12), Number(13));
+                Number(12), Number(13), Number(14));
         var head = new CheckpointHead(reader.GetString(0), new Guid(cluster, bigEndian: true), totals, LogBase.None);
         if (head.Checksum(log, form) != (ulong)Number(3)) throw Damaged();
         return head with { Base = OtherFormException.UnlessKnown(() => LogBaseCodec.Decode(log)) };
@@ -84,6 +87,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
                 ? (long[])[]
                 : [Totals.Compacted, Totals.Leases, Totals.FirstChange, Totals.LastChange],
             .. form < CheckpointSchema.FirstWithLeaseAges ? (long[])[] : [Totals.LeaseClock],
+            .. form < CheckpointSchema.FirstWithAccess ? (long[])[] : [Totals.Access],
         ];
         var bytes = new byte[numbers.Length * sizeof(long)];
         for (var i = 0; i < numbers.Length; i++)

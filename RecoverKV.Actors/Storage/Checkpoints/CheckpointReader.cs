@@ -53,6 +53,7 @@ internal static class CheckpointReader
         state.Restore(history, head.Totals);
         foreach (var session in CheckpointRows.Sessions(connection).OrderBy(s => s.Used).ToList())
             state.Sessions.Restore(session);
+        state.Restore(CheckpointRows.Access(connection));
         state.Restored(head.Base.Applied, head.Totals);
     }
 
@@ -91,7 +92,8 @@ internal static class CheckpointReader
         bool IsFull(long bytes)
         {
             left -= bytes + RecordOverhead;
-            return left < 0 && part.Keys.Count + part.Leases.Count + part.History.Count + part.Sessions.Count > 0;
+            return left < 0 && part.Keys.Count + part.Leases.Count + part.History.Count + part.Sessions.Count
+                + part.Access.Count > 0;
         }
 
         if (cursor.Kind == StateKind.Keys)
@@ -132,10 +134,18 @@ internal static class CheckpointReader
             }
         }
 
-        return FillSessions(connection, part, ref cursor, left);
+        if (cursor.Kind <= StateKind.Sessions && !FillSessions(connection, part, ref cursor, ref left)) return false;
+        foreach (var record in CheckpointRows.Access(connection, cursor.Kind == StateKind.Access ? cursor.Number : 0))
+        {
+            if (IsFull(record.Bytes.Length)) return false;
+            part.Access.Add(record);
+            cursor = new StateCursor(StateKind.Access, default, record.Id);
+        }
+
+        return true;
     }
 
-    private static bool FillSessions(SqliteConnection connection, StatePart part, ref StateCursor cursor, long left)
+    private static bool FillSessions(SqliteConnection connection, StatePart part, ref StateCursor cursor, ref long left)
     {
         var (begun, answered) = cursor.Kind == StateKind.Sessions ? (cursor.Number, cursor.Answers) : (0, 0);
         foreach (var session in CheckpointRows.Sessions(connection, begun))
@@ -160,9 +170,9 @@ internal static class CheckpointReader
     {
         if (!File.Exists(path)) return null;
         using var connection = OpenForReading(path);
-        // One of another form is taken anew.
-        if (CheckpointFile.FormatOf(connection) != CheckpointFile.Format || IncomingOf(connection) is not { } at)
-            return null;
+        // One of a format that is no longer written is taken anew.
+        if (CheckpointFile.FormatOf(connection) < CheckpointSchema.FirstWithLeaseAges) return null;
+        if (IncomingOf(connection) is not { } at) return null;
         if (JournalFile.Scalar(connection, "SELECT keys FROM incoming") is not long keys) throw Torn();
         var bytes = JournalFile.Files(path).Sum(f => new FileInfo(f).Length);
         return CursorOf(connection) is { } cursor ? new TakenState(at, cursor, keys, bytes) : null;
@@ -172,6 +182,9 @@ internal static class CheckpointReader
 
     private static StateCursor? CursorOf(SqliteConnection connection)
     {
+        if (CheckpointFile.HasAccess(connection)
+            && JournalFile.Scalar(connection, "SELECT MAX(id) FROM access") is long record)
+            return new StateCursor(StateKind.Access, default, record);
         if (JournalFile.Scalar(connection, "SELECT MAX(id) FROM sessions") is long session)
             return new StateCursor(
                 StateKind.Sessions, default, session,
@@ -219,7 +232,14 @@ internal static class CheckpointReader
             foreach (var answer in session.Answers) bytes += SessionTable.Size(answer);
         }
 
-        return new StateTotals(0, keys, digest, sessions, bytes, 0, leases, first, last);
+        var access = 0L;
+        foreach (var record in CheckpointRows.Access(connection))
+        {
+            access++;
+            digest += record.Digest;
+        }
+
+        return new StateTotals(0, keys, digest, sessions, bytes, 0, leases, first, last, Access: access);
     }
 
     internal static SqliteConnection Connect(string path, SqliteOpenMode mode) =>

@@ -149,18 +149,37 @@ internal static class CheckpointRows
     internal static IEnumerable<SessionRecord> Sessions(SqliteConnection connection, long from = 0)
     {
         using var statement = Prepare(
-            connection, "SELECT id, low_water, used, answers, checksum FROM sessions WHERE id >= ? ORDER BY id");
+            connection, "SELECT id, low_water, used, answers, checksum, "
+                + (CheckpointFile.HasAccess(connection) ? "owner" : "0") + " FROM sessions WHERE id >= ? ORDER BY id");
         raw.sqlite3_bind_int64(statement, 1, from);
         long? before = null;
         while (NextRow(connection, statement))
         {
             var answers = Blob(statement, 3).ToArray();
             var (id, lowWater, used) = (Number(statement, 0), Number(statement, 1), Number(statement, 2));
-            if (id <= before || SessionCodec.Checksum(id, lowWater, used, answers) != (ulong)Number(statement, 4))
+            var (checksum, owner) = ((ulong)Number(statement, 4), Number(statement, 5));
+            if (id <= before || SessionCodec.Checksum(id, lowWater, used, owner, answers) != checksum)
                 throw new FormatException($"session {id} is damaged");
             before = id;
             yield return new SessionRecord(
-                id, lowWater, used, OtherFormException.UnlessKnown(() => SessionCodec.Decode(answers)));
+                id, lowWater, used, OtherFormException.UnlessKnown(() => SessionCodec.Decode(answers)), owner);
+        }
+    }
+
+    /// <summary>The records of users and roles after an id, by their ids.</summary>
+    /// <exception cref="FormatException">One is damaged.</exception>
+    internal static IEnumerable<AccessRecord> Access(SqliteConnection connection, long after = 0)
+    {
+        if (!CheckpointFile.HasAccess(connection)) yield break;
+        using var statement = Prepare(connection, "SELECT id, record, checksum FROM access WHERE id > ? ORDER BY id");
+        raw.sqlite3_bind_int64(statement, 1, after);
+        while (NextRow(connection, statement))
+        {
+            var record = new AccessRecord(Number(statement, 0), Blob(statement, 1).ToArray());
+            if (record.Id <= after || record.Digest != (ulong)Number(statement, 2))
+                throw new FormatException($"record {record.Id} of the users and roles is damaged");
+            after = record.Id;
+            yield return record;
         }
     }
 

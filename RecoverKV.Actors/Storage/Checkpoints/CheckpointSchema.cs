@@ -8,6 +8,9 @@ internal static class CheckpointSchema
     /// <summary>The first format with <see cref="LeaseAges"/>.</summary>
     public const int FirstWithLeaseAges = 4;
 
+    /// <summary>The first format with <see cref="Access"/>.</summary>
+    public const int FirstWithAccess = 5;
+
     /// <summary>What the first form lacks.</summary>
     public const string Second = """
         ALTER TABLE checkpoint ADD COLUMN leases INTEGER NOT NULL DEFAULT 0;
@@ -38,12 +41,24 @@ internal static class CheckpointSchema
         );
         """;
 
-    /// <summary>R13: what format 4 adds, the lease clock and the ages of leases. It completes a file of the current
-    /// format.</summary>
+    /// <summary>R13: what format 4 adds, the lease clock and the ages of leases.</summary>
     public static readonly string LeaseAges = string.Create(CultureInfo.InvariantCulture, $"""
         ALTER TABLE checkpoint ADD COLUMN lease_clock INTEGER NOT NULL DEFAULT 0;
         ALTER TABLE leases ADD COLUMN counted_from INTEGER NOT NULL DEFAULT 0;
         PRAGMA user_version = {FirstWithLeaseAges};
+        """);
+
+    /// <summary>What format 5 adds: users and roles, and the owners of sessions. A file gets it only with its first
+    /// such record, so builds without users read every file that has none, and refuse every other.</summary>
+    public static readonly string Access = string.Create(CultureInfo.InvariantCulture, $"""
+        ALTER TABLE checkpoint ADD COLUMN access INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE sessions ADD COLUMN owner INTEGER NOT NULL DEFAULT 0;
+        CREATE TABLE access (
+          id INTEGER PRIMARY KEY,
+          record BLOB NOT NULL,
+          checksum INTEGER NOT NULL
+        );
+        PRAGMA user_version = {FirstWithAccess};
         """);
 
     private static readonly string Bytes = Convert.ToHexString([.. Enumerable.Range(0, 256).Select(i => (byte)i)]);
@@ -89,7 +104,7 @@ internal static class CheckpointSchema
           SELECT CAST(key AS TEXT) AS key, CAST(value AS TEXT) AS value, uid, created, modified, version FROM records;
         """);
 
-    /// <summary>All of a new file.</summary>
+    /// <summary>A new file, which has format 4.</summary>
     public static readonly string New = string.Create(CultureInfo.InvariantCulture, $"""
         PRAGMA page_size = {CheckpointFile.PageBytes};
         BEGIN;

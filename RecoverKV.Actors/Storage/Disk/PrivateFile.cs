@@ -4,10 +4,15 @@ namespace RecoverKV.Actors.Storage;
 internal static class PrivateFile
 {
     /// <summary>Opens one to write; that it is private holds if it is made by this.</summary>
-    public static StreamWriter Open(string path, FileMode mode)
+    public static StreamWriter Open(string path, FileMode mode) => new(path, Options(mode));
+
+    /// <summary>Creates an empty one. SQLite gives the files beside a database the database's permissions.</summary>
+    public static FileStream Create(string path) => new(path, Options(FileMode.CreateNew));
+
+    private static FileStreamOptions Options(FileMode mode)
     {
         var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return new StreamWriter(path, options);
+        return options;
     }
 }

@@ -191,6 +191,7 @@ public static class JournalFile
     {
         var temporary = path + ".new";
         Delete(temporary);
+        PrivateFile.Create(temporary).Dispose();
         using (var connection = Connect(temporary, SqliteOpenMode.ReadWriteCreate, pooling: false))
         {
             // Space of facts that are forgotten can be given back.

@@ -84,7 +84,7 @@ internal sealed class RescueFolder : IDisposable
     {
         using var source = new FileStream(
             from, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
-        using var target = new FileStream(to, FileMode.CreateNew, FileAccess.Write, FileShare.None);
+        using var target = PrivateFile.Create(to);
         var buffer = new byte[1024 * 1024];
         while (true)
         {

@@ -183,7 +183,9 @@ internal static class BackupCommands
     public static string Describe(BackupInfo info) => string.Create(
         CultureInfo.InvariantCulture,
         $"{info.Totals.Keys} keys of store {info.Cluster:D} at uid {info.At}, "
-        + $"revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}");
+        + $"revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}")
+        // The first record is the auth switch.
+        + (info.Totals.Access > 1 ? ", with users and roles" : "");
 
     /// <summary>Writes the JSON fields of a cluster that was created from a backup.</summary>
     public static void WriteNewCluster(

@@ -91,8 +91,11 @@ internal static class Generators
         (session, number, uid, previous) => new WriteAnswer(session, number, WriteStatus.Done, uid, previous));
 
     private static readonly Gen<SessionRecord> ASession = Gen.Select(
-        Number, Number, Number, AnAnswer.Array[0, 3],
-        (id, low, used, answers) => new SessionRecord(id, low, used, answers));
+        Number, Number, Number, AnAnswer.Array[0, 3], Gen.Long,
+        (id, low, used, answers, owner) => new SessionRecord(id, low, used, answers, owner));
+
+    private static readonly Gen<AccessRecord> AnAccessRecord =
+        Gen.Select(Number, Bytes, (id, bytes) => new AccessRecord(id, bytes));
 
     private static readonly Gen<StateSlice?> ASlice = Gen.OneOf(
         Gen.Select(Bytes, Bytes, (f, t) => (StateSlice?)new StateSlice(f, t)), Gen.Const((StateSlice?)null));
@@ -101,7 +104,8 @@ internal static class Generators
         Gen.OneOf(
             Bytes.Select(key => new StateCursor(StateKind.Keys, key)),
             Gen.Select(
-                Gen.OneOf(Gen.Const(StateKind.Leases), Gen.Const(StateKind.History)), Number,
+                Gen.OneOf(Gen.Const(StateKind.Leases), Gen.Const(StateKind.History), Gen.Const(StateKind.Access)),
+                Number,
                 (kind, number) => new StateCursor(kind, default, number)),
             Gen.Select(
                 Gen.Long[1, long.MaxValue], Gen.Int[0, int.MaxValue],
@@ -110,18 +114,19 @@ internal static class Generators
     // That of a build with history has a first change, even if there is none yet.
     private static readonly Gen<StateTotals> ATotals = Gen.Select(
         Number, Number, Gen.ULong, Number, Number,
-        Gen.Select(Number, Number, Gen.Long[1, long.MaxValue], Number, Number),
-        (r, k, d, s, b, h) => new StateTotals(r, k, d, s, b, h.Item1, h.Item2, h.Item3, h.Item4, h.Item5));
+        Gen.Select(Number, Number, Gen.Long[1, long.MaxValue], Number, Number), Number,
+        (r, k, d, s, b, h, a) => new StateTotals(r, k, d, s, b, h.Item1, h.Item2, h.Item3, h.Item4, h.Item5, a));
 
     private static readonly Gen<StateChunk> AChunk = Gen.Select(
-        ARecord.Array[0, 4], ALease.Array[0, 4], ARow.Array[0, 4], ASession.Array[0, 4],
+        ARecord.Array[0, 4], ALease.Array[0, 4], ARow.Array[0, 4], ASession.Array[0, 4], AnAccessRecord.Array[0, 4],
         Gen.OneOf(ACursor.Select(c => (StateCursor?)c), Gen.Const((StateCursor?)null)),
         ATotals,
-        (keys, leases, history, sessions, next, totals) =>
+        (keys, leases, history, sessions, access, next, totals) =>
         {
             var part = new StatePart { Leases = [.. leases], History = [.. history] };
             part.Keys.AddRange(keys);
             part.Sessions.AddRange(sessions);
+            part.Access.AddRange(access);
             return new StateChunk(part, next, totals);
         });
 

@@ -215,6 +215,12 @@ public class SchemaSpec
             LowWater = s.LowWater,
             Used = s.Used,
             Answers = ByteString.CopyFrom(SessionCodec.Encode(s.Answers)),
+            Owner = s.Owner,
+        }));
+        schema.Access.AddRange(chunk.Part.Access.Select(r => new Peer.AccessRecord
+        {
+            Id = r.Id,
+            Record = ByteString.CopyFrom(r.Bytes.Span),
         }));
         if (chunk.Next is { } next) schema.Next = ToSchema(next);
         schema.Totals = new Peer.StateTotals
@@ -229,6 +235,7 @@ public class SchemaSpec
             FirstChange = totals.FirstChange,
             LastChange = totals.LastChange,
             LeaseClock = totals.LeaseClock,
+            Access = totals.Access,
         };
         return schema;
     }

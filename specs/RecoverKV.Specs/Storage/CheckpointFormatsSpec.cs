@@ -134,7 +134,7 @@ public sealed class CheckpointFormatsSpec : CheckpointFileFixture
         Assert.Equal(Many + 5, before.Length);
         Assert.Equal(before, Keys());
         using var now = CheckpointReader.OpenForReading(Store);
-        Assert.Equal(CheckpointFile.Format, CheckpointFile.FormatOf(now));
+        Assert.Equal(CheckpointSchema.FirstWithLeaseAges, CheckpointFile.FormatOf(now));
         Assert.Equal("view", JournalFile.Scalar(now, "SELECT type FROM sqlite_master WHERE name = 'records'"));
     }
 }
