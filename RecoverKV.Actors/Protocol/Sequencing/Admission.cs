@@ -21,6 +21,10 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
 {
     private readonly Queue<(ICaller Caller, List<WriteRequest> Requests)> _lookups = new();
 
+    // R16: writes are stamped from the first change of users on, even before that is applied. Until then entries stay
+    // as older nodes know them.
+    private bool _expectsUsers;
+
     /// <summary>What admission depends on.</summary>
     /// <param name="Epoch">The epoch of the latest view.</param>
     /// <param name="View">The active view; null between two views.</param>
@@ -38,8 +42,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         List<WriteRequest>? unknown = null;
         var (access, principal) = (conditions.Status.Access, caller.Share.Principal);
         var rules = new AccessRules(access, principal);
-        // R16: until there are users, entries stay as older nodes know them.
-        var isStamped = !access.IsEmpty && principal.Kind != PrincipalKind.Anonymous;
+        var isStamped = (_expectsUsers || !access.IsEmpty) && principal.Kind != PrincipalKind.Anonymous;
         foreach (var sent in requests.Items())
         {
             if (context.Limits.Check(sent) is { } invalid)
@@ -59,6 +62,10 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         context.TellReplica(new SequencerOutput.LookUp(conditions.Epoch, unknown));
         return false;
     }
+
+    /// <summary>A view begins with these requests in its log, which are not applied yet.</summary>
+    public void Inherit(WriteRequest[] requests) =>
+        _expectsUsers |= Array.Exists(requests, static request => request.Command is ChangeAccess);
 
     /// <summary>Decides on the writes of the oldest lookup.</summary>
     public void LookedUp(WriteLookup[] results, Conditions conditions)
@@ -87,7 +94,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         while (_lookups.TryDequeue(out var lookup))
         {
             lookup.Caller.Share.Lookups--;
-            context.RedirectWrites(lookup.Caller, lookup.Requests);
+            foreach (var request in lookup.Requests) context.Refuse(lookup.Caller, request, WriteStatus.NotSequencer);
         }
     }
 
@@ -108,6 +115,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
     private void Admit(ICaller caller, WriteRequest request, long space, Conditions conditions)
     {
         caller.Share.LastWrite = (request.Session, request.Number);
+        _expectsUsers |= request.Command is ChangeAccess;
         queue.Open(caller, request, space);
         if (conditions.View is not null) queue.Enqueue(request);
     }

@@ -171,6 +171,7 @@ internal sealed class Sequencer
         if (lead.SlowPredecessor is { } slow) _slow.NoteSlowPredecessor(slow);
         if (previous is not null) _slow.NoteDropped(previous, lead.View);
         _context.Log(LogEvents.SequencerElected, $"{_context.Self} is the sequencer of {lead.View}");
+        _admission.Inherit(lead.Inherited);
         _queue.Requeue(lead.Inherited, lead.InheritedSpace);
         view.AdvanceCommitted();
         view.SendHeartbeats();

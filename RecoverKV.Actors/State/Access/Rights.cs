@@ -7,7 +7,7 @@ namespace RecoverKV.Actors.State;
 /// Immutable.</summary>
 internal sealed class Rights
 {
-    private const long NodeId = -1;
+    private const long OwnerOfNodes = -1;
 
     private static readonly RangeSet AllKeys = new([KeyRange.All]);
 
@@ -33,7 +33,7 @@ internal sealed class Rights
     public UserEntry? User { get; }
 
     /// <summary>What its sessions record as their owner. It is never 0.</summary>
-    public long Owner => User?.Id ?? NodeId;
+    public long Owner => User?.Id ?? OwnerOfNodes;
 
     /// <summary>Whether it may administer the cluster.</summary>
     public bool IsRoot { get; }
