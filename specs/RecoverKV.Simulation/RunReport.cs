@@ -43,6 +43,7 @@ internal static class RunReport
         Row("Uids committed", Number(total.Committed));
         Row("Views", Number(total.Views));
         Row("Changes of the members", Number(total.MemberChanges));
+        Row("Responses to users with changing permissions", Number(total.UserAnswers));
         Row("Messages lost", Number(total.MessagesLost));
         Row("Restarts with a new incarnation", Number(total.StartedOver));
         Row("Checkpoints", Number(total.Checkpoints));

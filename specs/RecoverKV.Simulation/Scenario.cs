@@ -15,6 +15,9 @@ public sealed record Scenario
 
     public bool ChangesMembers => Faults.HasFlag(Faults.Membership);
 
+    /// <summary>Whether authentication is enabled during the run, with users whose permissions change.</summary>
+    public bool HasUsers => Seed % 16 == 4 || Seed % 32 == 19;
+
     /// <summary>Those nodes, and the ones that wait to be added.</summary>
     public int Machines => ChangesMembers ? Math.Max(Nodes + 2, 5) : Nodes;
 

@@ -21,6 +21,9 @@ public sealed class Statistics
     /// <summary>Active views whose members differ from those of the view before.</summary>
     public long MemberChanges { get; set; }
 
+    /// <summary>Responses to users whose permissions were checked.</summary>
+    public long UserAnswers { get; set; }
+
     /// <summary>Faults that were injected, by kind.</summary>
     public Dictionary<Faults, long> Faults { get; } = [];
 
@@ -52,6 +55,7 @@ public sealed class Statistics
         Retries += other.Retries;
         Committed += other.Committed;
         MemberChanges += other.MemberChanges;
+        UserAnswers += other.UserAnswers;
         foreach (var (kind, count) in other.Faults) CountFault(kind, count);
         Views += other.Views;
         MessagesLost += other.MessagesLost;

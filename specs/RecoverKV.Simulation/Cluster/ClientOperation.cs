@@ -64,7 +64,7 @@ internal sealed class Attempt(ClientOperation operation, SimulatedNode node) : I
 {
     public ClientOperation Operation { get; } = operation;
 
-    public Share Share { get; } = new();
+    public Share Share { get; } = SimulatedClient.NewShare();
 
     public SimulatedNode Node { get; } = node;
 

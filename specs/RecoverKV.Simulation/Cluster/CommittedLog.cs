@@ -24,14 +24,16 @@ internal sealed class CommittedLog(SessionLimits limits)
     /// <param name="Compacted">The first revision that could be read.</param>
     /// <param name="Changes">How many changes there had been.</param>
     /// <param name="Leases">Its leases.</param>
+    /// <param name="Access">Its users and roles.</param>
     /// <param name="LeaseClock">The reading of its lease clock.</param>
     public sealed record Point(
         long Revision, long Compacted, int Changes, ImmutableSortedDictionary<long, ReferenceLease> Leases,
-        long LeaseClock = 0);
+        ReferenceAccess Access, long LeaseClock = 0);
 
     private sealed class Session
     {
         public long LowWater;
+        public long Owner;
         public bool IsEvicted;
 
         /// <summary>Of all that was ever executed.</summary>
@@ -49,7 +51,8 @@ internal sealed class CommittedLog(SessionLimits limits)
 
     private readonly List<JournalImage.Entry> _entries = [];
     private readonly List<Epoch> _epochs = [];
-    private readonly List<Point> _points = [new Point(1, 0, 0, ImmutableSortedDictionary<long, ReferenceLease>.Empty)];
+    private readonly List<Point> _points =
+        [new Point(1, 0, 0, ImmutableSortedDictionary<long, ReferenceLease>.Empty, ReferenceAccess.None)];
 
     /// <summary>The uid that made each revision.</summary>
     private readonly List<long> _made = [0, 0];
@@ -84,12 +87,19 @@ internal sealed class CommittedLog(SessionLimits limits)
         _epochs.Add(epoch);
         Execute(entry.Request, Top);
         if (State.Revision == _made.Count) _made.Add(Top);
-        _points.Add(new Point(State.Revision, State.Compacted, State.Changes.Count, State.Leases, State.LeaseClock));
+        _points.Add(new Point(
+            State.Revision, State.Compacted, State.Changes.Count, State.Leases, State.Access, State.LeaseClock));
     }
 
     /// <summary>What a numbered request came to; null if it was not executed.</summary>
     public Result? ResultOf(long session, long number) =>
         _sessions.TryGetValue(session, out var found) ? found.Results.GetValueOrDefault(number) : null;
+
+    /// <summary>The uid that made a revision.</summary>
+    public long UidOf(long revision) => _made[(int)revision];
+
+    /// <summary>R16: the owner of a session that was opened; 0 if it has none.</summary>
+    public long OwnerOf(long session) => _sessions[session].Owner;
 
     /// <summary>How many sessions there are now.</summary>
     public int SessionCount => _recent.Count;
@@ -120,9 +130,11 @@ internal sealed class CommittedLog(SessionLimits limits)
 
     private void Execute(WriteRequest request, long uid)
     {
+        var (access, owner) = (State.Access, State.Access.OwnerOf(request.Principal));
         if (request.Session == 0)
         {
-            _recent.Add(_sessions[uid] = new Session());
+            if (access.IsEnabled && owner is null) return;
+            _recent.Add(_sessions[uid] = new Session { Owner = access == ReferenceAccess.None ? 0 : owner ?? 0 });
             Evict();
             return;
         }
@@ -135,6 +147,7 @@ internal sealed class CommittedLog(SessionLimits limits)
 
         if (IsUnknown(request.Session)) return;
         var session = _sessions[request.Session];
+        if (access.IsEnabled && session.Owner != owner) return;
         _recent.Remove(session);
         _recent.Add(session);
         while (session.Kept.Count > 0 && session.Kept.Keys.First() < request.LowWater) session.ForgetLowest(0);

@@ -16,7 +16,7 @@ internal sealed class LeaseAsk(LeaseHolder holder, int grant, LeaseRequest reque
 
     public TimeSpan SentAt { get; } = sentAt;
 
-    public Share Share { get; } = new();
+    public Share Share { get; } = SimulatedClient.NewShare();
 
     /// <summary>Everything up to this uid had been applied by some replica when it first reached a node.</summary>
     public long? Floor { get; set; }

@@ -25,7 +25,7 @@ internal sealed class SavedCheckpoint
     public required StateRecords Records { get; init; }
 
     /// <summary>In how many parts a peer gets it at most.</summary>
-    public long MaxParts => Records.Keys.Count + Records.Leases.Count
+    public long MaxParts => Records.Keys.Count + Records.Leases.Count + Records.Access.Count
         + Records.History.Values.Sum(r => r.Last - r.First + 1)
         + Records.Sessions.Values.Sum(s => 1L + s.Answers.Length);
 
@@ -42,7 +42,8 @@ internal sealed class SavedCheckpoint
     {
         var part = new StatePart();
         var cursor = after ?? new StateCursor(StateKind.Keys, default);
-        bool IsFull() => part.Keys.Count + part.Leases.Count + part.History.Count + part.Sessions.Count == records;
+        bool IsFull() => part.Keys.Count + part.Leases.Count + part.History.Count + part.Sessions.Count
+            + part.Access.Count == records;
         StateChunk Part(StateCursor? next) => new(part, next, Totals);
 
         if (cursor.Kind == StateKind.Keys)
@@ -82,7 +83,8 @@ internal sealed class SavedCheckpoint
         }
 
         var (begun, answered) = cursor.Kind == StateKind.Sessions ? (cursor.Number, cursor.Answers) : (0, 0);
-        foreach (var record in Records.Sessions.Values.Where(s => s.Id >= begun).OrderBy(s => s.Id))
+        foreach (var record in Records.Sessions.Values
+            .Where(s => cursor.Kind <= StateKind.Sessions && s.Id >= begun).OrderBy(s => s.Id))
         {
             var rest = record.Answers[(record.Id == begun ? answered : 0)..];
             if (record.Id == begun && rest.Length == 0) continue;
@@ -91,6 +93,14 @@ internal sealed class SavedCheckpoint
             cursor = new StateCursor(
                 StateKind.Sessions, default, record.Id, record.Answers.Length - Math.Max(0, rest.Length - records));
             if (rest.Length > records) return Part(cursor);
+        }
+
+        foreach (var record in Records.Access.Values
+            .Where(r => cursor.Kind != StateKind.Access || r.Id > cursor.Number).ToList())
+        {
+            if (IsFull()) return Part(cursor);
+            part.Access.Add(record);
+            cursor = new StateCursor(StateKind.Access, default, record.Id);
         }
 
         return Part(null);

@@ -14,6 +14,9 @@ internal abstract class SimulatedClient(int number, double clockRate = 1)
 
     public string Name { get; } = $"c{number}";
 
+    /// <summary>What a node keeps of a connection of such a client, which may do everything.</summary>
+    public static Share NewShare() => new() { Principal = Principal.Node };
+
     /// <summary>All operations that belong to the history.</summary>
     public abstract IEnumerable<ClientOperation> History { get; }
 

@@ -71,6 +71,7 @@ internal sealed class SimulatedCluster
         foreach (var node in Nodes) Scheduler.After(node.Index * TimeSpan.FromMilliseconds(3), node.Start);
         foreach (var client in Clients) client.Start();
         _nemesis.Start();
+        if (Scenario.HasUsers) StartUsers();
         while (Scheduler.Now < Scenario.FaultsEnd) Scheduler.Step();
         _nemesis.Stop();
         foreach (var client in Clients) client.Finish();
@@ -108,6 +109,13 @@ internal sealed class SimulatedCluster
             Trace.Add(Scheduler.Now, "receive", receiver.Id.Name, from.Id.Name, message);
             receiver.Input(core => core.Receive(receiver.Clock, header, message));
         });
+    }
+
+    private void StartUsers()
+    {
+        var random = new Prng(Scenario.Seed ^ 0xACCE);
+        foreach (var name in (string?[])[null, .. UserWorkload.Names])
+            new SimulatedUser(this, name, random.Fork()).Start();
     }
 
     private void CheckSize(PeerEnvelope envelope)

@@ -261,6 +261,15 @@ internal sealed class SimulatedNode
         attempt.Operation.Client.Answer(this, Core!, attempt, answer);
     }
 
+    /// <summary>Its replica or its sequencer answers a user.</summary>
+    public void Answer(UserCall call, Effect answer)
+    {
+        _cluster.Trace.Add(_cluster.Scheduler.Now, "answer", Id.Name, call.Principal.Name, answer);
+        _cluster.Statistics.UserAnswers++;
+        foreach (var property in _cluster.Properties) property.OnUserAnswer(this, call, answer);
+        if (answer is Effect.AnswerWrite write) _cluster.Network.Send(() => call.Answered?.Invoke(write.Answer));
+    }
+
     private void Tick(int life)
     {
         if (life != _life) return;
@@ -302,6 +311,11 @@ internal sealed class SimulatedNode
         var now = _cluster.Scheduler.Now;
         switch (effect)
         {
+            case Effect.Administered:
+                break;
+            case var _ when UserCall.Of(effect) is { } call:
+                Answer(call, effect);
+                break;
             case Effect.Journal journal:
                 _cluster.Trace.Add(now, "journal", Id.Name, "", journal.Fact);
                 Disk.Append(journal.Number, journal.Fact);

@@ -41,10 +41,14 @@ internal sealed class SimulatedSequencer
     public void Submit(Attempt attempt)
     {
         var client = attempt.Operation.Client;
-        if (!_shares.TryGetValue(client, out var share)) _shares.Add(client, share = new Share());
+        if (!_shares.TryGetValue(client, out var share)) _shares.Add(client, share = SimulatedClient.NewShare());
         _toSequencer.Post(
             () => Input(sequencer => sequencer.Submit(_node.Clock, new Caller(attempt, share), [attempt.Request!])));
     }
+
+    /// <summary>A write of a user.</summary>
+    public void Submit(UserCall call, WriteRequest request) =>
+        _toSequencer.Post(() => Input(sequencer => sequencer.Submit(_node.Clock, call, [request])));
 
     /// <summary>A message from the replica.</summary>
     public void Tell(SequencerInput message) => _toSequencer.Post(() => Input(sequencer =>
@@ -119,6 +123,9 @@ internal sealed class SimulatedSequencer
                 break;
             case Effect.AnswerWrite(Caller caller, var answer):
                 _node.Answer(caller.Attempt, answer);
+                break;
+            case Effect.AnswerWrite(UserCall call, _):
+                _node.Answer(call, effect);
                 break;
             case Effect.Notice notice:
                 _cluster.Trace.Add(_cluster.Scheduler.Now, "notice", _node.Id.Name, "", notice.Text);

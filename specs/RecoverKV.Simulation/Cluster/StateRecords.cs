@@ -15,12 +15,15 @@ internal sealed class StateRecords
 
     public Dictionary<long, SessionRecord> Sessions { get; private init; } = [];
 
+    public SortedDictionary<long, AccessRecord> Access { get; private init; } = [];
+
     public StateRecords Copy() => new()
     {
         Keys = new(Keys),
         Leases = new(Leases),
         History = new(History),
         Sessions = new(Sessions),
+        Access = new(Access),
     };
 
     /// <summary>Writes what has changed.</summary>
@@ -34,6 +37,8 @@ internal sealed class StateRecords
         foreach (var row in part.History) History[row.First] = row;
         foreach (var session in part.Ended) Sessions.Remove(session);
         foreach (var session in part.Sessions) Sessions[session.Id] = session;
+        foreach (var id in part.EndedAccess) Access.Remove(id);
+        foreach (var record in part.Access) Access[record.Id] = record;
     }
 
     /// <summary>Puts them into an empty state.</summary>
@@ -44,5 +49,6 @@ internal sealed class StateRecords
             state.Restore(record.Key.Span, record.Value.Span, record.Fields, KeySpace.DigestOf(record));
         state.Restore(History.Values, totals);
         foreach (var session in Sessions.Values.OrderBy(s => s.Used)) state.Sessions.Restore(session);
+        state.Restore(Access.Values);
     }
 }

@@ -6,7 +6,7 @@ namespace RecoverKV.Simulation.Cluster;
 /// <summary>Whom a node tells of watches: a connection, as the node knows it.</summary>
 internal abstract class WatchCaller(SimulatedCluster cluster, Prng random) : ICaller
 {
-    public Share Share { get; } = new();
+    public Share Share { get; } = SimulatedClient.NewShare();
 
     public bool TakesMore => !random.Chance(cluster.Scenario.Coordination.Deaf);
 

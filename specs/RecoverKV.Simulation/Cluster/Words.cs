@@ -32,6 +32,12 @@ internal static class Words
         AdvanceLeaseClock c =>
             $"AdvanceLeaseClock {c.Elapsed} ms{(c.IsTakeover ? " takeover" : "")} [{string.Join(' ', c.Renewed)}]",
         Transaction => "Transaction",
+        ChangeAccess c => $"{c.Action} {c.User} {c.Role} {c.Permission?.Type}",
+        Effect.AnswerWrite e => Of(e.Answer),
+        Effect.AnswerRead e => Of(e.Answer),
+        Effect.AnswerScan e => $"scan {e.Reply.Status}",
+        Effect.AnswerWatch e => Of(e.Answer),
+        Effect.AnswerLeases e => Of(e.Reply),
         WriteAnswer a => $"s{a.Session}#{a.Number:x} {a.Status} uid {a.Uid} "
             + $"was {(a.PreviousOmitted ? "omitted" : Versions(a.Previous))}",
         ReadAnswer a => $"read {a.Id} {a.Status} {Versions(a.Versions)} age {a.AgeMilliseconds}",

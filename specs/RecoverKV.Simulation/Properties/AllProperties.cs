@@ -36,6 +36,7 @@ internal static class AllProperties
             new OneOwner(cluster),
             new WatchesTellAll(cluster),
             new WatchesEndWithoutLease(cluster),
+            new PermissionsAreEnforced(cluster),
             new ReplicasEndEqual(cluster),
             new HistoryIsLinearizable(cluster),
         ];

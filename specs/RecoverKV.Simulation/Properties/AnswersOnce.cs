@@ -23,7 +23,9 @@ internal sealed class AnswersOnce(SimulatedCluster cluster, AnsweredUids answere
                 answered.Raise(answer.Uid);
                 break;
             case WriteStatus.SessionUnknown:
-                Hold(Cluster.Committed.IsUnknown(request.Session),
+                // R16: a session that was opened before there were users is nobody's.
+                Hold(Cluster.Committed.IsUnknown(request.Session)
+                        || (Cluster.Scenario.HasUsers && Cluster.Committed.OwnerOf(request.Session) == 0),
                     $"{node.Id} does not know session {request.Session}, which was opened and not evicted");
                 break;
             case WriteStatus.Expired:

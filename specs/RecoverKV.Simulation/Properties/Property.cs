@@ -66,6 +66,9 @@ internal abstract class Property(SimulatedCluster cluster)
     /// <summary>A core gives its final answer to a membership request.</summary>
     public virtual void OnMembershipAnswer(SimulatedNode node, MembershipRequest request, MembershipVerdict verdict) { }
 
+    /// <summary>A replica or a sequencer answers a user.</summary>
+    public virtual void OnUserAnswer(SimulatedNode node, UserCall call, Effect answer) { }
+
     /// <summary>All is well again.</summary>
     public virtual void AtEnd() { }
 

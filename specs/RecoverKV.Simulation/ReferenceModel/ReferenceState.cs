@@ -49,6 +49,9 @@ internal sealed class ReferenceState
     /// <summary>The reading of the lease clock; 0 until it starts.</summary>
     public long LeaseClock { get; private set; }
 
+    /// <summary>The users and roles.</summary>
+    public ReferenceAccess Access { get; private set; } = ReferenceAccess.None;
+
     /// <summary>All changes that there ever were.</summary>
     public List<ReferenceChange> Changes { get; } = [];
 
@@ -64,6 +67,8 @@ internal sealed class ReferenceState
     /// <summary>Executes a request: all that it changes is one revision.</summary>
     public ReferenceResult Apply(WriteRequest request, long uid)
     {
+        if (request.Session > 0 && !Access.Allows(request, request.Principal, Keys.Values))
+            return new ReferenceResult(WriteStatus.Invalid, Revision, []);
         KeyValue?[] previous = [.. request.Operations.Select(o => Keys.GetValueOrDefault(o.Key))];
         TransactionOutcome? outcome = null;
         var status = request.Command switch
@@ -75,6 +80,7 @@ internal sealed class ReferenceState
             EndLeases m => Do(m),
             Compact m => Do(m),
             AdvanceLeaseClock m => Do(m),
+            ChangeAccess m => Do(m, uid),
             _ => throw new ArgumentException($"{request.Command} has no meaning", nameof(request)),
         };
         if (Changes.Count > 0 && Changes[^1].Revision > Revision) _revisions.Add(Keys);
@@ -179,6 +185,13 @@ internal sealed class ReferenceState
             Leases = Leases.SetItem(lease.Id, lease with { CountedFrom = from });
         }
 
+        return WriteStatus.Done;
+    }
+
+    private WriteStatus Do(ChangeAccess change, long uid)
+    {
+        if (Access.After(change, uid) is not { } next) return WriteStatus.Invalid;
+        Access = next;
         return WriteStatus.Done;
     }
 

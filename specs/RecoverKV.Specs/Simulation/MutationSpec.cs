@@ -66,6 +66,10 @@ public class MutationSpec
         { nameof(InjectedBugs.LearnerVotes), 110, "Leases end before others commit" },
         { nameof(InjectedBugs.RemovedLeaseIgnored), 46, "Watches tell of every change" },
         { nameof(InjectedBugs.OldViewReplayed), 35, "One view per epoch" },
+        { nameof(InjectedBugs.WatchOutlivesPermission), 4, "Users see only what they may read" },
+        { nameof(InjectedBugs.SessionOwnerIgnored), 4, "A request takes effect at most once" },
+        { nameof(InjectedBugs.RetryNotChecked), 84, "Users see only what they may read" },
+        { nameof(InjectedBugs.RevocationNotAwaited), 4, "Users see only what they may read" },
     };
 
     [Theory]
