@@ -16,7 +16,8 @@ namespace RecoverKV.Specs.Client;
 internal static class Canonical
 {
     // Fields of the schema that are internal in the records.
-    private static readonly string[] InternalFields = ["Learners", "MembershipVersion", "ReservedId", "Replaces"];
+    private static readonly string[] InternalFields =
+        ["Learners", "MembershipVersion", "ReservedId", "Replaces", "Error", "Text", "Principal"];
 
     internal static string Text(object? value, Type? declared = null) => value switch
     {
@@ -93,6 +94,7 @@ internal static class Canonical
         V1.OperationKind.RevokeLease => V1.RevokeLease.Parser.ParseFrom(operation.Value),
         V1.OperationKind.Compact => V1.Compact.Parser.ParseFrom(operation.Value),
         V1.OperationKind.AdvanceLeaseClock => V1.AdvanceLeaseClock.Parser.ParseFrom(operation.Value),
+        V1.OperationKind.ChangeAccess => V1.ChangeAccess.Parser.ParseFrom(operation.Value),
         _ => V1.EndLeases.Parser.ParseFrom(operation.Value),
     };
 

@@ -54,7 +54,14 @@ internal static class ClientMessageGen
                 Gen.OneOf(Gen.Const((long?)null), Number.Select(n => (long?)n)))
             .Select((o, k, v, e) => new WriteOperation(o, k, v, e));
 
+    private static readonly Gen<AccessError> Error = Gen.Enum<AccessError>();
+
+    private static readonly Gen<Principal> Principal =
+        Gen.Select(Gen.Enum<PrincipalKind>(), Text, Number).Select((k, n, l) => new Principal(k, n, l));
+
     private static readonly Gen<WriteRequest> Request = Gen.OneOf(
+        Gen.Select(Number, Operation.List[0, 4], Principal)
+            .Select((n, o, p) => WriteRequestCodec.Stamp(WriteRequestCodec.Create(n, n, 0, o), p)),
         Gen.Select(Number, Number, Number, Operation.List[0, 4], Gen.Bool)
             .Select((s, n, l, o, p) => WriteRequestCodec.Create(s, n, l, o, p)),
         Gen.Select(Number, Number, Number, CommandGen.Any, Gen.Bool)
@@ -63,15 +70,17 @@ internal static class ClientMessageGen
     private static readonly Gen<WriteAnswer> WriteAnswer =
         Gen.Select(
                 Gen.Select(Number, Number, Gen.Enum<WriteStatus>(), Number, Versions), MaybeText, Gen.Bool, Number,
-                Gen.OneOf(Gen.Const((TransactionOutcome?)null), CommandGen.Outcome.Select(o => (TransactionOutcome?)o)))
-            .Select((a, t, o, r, c) => new WriteAnswer(a.Item1, a.Item2, a.Item3, a.Item4, a.Item5, t, o, r, c));
+                Gen.OneOf(Gen.Const((TransactionOutcome?)null), CommandGen.Outcome.Select(o => (TransactionOutcome?)o)),
+                Error)
+            .Select((a, t, o, r, c, e) =>
+                new WriteAnswer(a.Item1, a.Item2, a.Item3, a.Item4, a.Item5, t, o, r, c) { Error = e });
 
     private static readonly Gen<Read> Read =
         Gen.Select(Number, AnyKey.Array[0, 4]).Select((i, k) => new Read(i, k));
 
     private static readonly Gen<ReadAnswer> ReadAnswer =
-        Gen.Select(Number, Gen.Enum<ReadStatus>(), Versions, Number, MaybeText)
-            .Select((i, s, v, a, t) => new ReadAnswer(i, s, v, a, t));
+        Gen.Select(Number, Gen.Enum<ReadStatus>(), Versions, Number, MaybeText, Error)
+            .Select((i, s, v, a, t, e) => new ReadAnswer(i, s, v, a, t) { Error = e });
 
     private static readonly Gen<KeyRange> Range = CommandGen.Range;
 
@@ -87,8 +96,8 @@ internal static class ClientMessageGen
             .Select((i, p) => new WatchChange(i, p));
 
     private static readonly Gen<WatchAnswer> WatchAnswer =
-        Gen.Select(Number, Gen.Enum<WatchStatus>(), Change.List[0, 3], Number, MaybeText)
-            .Select((i, s, c, r, t) => new WatchAnswer(i, s, c, r, t));
+        Gen.Select(Number, Gen.Enum<WatchStatus>(), Change.List[0, 3], Number, MaybeText, Error)
+            .Select((i, s, c, r, t, e) => new WatchAnswer(i, s, c, r, t) { Error = e });
 
     private static readonly Gen<LeaseState> LeaseState =
         Gen.Select(Number, Number, Number, AnyKey.List[0, 3], Gen.Bool)
@@ -115,13 +124,14 @@ internal static class ClientMessageGen
             [typeof(BackupRequest)] = Of(
                 Gen.Select(Number, Number, Bytes).Select((i, a, b) => new BackupRequest(i, a, b))),
             [typeof(BackupPart)] = Of(
-                Gen.Select(Number, Number, Bytes, Id, Number32)
-                    .Select((i, a, b, c, f) => new BackupPart(i, a, b, c, f))),
+                Gen.Select(Number, Number, Bytes, Id, Number32, Error, MaybeText)
+                    .Select((i, a, b, c, f, e, t) => new BackupPart(i, a, b, c, f) { Error = e, Text = t })),
             [typeof(PartitionNode)] = Of(
                 Gen.Select(Number, Gen.Bool, Text.List[0, 4], Gen.Bool, MaybeText)
                     .Select((i, c, r, h, s) => new PartitionNode(i, c, r, h, s))),
             [typeof(AdminReply)] = Of(
-                Gen.Select(Number, Gen.Bool, MaybeText).Select((i, d, t) => new AdminReply(i, d, t))),
+                Gen.Select(Number, Gen.Bool, MaybeText, Error)
+                    .Select((i, d, t, e) => new AdminReply(i, d, t) { Error = e })),
             [typeof(MembershipRequest)] = Of(
                 Gen.Select(Gen.Select(Number, Gen.Enum<MembershipAction>()), Text, Text, Text, Number32, Number32,
                         Number, Id)
@@ -137,8 +147,32 @@ internal static class ClientMessageGen
                             Cluster = cluster,
                         })),
             [typeof(MembershipReply)] = Of(
-                Gen.Select(Number, Gen.Enum<MembershipStatus>(), MaybeText, MaybeView)
-                    .Select((i, s, r, v) => new MembershipReply(i, s, r, v))),
+                Gen.Select(Number, Gen.Enum<MembershipStatus>(), MaybeText, MaybeView, Error)
+                    .Select((i, s, r, v, e) => new MembershipReply(i, s, r, v) { Error = e })),
+            [typeof(LoginRequest)] = Of(
+                Gen.Select(Text, Text, Text, Principal.Null(), Bytes).Select(
+                    (n, p, t, a, b) => new LoginRequest { Name = n, Password = p, Token = t, ActsAs = a, Proof = b })),
+            [typeof(LoginReply)] = Of(
+                Gen.Select(Gen.Enum<LoginStatus>(), Text, MaybeText).Select((s, k, t) => new LoginReply(s, k, t))),
+            [typeof(AccessRequest)] = Of(
+                Gen.Select(Number, Gen.Enum<AccessQuestion>(), Text, Id)
+                    .Select((i, q, n, c) => new AccessRequest(i, q, n, c))),
+            [typeof(AccessReply)] = Of(
+                Gen.Select(
+                        Gen.Select(Number, Gen.Enum<ReadStatus>(), Error, MaybeText), Gen.Bool.Array[3], Number,
+                        Text.List[0, 3], CommandGen.Permission.List[0, 3], MaybeView)
+                    .Select((head, flags, revision, names, permissions, view) => new AccessReply(head.Item1, head.Item2)
+                    {
+                        Error = head.Item3,
+                        Text = head.Item4,
+                        IsEnabled = flags[0],
+                        More = flags[1],
+                        HasPassword = flags[2],
+                        Revision = revision,
+                        Names = names,
+                        Permissions = permissions,
+                        View = view,
+                    })),
             [typeof(UnknownMessage)] = Of(Text.Select(m => new UnknownMessage(m))),
             [typeof(Unsupported)] = Of(Text.Select(m => new Unsupported(m))),
             [typeof(WriteBatch)] = Of(Gen.Select(Request.List[0, 4], Id).Select((r, c) => new WriteBatch(r, c))),
@@ -155,9 +189,12 @@ internal static class ClientMessageGen
             [typeof(ScanReply)] = Of(
                 Gen.Select(
                         Gen.Select(Number, Gen.Enum<ReadStatus>(), Item.List[0, 4], Bytes), MaybeView, MaybeText,
-                        Gen.Select(Number, Number, Number))
-                    .Select((a, v, t, n) => new ScanReply(
-                        a.Item1, a.Item2, a.Item3, a.Item4, v, t, n.Item1, n.Item2, n.Item3))),
+                        Gen.Select(Number, Number, Number), Error)
+                    .Select((a, v, t, n, e) =>
+                        new ScanReply(a.Item1, a.Item2, a.Item3, a.Item4, v, t, n.Item1, n.Item2, n.Item3)
+                        {
+                            Error = e,
+                        })),
             [typeof(WatchRequest)] = Of(
                 Gen.Select(Number, Range, Number, Gen.Bool, Gen.Bool, Gen.Bool, Id)
                     .Select((i, r, f, p, w, d, c) => new WatchRequest(i, r, f, p, w, d, c))),
@@ -168,8 +205,8 @@ internal static class ClientMessageGen
                 Gen.Select(Number, Gen.Enum<LeaseQuestion>(), Number.List[0, 4], Id)
                     .Select((i, q, l, c) => new LeaseRequest(i, q, l, c))),
             [typeof(LeaseReply)] = Of(
-                Gen.Select(Number, Gen.Enum<ReadStatus>(), LeaseState.List[0, 3], MaybeView)
-                    .Select((i, s, l, v) => new LeaseReply(i, s, l, v))),
+                Gen.Select(Number, Gen.Enum<ReadStatus>(), LeaseState.List[0, 3], MaybeView, Error, MaybeText)
+                    .Select((i, s, l, v, e, t) => new LeaseReply(i, s, l, v) { Error = e, Text = t })),
         };
 
     private static Gen<IClientMessage> Of<T>(Gen<T> gen) where T : IClientMessage => gen.Select(m => (IClientMessage)m);

@@ -46,7 +46,14 @@ internal static class CommandGen
         Gen.Select(Range, Gen.Enum<ConditionTarget>(), Gen.Enum<Comparison>(), Number, Bytes)
             .Select((r, t, c, n, v) => new Condition(r, t, c, n, v));
 
+    internal static readonly Gen<Permission> Permission =
+        Gen.Select(Gen.Enum<PermissionType>(), Range).Select((t, r) => new Permission(t, r));
+
+    internal static readonly Gen<string> Name = Gen.String[Gen.Char['a', 'ÿ'], 0, 8];
+
     internal static readonly Gen<Command> Any = Gen.OneOf(
+        Gen.Select(Gen.Enum<AccessAction>(), Name, Name, Bytes, Permission.Null()).Select(
+            (a, u, r, h, p) => (Command)new ChangeAccess(a) { User = u, Role = r, Hash = h, Permission = p }),
         Gen.Select(Transaction(2), Gen.Bool).Select((t, u) => (Command)(t with { IsUnbounded = u })),
         Gen.Select(Number, Number).Select((l, t) => (Command)new GrantLease(l, t)),
         Gen.Select(Number, Number).Select((l, g) => (Command)new RevokeLease(l, g)),

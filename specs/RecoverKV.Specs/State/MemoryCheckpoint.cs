@@ -10,6 +10,7 @@ internal sealed class MemoryCheckpoint
     private readonly SortedDictionary<long, LeaseRecord> _leases = [];
     private readonly SortedDictionary<long, HistoryRow> _history = [];
     private readonly Dictionary<long, SessionRecord> _sessions = [];
+    private readonly SortedDictionary<long, AccessRecord> _access = [];
 
     /// <summary>Takes all parts of a capture that are still to come.</summary>
     public void Save(StateCapture capture)
@@ -27,6 +28,7 @@ internal sealed class MemoryCheckpoint
             _leases.Clear();
             _history.Clear();
             _sessions.Clear();
+            _access.Clear();
         }
 
         foreach (var part in parts)
@@ -40,6 +42,8 @@ internal sealed class MemoryCheckpoint
             foreach (var row in part.History) _history[row.First] = row;
             foreach (var id in part.Ended) _sessions.Remove(id);
             foreach (var session in part.Sessions) _sessions[session.Id] = session;
+            foreach (var id in part.EndedAccess) _access.Remove(id);
+            foreach (var record in part.Access) _access[record.Id] = record;
         }
     }
 
@@ -50,6 +54,7 @@ internal sealed class MemoryCheckpoint
         foreach (var r in _keys.Values) state.Restore(r.Key.Span, r.Value.Span, r.Fields, KeySpace.DigestOf(r));
         state.Restore(_history.Values, capture.Totals);
         foreach (var session in _sessions.Values.OrderBy(s => s.Used)) state.Sessions.Restore(session);
+        state.Restore(_access.Values);
         state.Restored(capture.Uid, capture.Totals);
         return state;
     }

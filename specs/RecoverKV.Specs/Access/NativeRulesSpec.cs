@@ -1,0 +1,195 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Network;
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Specs.Network;
+
+namespace RecoverKV.Specs.Access;
+
+/// <summary>Every request of the native protocol has an access rule, and a node with authentication enabled follows
+/// it.</summary>
+public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFixture<NativeRulesSpec.SecuredNode>
+{
+    private static readonly Type[] Replies =
+    [
+        typeof(ReadReplies), typeof(WriteReplies), typeof(ScanReply), typeof(WatchReplies), typeof(LeaseReply),
+        typeof(ClusterView), typeof(NodeStatus), typeof(BackupPart), typeof(AdminReply), typeof(MembershipReply),
+        typeof(AccessReply), typeof(LoginReply), typeof(Unsupported),
+    ];
+
+    private static readonly Type[] Open =
+    [
+        typeof(ClusterViewRequest), typeof(NodeStatusRequest), typeof(LoginRequest), typeof(CancelWatch),
+        typeof(UnknownMessage),
+    ];
+
+    // What a user without permissions may not ask.
+    private static readonly IClientMessage[] Protected =
+    [
+        Write([new WriteOperation(OperationKind.Put, "k", default)], null),
+        .. Commands.Select(command => Write([], command)),
+        .. Enum.GetValues<ReadConsistency>().Select(consistency => new ReadBatch(consistency, [new Read(1, ["k"])])),
+        new ScanRequest(1, ReadConsistency.Stale, default, 1, Query: new RangeQuery { CountOnly = true }),
+        new WatchRequest(1, KeyRange.Only("k")),
+        new WatchRequest(1, KeyRange.All, From: 1),
+        new LeaseRequest(1, LeaseQuestion.KeepAlive, [7]),
+        new LeaseRequest(1, LeaseQuestion.Show, [7]),
+        .. Enum.GetValues<MembershipAction>()[1..].Select(action => new MembershipRequest(1, action) { Node = "a" }),
+        .. Enum.GetValues<AccessQuestion>()[1..].Select(question => new AccessRequest(1, question, "root")),
+        new BackupRequest(1, -1, default), new CheckpointNode(1), new StopNode(1, true),
+        new PartitionNode(1, true, [], false),
+    ];
+
+    private static Command[] Commands =>
+    [
+        new Transaction([], [new TransactionOperation.Put("k", default)], []), new RevokeLease(7), new Compact(1),
+        new ChangeAccess(AccessAction.Disable),
+    ];
+
+    [Fact]
+    public void Every_request_type_has_a_rule_and_is_tried_here()
+    {
+        var requests = Subtypes<IClientMessage>().Except(Replies).ToList();
+        Assert.All(
+            requests, type => Assert.NotEqual(Requirement.Unknown, Requirements.Of(Blank<IClientMessage>(type))));
+        Assert.Empty(requests.Except(Open).Except(Protected.Select(request => request.GetType())));
+        Assert.All(Replies, type => Assert.Equal(Requirement.Unknown, Requirements.Of(Blank<IClientMessage>(type))));
+    }
+
+    [Fact]
+    public void Every_command_has_a_rule_or_is_the_sequencers_own()
+    {
+        var own = Subtypes<Command>().Where(type => Requirements.Of(Blank<Command>(type)) == Requirement.Unknown);
+        Assert.Equal([typeof(AdvanceLeaseClock), typeof(EndLeases)], own.OrderBy(type => type.Name));
+        Assert.Equal(
+            [typeof(GrantLease)], Subtypes<Command>().Except(own).Except(Commands.Select(c => c.GetType())));
+        Assert.Equal(
+            ["Delete", "Nested", "Put", "Read"], Subtypes<TransactionOperation>().Select(type => type.Name).Order());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("ann")]
+    public async Task Every_protected_request_is_refused_without_permissions(string user)
+    {
+        var principal = Principal.Named(user);
+        var opened = await node.AskAsync(principal, new WriteBatch([WriteRequestCodec.Create(0, 1, 0, [])]));
+        var (session, number) = (Math.Max(1, ((WriteReplies)opened).Answers[0].Uid), 0);
+        foreach (var request in Protected)
+        {
+            var sent = request is WriteBatch([var write], _)
+                ? new WriteBatch(
+                    [WriteRequestCodec.Create(session, ++number, 0, write.Operations, false, write.Command)])
+                : request;
+            var reply = await node.AskAsync(principal, sent);
+            var expected = user.Length == 0 ? AccessError.Unauthenticated : AccessError.PermissionDenied;
+            Assert.True(ErrorOf(reply) == expected, $"{request} got {reply}");
+        }
+    }
+
+    [Fact]
+    public async Task The_status_and_the_members_need_no_user_and_a_lease_list_is_filtered()
+    {
+        var anybody = Principal.Anonymous;
+        Assert.IsType<NodeStatus>(await node.AskAsync(anybody, new NodeStatusRequest(1)));
+        Assert.Equal(0, (int)ErrorOf(await node.AskAsync(anybody, new MembershipRequest(1, MembershipAction.List))));
+        var status = await node.AskAsync(anybody, new AccessRequest(1, AccessQuestion.Status));
+        Assert.True(Assert.IsType<AccessReply>(status).IsEnabled);
+
+        var list = new LeaseRequest(1, LeaseQuestion.List, []);
+        Assert.Equal(AccessError.Unauthenticated, ErrorOf(await node.AskAsync(anybody, list)));
+        Assert.Empty(((LeaseReply)await node.AskAsync(Principal.Named("ann"), list)).Leases);
+        Assert.Single(((LeaseReply)await node.AskAsync(Principal.Named("root"), list)).Leases);
+    }
+
+    [Fact]
+    public async Task A_password_from_another_machine_needs_TLS()
+    {
+        var (access, remote) = (node.Node.Access, new Origin(IPAddress.Parse("192.0.2.1"), false));
+        var login = await access.LoginAsync("ann", "secret", remote with { IsEncrypted = true });
+        Assert.Equal(LoginStatus.Done, login.Status);
+        Assert.Equal(LoginStatus.NeedsTls, (await access.LoginAsync("ann", "secret", remote)).Status);
+        Assert.Equal(LoginStatus.NeedsTls, (await access.ResumeAsync(login.Reply.Token, remote)).Status);
+        var local = remote with { Address = IPAddress.Loopback.MapToIPv6() };
+        Assert.Equal(LoginStatus.Done, (await access.ResumeAsync(login.Reply.Token, local)).Status);
+    }
+
+    [Fact]
+    public async Task Only_a_proof_of_the_secret_for_this_connection_and_principal_delegates()
+    {
+        var credentials = new ClientCredentials(new IPEndPoint(IPAddress.Loopback, 1), false, null);
+        var context = ListenerContext.Of(node.Node.System)!;
+        var right = new Delegation(Principal.Named("ann"), new(context.Secret));
+        async Task<Principal> LoginAsync(LoginRequest request) =>
+            (await credentials.LoginAsync(request, context, node.Node.Access)).Principal;
+
+        Assert.Equal(right.Principal, await LoginAsync(right.Request(credentials.Nonce)));
+        LoginRequest[] wrong =
+        [
+            right.Request(new byte[16]), (right with { Secret = new([]) }).Request(credentials.Nonce),
+            right.Request(credentials.Nonce) with { ActsAs = Principal.Node },
+        ];
+        foreach (var request in wrong) Assert.Equal(Principal.Anonymous, await LoginAsync(request));
+    }
+
+    private static WriteBatch Write(WriteOperation[] operations, Command? command) =>
+        new([WriteRequestCodec.Create(1, 1, 0, operations, command: command)]);
+
+    private static IEnumerable<Type> Subtypes<T>() =>
+        typeof(T).Assembly.GetTypes().Where(type => typeof(T).IsAssignableFrom(type) && !type.IsAbstract);
+
+    private static T Blank<T>(Type type) => (T)RuntimeHelpers.GetUninitializedObject(type);
+
+    private static AccessError ErrorOf(IClientMessage reply) => reply switch
+    {
+        WriteReplies(var answers, _) => answers[0].Error,
+        ReadReplies(var answers, _) => answers[0].Error,
+        WatchReplies(var answers, _) => answers[0].Error,
+        ScanReply page => page.Error,
+        LeaseReply leases => leases.Error,
+        MembershipReply membership => membership.Error,
+        AccessReply access => access.Error,
+        BackupPart part => part.Error,
+        _ => ((AdminReply)reply).Error,
+    };
+
+    /// <summary>A node with the users root and ann, and with the key k on lease 7. Ann has no role.</summary>
+    public sealed class SecuredNode : IAsyncLifetime
+    {
+        private RunningNodes _nodes = null!;
+
+        public RecoverKvNode Node { get; private set; } = null!;
+
+        public async Task InitializeAsync()
+        {
+            _nodes = new RunningNodes();
+            var address = new Neighbours("a");
+            Node = await _nodes.StartAsync(address.Settings("a", _nodes.Folder.File("a"), more: "chaos = on"));
+            await using var client = await RecoverKvClient.ConnectAsync([address["a"].Endpoint]);
+            var hash = PasswordHash.Create("secret", PasswordHash.MinIterations);
+            Command[] commands =
+            [
+                new GrantLease(7, 3_600_000), new Transaction([], [new TransactionOperation.Put("k", default, 7)], []),
+                new ChangeAccess(AccessAction.AddUser) { User = "root" },
+                new ChangeAccess(AccessAction.AddUser) { User = "ann", Hash = hash },
+                new ChangeAccess(AccessAction.GrantRole) { User = "root", Role = "root" },
+                new ChangeAccess(AccessAction.Enable),
+            ];
+            foreach (var command in commands) await client.ExecuteAsync(command, CancellationToken.None);
+        }
+
+        public async Task DisposeAsync() => await _nodes.DisposeAsync();
+
+        internal async Task<IClientMessage> AskAsync(Principal principal, IClientMessage request)
+        {
+            var replies = Channel.CreateUnbounded<IClientMessage>();
+            Node.Connect(principal, reply => replies.Writer.TryWrite(reply), static () => true).Send(request);
+            return await replies.Reader.ReadAsync().AsTask().WaitAsync(BarePeer.Limit);
+        }
+    }
+}
