@@ -49,6 +49,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private readonly IActorRef _gateway;
     private readonly Action<string>? _notice;
     private readonly NodeLogger _log;
+    private readonly Task _rootReset;
 
     private RecoverKvNode(
         NodeSettings settings, DataFolder folder, ActorSystem system, Owner owner, IActorRef supervisor,
@@ -59,6 +60,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
         Pool = new NodePool(
             system, () => owner.View, new OwnGateway(received => Connect(Principal.Node, received, static () => true)),
             folder.Cluster);
+        _rootReset = new RootReset(settings, folder, Logging.GetLogger(system, typeof(RootReset)).Write)
+            .RunAsync(owner.End);
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
 
@@ -259,6 +262,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         }
         finally
         {
+            await _rootReset.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _folder.Dispose();
             await poolEnded.ConfigureAwait(false);
         }

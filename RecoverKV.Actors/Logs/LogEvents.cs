@@ -49,6 +49,9 @@ internal static class LogEvents
     public static readonly LogEventType AccessDenied = new(2300, nameof(AccessDenied), Warning);
     public static readonly LogEventType LoginFailed = new(2301, nameof(LoginFailed), Warning);
     public static readonly LogEventType AdministrativeAction = new(2302, nameof(AdministrativeAction), Information);
+    public static readonly LogEventType RootReset = new(2310, nameof(RootReset), Warning);
+    public static readonly LogEventType RootResetDelayed = new(2311, nameof(RootResetDelayed), Warning);
+    public static readonly LogEventType RootResetFailed = new(2312, nameof(RootResetFailed), Error);
 
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);
