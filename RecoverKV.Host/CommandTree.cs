@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using RecoverKV.Host.Commands;
 using RecoverKV.Host.Help;
 
 namespace RecoverKV.Host;
@@ -10,7 +11,7 @@ internal static class CommandTree
 {
     /// <summary>The options with a value that may also come before the command, as in <c>etcdctl</c>.</summary>
     public static readonly string[] ConnectionOptions =
-        ["--contact", "-c", "--endpoints", "--timeout", "--cacert", "--cert", "--key"];
+        ["--contact", "-c", "--endpoints", "--timeout", "--cacert", "--cert", "--key", "--user", "--password-file"];
 
     /// <summary>The name of a command and its aliases.</summary>
     public static IEnumerable<string> NamesOf(Command command) => command.Aliases.Prepend(command.Name);
@@ -46,10 +47,14 @@ internal static class CommandTree
                 command = Find(command, argument);
                 path.Add(argument);
             }
-            else if (argument == "--json" || Array.IndexOf(ConnectionOptions, argument.Split('=')[0]) >= 0)
+            else if (argument is "--json" or UserArguments.WithoutTls)
             {
                 options.Add(argument);
-                if (argument != "--json" && !argument.Contains('=') && next + 1 < args.Count) options.Add(args[++next]);
+            }
+            else if (Array.IndexOf(ConnectionOptions, argument.Split('=')[0]) >= 0)
+            {
+                options.Add(argument);
+                if (!argument.Contains('=') && next + 1 < args.Count) options.Add(args[++next]);
             }
             else if (argument is "--" or "-h" or "--help" or "--version")
             {
@@ -86,8 +91,20 @@ internal static class CommandTree
             command.Arguments.Count > 0 ? "; put -- before a key or value that starts with a dash" : "");
     }
 
-    private static UsageException UnknownOption(string argument, IEnumerable<string> names, string advice) => new(
-        $"unknown option {argument}{Suggestions.For(argument.Split('=')[0], [.. names]) ?? advice} (see --help)");
+    private static UsageException UnknownOption(string argument, IEnumerable<string> names, string advice)
+    {
+        var name = argument.Split('=')[0];
+        // etcdctl has these two.
+        if (name is "--password" or "--new-user-password")
+            return new($"{name}: {PasswordInput.NoArgument}; use "
+                + $"{(name == "--password" ? "--password-file" : "--new-password-file")} or the prompt (see --help)");
+        var shown = MayHoldPassword(name) ? name : argument;
+        return new($"unknown option {shown}{Suggestions.For(name, [.. names]) ?? advice} (see --help)");
+    }
+
+    /// <summary>Whether somebody may have typed a password as the value of this option, known or not.</summary>
+    public static bool MayHoldPassword(string option) => option.StartsWith('-')
+        && (option.Contains("user", StringComparison.Ordinal) || option.Contains("pass", StringComparison.Ordinal));
 
     private static string UnknownCommand(Command parent, string name)
     {

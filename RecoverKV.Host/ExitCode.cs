@@ -17,4 +17,7 @@ internal static class ExitCode
 
     /// <summary>A write may or may not have been done.</summary>
     public const int Unknown = 4;
+
+    /// <summary>The login failed, or the user lacks a permission.</summary>
+    public const int Denied = 5;
 }

@@ -1,6 +1,8 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host;
 
@@ -27,8 +29,12 @@ internal static class Failures
     public static int CodeOf(Exception failure) => failure switch
     {
         UsageException or InvalidRequestException or InvalidSettingsException => ExitCode.Usage,
+        UnencryptedPasswordException => ExitCode.Usage,
         MembershipException { Reason: MembershipError.Invalid or MembershipError.UnknownNode } => ExitCode.Usage,
         OutcomeUnknownException => ExitCode.Unknown,
+        AccessDeniedException => ExitCode.Denied,
+        UserManagementException { Reason: UserManagementError.UserNotFound or UserManagementError.RoleNotFound } =>
+            ExitCode.Negative,
         _ => ExitCode.NotDone,
     };
 
@@ -36,7 +42,11 @@ internal static class Failures
     public static string Describe(Exception failure) => OneLine(Lack(failure) ?? failure switch
     {
         InvalidRequestException => $"invalid request: {failure.Message}",
+        UnencryptedPasswordException { Host: var host } =>
+            $"a password is not sent to {host} without TLS; use --cacert, or else {UserArguments.WithoutTls}",
         StoreFullException => $"store full: {failure.Message}",
+        AccessDeniedException denied => WithoutNotDone(denied.Message).TrimEnd('.') + Advice(denied),
+        UserManagementException => WithoutNotDone(failure.Message).TrimEnd('.'),
         NotDoneException => $"not applied: {WithoutNotDone(failure.Message)}",
         OutcomeUnknownException => $"outcome unknown: {failure.Message}",
         RecoverKvException or NodeFailedException or UsageException or CommandFailedException => failure.Message,
@@ -47,6 +57,9 @@ internal static class Failures
 
     /// <summary>The message of a failure, or the resource whose lack has caused it.</summary>
     public static string Cause(Exception failure) => Lack(failure) ?? failure.Message;
+
+    private static string Advice(AccessDeniedException denied) =>
+        denied.AccessError == AccessError.Unauthenticated ? " (log in with --user, or with a client certificate)" : "";
 
     /// <summary>The reason alone, where a text also says that something was not done.</summary>
     private static string WithoutNotDone(string text) =>

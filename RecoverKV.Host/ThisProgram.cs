@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host;
 
@@ -18,6 +19,7 @@ internal static class ThisProgram
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
+        PasswordInput.HideFrom(start);
         if (!self) start.ArgumentList.Add(assembly);
         foreach (var argument in arguments) start.ArgumentList.Add(argument);
         return start;

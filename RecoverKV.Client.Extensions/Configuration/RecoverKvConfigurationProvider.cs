@@ -13,6 +13,9 @@ internal sealed partial class RecoverKvConfigurationProvider : ConfigurationProv
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
+    // A refusal lasts until an operator acts, and each attempt is an entry in the nodes' audit log.
+    private static readonly TimeSpan RefusalDelay = TimeSpan.FromSeconds(10);
+
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource<Exception?> _firstRead = new();
     private readonly LazyClient _client;
@@ -66,6 +69,7 @@ internal sealed partial class RecoverKvConfigurationProvider : ConfigurationProv
     {
         while (!end.IsCancellationRequested)
         {
+            var delay = RetryDelay;
             try
             {
                 await ReadAndWatchAsync(end).ConfigureAwait(false);
@@ -75,10 +79,11 @@ internal sealed partial class RecoverKvConfigurationProvider : ConfigurationProv
 #pragma warning restore CA1031
             {
                 _firstRead.TrySetResult(e);
+                if (e is AccessDeniedException) delay = RefusalDelay;
                 if (!end.IsCancellationRequested) LogInterrupted(_prefix, e.Message);
             }
 
-            await Task.Delay(RetryDelay, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(delay, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

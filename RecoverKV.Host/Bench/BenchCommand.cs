@@ -20,7 +20,7 @@ internal static class BenchCommand
         var count = BenchOptions.Count("--count", 2_000, "The number of puts, and of gets.", min: 4);
         var (kill, keySize, valueSize) = (new KillOptions(), BenchOptions.KeySize(), BenchOptions.ValueSize());
         AddAll(command, [count, .. kill.All, keySize, valueSize]);
-        var options = new BenchOptions(command);
+        var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
         {
             var plan = kill.Read(parsed);
@@ -46,7 +46,7 @@ internal static class BenchCommand
             "--processes", 1, 1, 256, "The number of client processes to spread the callers over.");
         var (kill, keySize, valueSize) = (new KillOptions(), BenchOptions.KeySize(), BenchOptions.ValueSize());
         AddAll(command, [callers, count, processes, .. kill.All, keySize, valueSize]);
-        var options = new BenchOptions(command);
+        var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
         {
             var plan = kill.Read(parsed);
@@ -108,7 +108,7 @@ internal static class BenchCommand
         };
         var (keySize, valueSize) = (BenchOptions.KeySize(), BenchOptions.ValueSize());
         AddAll(command, callers, reads, keys, distribution, theta, duration, rate, keySize, valueSize);
-        var options = new BenchOptions(command);
+        var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
         {
             var zipf = parsed.GetValue(distribution) == "zipf";
@@ -135,7 +135,7 @@ internal static class BenchCommand
         var callers = BenchOptions.Callers("The number of concurrent callers.");
         var count = BenchOptions.Count("--count", 300_000, "The number of increments.");
         AddAll(command, callers, count);
-        var options = new BenchOptions(command);
+        var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) =>
             BenchSession.RunAsync("counter", terminal, options.Read(parsed), new CounterBench
             {
@@ -158,7 +158,7 @@ internal static class BenchCommand
         var duration = Arguments.Seconds("--duration", 10, "How long to measure.");
         var valueSize = BenchOptions.ValueSize();
         AddAll(command, watches, idle, callers, rate, duration, valueSize);
-        var options = new BenchOptions(command);
+        var options = new BenchOptions(command, terminal);
         command.SetAction((parsed, _) => BenchSession.RunAsync("watch", terminal, options.Read(parsed), new WatchBench
         {
             Watches = parsed.GetValue(watches),
@@ -181,7 +181,7 @@ internal static class BenchCommand
         var all = new Option<bool>("--all") { Description = "Kill and restart all nodes instead of one." };
         var (keySize, valueSize) = (BenchOptions.KeySize(), BenchOptions.ValueSize());
         AddAll(command, callers, count, more, all, keySize, valueSize);
-        var options = new BenchOptions(command, warmsUp: false);
+        var options = new BenchOptions(command, terminal, warmsUp: false);
         command.SetAction((parsed, _) =>
         {
             if (parsed.GetValue(all) && parsed.GetResult(more) is { Implicit: false })

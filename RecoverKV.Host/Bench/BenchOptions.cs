@@ -17,6 +17,9 @@ internal sealed record BenchSettings
     /// <summary>How a given cluster is reached; null: without TLS.</summary>
     public required TlsOptions? Tls { get; init; }
 
+    /// <summary>Who the benchmark runs as in a given cluster.</summary>
+    public UserLogin Login { get; init; } = new();
+
     /// <summary>Whether the nodes of its own have TLS.</summary>
     public required bool WithTls { get; init; }
 
@@ -90,10 +93,11 @@ internal sealed class BenchOptions
     };
 
     private readonly TlsArguments _tls;
+    private readonly UserArguments _user;
     private readonly bool _warmsUp;
 
     /// <summary>Adds them to a command.</summary>
-    public BenchOptions(Command command, bool warmsUp = true)
+    public BenchOptions(Command command, Terminal terminal, bool warmsUp = true)
     {
         _warmsUp = warmsUp;
         _durability.AcceptOnlyFromAmong("full", "os");
@@ -107,6 +111,7 @@ internal sealed class BenchOptions
         command.Add(_json);
         command.Add(_html);
         _tls = new TlsArguments(command);
+        _user = new UserArguments(command, terminal);
     }
 
     /// <summary>Reads them.</summary>
@@ -137,6 +142,7 @@ internal sealed class BenchOptions
             Contact = contact,
             TimeoutSeconds = parsed.GetValue(_timeout),
             Tls = contact is null ? null : _tls.Read(parsed),
+            Login = contact is null ? _user.Refuse(parsed, "--contact") : _user.Read(parsed),
             WithTls = parsed.GetValue(_withTls),
             Data = parsed.GetValue(_data) ?? Path.GetTempPath(),
             NodeSettings = settings,

@@ -4,6 +4,7 @@ using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Bench.Cluster;
 using RecoverKV.Host.Bench.Loads;
 using RecoverKV.Host.Bench.Reporting;
+using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.Bench;
 
@@ -33,6 +34,9 @@ internal sealed class BenchSession : IAsyncDisposable
 
     /// <summary>How the nodes are reached; null: without TLS.</summary>
     public TlsOptions? Tls { get; }
+
+    /// <summary>Who the clients run as.</summary>
+    public UserLogin Login => _settings.Login;
 
     /// <summary>A client.</summary>
     public RecoverKvClient Client { get; }
@@ -164,7 +168,8 @@ internal sealed class BenchSession : IAsyncDisposable
             ConnectTimeout = TimeSpan.FromSeconds(cluster is null ? settings.TimeoutSeconds : 60),
             Tls = cluster is null ? settings.Tls : cluster.Tls,
         };
-        return RecoverKvClient.ConnectAsync(cluster?.Contact ?? settings.Contact!, options, interrupt);
+        return RecoverKvClient.ConnectAsync(
+            cluster?.Contact ?? settings.Contact!, settings.Login.ApplyTo(options), interrupt);
     }
 
     // Of this process, the other clients and the nodes; null if the nodes are not its own.

@@ -144,6 +144,7 @@ internal sealed class PutGetBench
             Contact = session.Contact,
             TimeoutSeconds = session.TimeoutSeconds,
             Tls = session.Tls,
+            Login = session.Login,
             Callers = Share(Callers, process + 1) - Share(Callers, process),
             First = from,
             Count = to - from,

@@ -64,7 +64,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan timeout, Cancellati
         {
             return new CheckResult("", Verdict.Failed, $"{e.StatusCode}: {Failures.OneLine(e.Status.Detail)}");
         }
-        catch (Exception e) when (e is CheckFailedException or RecoverKvException)
+        catch (Exception e) when (e is CheckFailedException or RecoverKvException and not AccessDeniedException)
         {
             return new CheckResult("", Verdict.Failed, Failures.OneLine(e.Message));
         }

@@ -16,10 +16,9 @@ internal sealed class NativeStore : ICheckedStore
 
     /// <summary>Connects.</summary>
     public static async Task<NativeStore> OpenAsync(
-        IReadOnlyList<string> contact, TlsOptions? tls, CancellationToken cancellation)
+        IReadOnlyList<string> contact, RecoverKvClientOptions options, CancellationToken cancellation)
     {
-        var client = await RecoverKvClient.ConnectAsync(
-            contact, new RecoverKvClientOptions { Tls = tls }, cancellation);
+        var client = await RecoverKvClient.ConnectAsync(contact, options, cancellation);
         var status = await client.StatusOfMembersAsync(cancellation);
         return new NativeStore(client, [.. status.Nodes.Select(n => n.Node)]);
     }
@@ -79,7 +78,7 @@ internal sealed class NativeStore : ICheckedStore
         {
             await order;
         }
-        catch (NotDoneException e) when (e.Refused)
+        catch (NotDoneException e) when (e.Refused && e is not AccessDeniedException)
         {
             throw new NotAllowedException(e.Message);
         }

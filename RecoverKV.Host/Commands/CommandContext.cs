@@ -57,17 +57,20 @@ internal sealed class CommandContext
         command.Add(Contact);
         command.Add(seconds);
         var tls = new TlsArguments(command);
+        var user = new UserArguments(command, Terminal);
         command.SetAction(async (parsed, cancellation) =>
         {
+            // First, because a password on standard input comes before the command's own input.
+            var login = user.Read(parsed);
             var run = read(parsed);
-            await using var client = await ConnectAsync(parsed, parsed.GetValue(seconds), tls, cancellation);
+            await using var client = await ConnectAsync(parsed, parsed.GetValue(seconds), tls, login, cancellation);
             return await run(client, cancellation);
         });
         return command;
     }
 
     private async Task<RecoverKvClient> ConnectAsync(
-        ParseResult parsed, double seconds, TlsArguments tls, CancellationToken cancellation)
+        ParseResult parsed, double seconds, TlsArguments tls, UserLogin login, CancellationToken cancellation)
     {
         var timeout = TimeSpan.FromSeconds(seconds);
         var options = new RecoverKvClientOptions
@@ -77,7 +80,7 @@ internal sealed class CommandContext
             Tls = tls.Read(parsed),
         };
         var contact = Contacts.Given(parsed, Contact, tls) ?? Contacts.Default.Split(',');
-        var connecting = RecoverKvClient.ConnectAsync(contact, options, cancellation);
+        var connecting = RecoverKvClient.ConnectAsync(contact, login.ApplyTo(options), cancellation);
         if (await Task.WhenAny(connecting, Task.Delay(StartupHint.Delay, CancellationToken.None)) != connecting)
             StartupHint.Show(Terminal, contact, timeout);
         return await connecting;

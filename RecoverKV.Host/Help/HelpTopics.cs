@@ -29,6 +29,7 @@ internal static class HelpTopics
         new("Import and export", "load", "dump", "import"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "restore", "rescue"),
         new("Change a running cluster", "member", "sequencer", "limits"),
+        new("Control access", "user", "role", "auth"),
         new("Test and benchmark", "bench", "check", "stop", "partition"),
         new("Get help", "help", "completion"),
     ];
@@ -49,6 +50,11 @@ internal static class HelpTopics
         ("RECOVERKV_CACERT", "The default for --cacert."),
         ("RECOVERKV_CERT", "The default for --cert."),
         ("RECOVERKV_KEY", "The default for --key."),
+        ("RECOVERKV_USER", "The default for --user."),
+        ("RECOVERKV_PASSWORD", "The password of that user."),
+        ("RECOVERKV_PASSWORD_FILE", "The default for --password-file."),
+        ("RECOVERKV_NEW_PASSWORD", "The password that `user add`, `user passwd` and `auth reset-root` set."),
+        ("RECOVERKV_ALLOW_PASSWORD_WITHOUT_TLS", "With 1, the same as --allow-password-without-tls."),
         ("RECOVERKV_SECRET", "For `node`: the secret with which nodes authenticate each other, if recoverkv.secret "
             + "is empty."),
     ];
@@ -57,10 +63,11 @@ internal static class HelpTopics
     public static IReadOnlyList<(int Code, string Meaning)> ExitCodes =>
     [
         (ExitCode.Done, "Success."),
-        (ExitCode.Negative, "The key or lease does not exist, or a condition or check failed."),
+        (ExitCode.Negative, "The key, lease, user or role does not exist, or a condition or check failed."),
         (ExitCode.Usage, "Invalid arguments, input or configuration."),
         (ExitCode.NotDone, "Not applied: the request failed and had no effect, or the command could not finish."),
         (ExitCode.Unknown, "Outcome unknown: the write may or may not have been applied."),
+        (ExitCode.Denied, "Access denied: the login failed, or the user lacks a permission."),
     ];
 
     /// <summary>The topic of a command, such as "get" or "lease grant"; null if it has none.</summary>
@@ -339,6 +346,123 @@ internal static class HelpTopics
             and a value a little less than half of recoverkv.frame-size.
             """,
             "recoverkv limits raise --max-key 64KiB --max-value 1536KiB"),
+        "user" => new(
+            """
+            A user logs in with a password (--user), or with a client certificate whose common name is the user's name.
+            Its roles say what it may do. Users have no effect until `auth enable`. See docs/security.md.
+            """,
+            "recoverkv user add alice",
+            "recoverkv user grant-role alice shop",
+            "recoverkv user list --user root"),
+        "user add" => new(
+            """
+            Asks for the password twice. If standard input is not a terminal, the password is its next line. A password
+            is never an argument, because other users of the machine could see it.
+            """,
+            "recoverkv user add alice",
+            "recoverkv user add billing --no-password",
+            "recoverkv user add shop --new-password-file shop.password"),
+        "user delete" => new(
+            """
+            The user's open connections and watches lose their access. Its keys and leases remain.
+            """,
+            "recoverkv user delete alice"),
+        "user get" => new(
+            """
+            A user may show itself. Showing another user needs the role root.
+            """,
+            "recoverkv user get alice --detail"),
+        "user list" => new(
+            """
+            Prints one name per line.
+            """,
+            "recoverkv user list"),
+        "user passwd" => new(
+            """
+            Reads the new password as `user add` does. Clients that logged in with the old password lose their access.
+            Only a user with the role root may change passwords.
+            """,
+            "recoverkv user passwd alice --user root"),
+        "user grant-role" => new(
+            """
+            The role must exist, unless it is root, which may do everything.
+            """,
+            "recoverkv user grant-role alice shop"),
+        "user revoke-role" => new(
+            """
+            Watches that depend on the role end.
+            """,
+            "recoverkv user revoke-role alice shop"),
+        "role" => new(
+            """
+            A role may read or write keys, prefixes and ranges. A user may do what any of its roles allows, and nothing
+            else. The role root may do everything, including administration. See docs/security.md.
+            """,
+            "recoverkv role add shop",
+            "recoverkv role grant-permission shop readwrite shop/ --prefix"),
+        "role add" => new(
+            """
+            A new role has no permissions.
+            """,
+            "recoverkv role add shop"),
+        "role delete" => new(
+            """
+            Watches that depend on the role end.
+            """,
+            "recoverkv role delete shop"),
+        "role get" => new(
+            """
+            Prints one line per permission. A user may show its own roles.
+            """,
+            "recoverkv role get shop"),
+        "role list" => new(
+            """
+            Prints one name per line.
+            """,
+            "recoverkv role list"),
+        "role grant-permission" => new(
+            """
+            If the role already has a permission on exactly these keys, the new one replaces it.
+            """,
+            "recoverkv role grant-permission shop readwrite shop/ --prefix",
+            "recoverkv role grant-permission shop read config/color",
+            "recoverkv role grant-permission audit read --all-keys"),
+        "role revoke-permission" => new(
+            """
+            Name the keys exactly as they were granted. Watches that depend on the permission end.
+            """,
+            "recoverkv role revoke-permission shop shop/ --prefix"),
+        "auth" => new(
+            """
+            Authentication is off in a new cluster: whoever can connect may do everything. To turn it on, add the user
+            root and then run `auth enable`. See docs/security.md.
+            """,
+            "recoverkv user add root",
+            "recoverkv auth enable",
+            "recoverkv auth disable --user root"),
+        "auth enable" => new(
+            """
+            The user root must exist, and is granted the role root if it lacks it. Afterwards, only status and the
+            member list are available without a user.
+            """,
+            "recoverkv auth enable"),
+        "auth disable" => new(
+            """
+            Users and roles are kept, and apply again after `auth enable`.
+            """,
+            "recoverkv auth disable --user root"),
+        "auth status" => new(
+            """
+            Needs no user.
+            """,
+            "recoverkv auth status"),
+        "auth reset-root" => new(
+            """
+            Use this when the password of root is lost. Stop one node, run this command as the owner of its data
+            directory, and start the node again. When the cluster has a quorum, the node sets the password, creates the
+            user root if necessary and grants it the role root. The new password is read as for `user add`.
+            """,
+            "recoverkv auth reset-root --data data/node1"),
         "checkpoint" => new(
             """
             A checkpoint is a snapshot of a node's state on disk. On restart, the node replays only the part of its

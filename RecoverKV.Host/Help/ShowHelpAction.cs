@@ -63,6 +63,9 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
                 ("--cacert FILE", "Use TLS, with this CA certificate."),
                 ("--cert FILE", "The client certificate."),
                 ("--key FILE", "The client's private key."),
+                ("--user NAME", "Log in as this user, with a password."),
+                ("--password-file FILE|-", "Read the password from here, and not from a prompt."),
+                (UserArguments.WithoutTls, UserArguments.WithoutTlsDescription),
             ]);
             page.Table("Other options", OptionColumn,
             [
@@ -88,7 +91,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
         page.Table("Commands", CommandColumn, Rows(command.Subcommands));
         page.Table("Arguments", OptionColumn,
         [
-            .. command.Arguments.Select(
+            .. command.Arguments.Where(a => !a.Hidden).Select(
                 a => (a.Name, Describe(a, a.HasDefaultValue ? a.GetDefaultValue() : null))),
         ]);
         page.Table("Options", OptionColumn, Rows(options.Where(o => !IsForConnection(o))));
@@ -108,14 +111,15 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
         if (command.Subcommands.Count > 0) yield return "COMMAND";
         foreach (var option in options.Where(o => o.Required)) yield return LabelOf(option);
         if (options.Exists(o => !o.Required)) yield return "[OPTIONS]";
-        foreach (var argument in command.Arguments)
+        foreach (var argument in command.Arguments.Where(a => !a.Hidden))
         {
             var name = argument.Arity.MaximumNumberOfValues > 1 ? $"{argument.Name}..." : argument.Name;
             yield return argument.Arity.MinimumNumberOfValues == 0 || argument.HasDefaultValue ? $"[{name}]" : name;
         }
     }
 
-    private static bool IsForConnection(Option option) => CommandTree.ConnectionOptions.Contains(option.Name);
+    private static bool IsForConnection(Option option) =>
+        option.Name == UserArguments.WithoutTls || CommandTree.ConnectionOptions.Contains(option.Name);
 
     private static List<(string, string)> Rows(IEnumerable<Command> commands) =>
         [.. commands.Where(c => !c.Hidden).Select(c => (c.Name, c.Description ?? ""))];

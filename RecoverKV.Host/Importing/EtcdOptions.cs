@@ -5,7 +5,7 @@ using RecoverKV.Host.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 
-/// <summary>The options that say how to reach etcd. They have the names that <c>etcdctl</c> uses.</summary>
+/// <summary>The options that say how to reach etcd.</summary>
 internal sealed class EtcdOptions
 {
     private const string PasswordVariable = "ETCDCTL_PASSWORD";
@@ -18,25 +18,16 @@ internal sealed class EtcdOptions
         Required = true,
     };
 
-    private readonly Option<string> _user = Arguments.NeverEmpty(new Option<string>("--user")
-    {
-        Description = "The etcd user, who must be allowed to read all keys.",
-        HelpName = "NAME[:PASSWORD]",
-    });
-
-    private readonly Option<string> _password = new("--password")
-    {
-        Description = $"The user's password. Default: ${PasswordVariable}.",
-        HelpName = "PASSWORD",
-    };
-
     private readonly Option<double> _timeout = Arguments.Seconds("--timeout", 30, "The time limit for each request.");
     private readonly TlsArguments _tls;
+    private readonly UserArguments _user;
 
-    public EtcdOptions(Command command)
+    public EtcdOptions(Command command, Terminal terminal)
     {
-        foreach (var option in (Option[])[_endpoint, _user, _password, _timeout]) command.Add(option);
+        command.Add(_endpoint);
+        command.Add(_timeout);
         _tls = new TlsArguments(command, "etcd");
+        _user = new UserArguments(command, terminal, PasswordVariable);
     }
 
     /// <summary>A client, which connects at its first call.</summary>
@@ -53,7 +44,7 @@ internal sealed class EtcdOptions
     private static Uri Endpoint(string text, bool hasTls)
     {
         // The message must not repeat a password.
-        if (text.Contains('@')) throw new UsageException("--etcd: give the user and the password with --user");
+        if (text.Contains('@')) throw new UsageException("--etcd: give the user with --user");
         var (scheme, address) = text.Split("://", 2) is [var given, var rest] ? (given, rest)
             : (hasTls ? "https" : "http", text);
         // With a scheme that has no default port, an absent port can be told from 80.
@@ -65,17 +56,7 @@ internal sealed class EtcdOptions
         return new UriBuilder(scheme, url.Host, url.Port < 0 ? DefaultPort : url.Port).Uri;
     }
 
-    private AuthenticateRequest? Login(ParseResult parsed)
-    {
-        var password = parsed.GetValue(_password);
-        if (parsed.GetValue(_user) is not { } user)
-            return password is null ? null : throw new UsageException("--password requires --user");
-        if (password is null && user.Split(':', 2) is [var name, var inline]) (user, password) = (name, inline);
-        return new AuthenticateRequest
-        {
-            Name = user,
-            Password = password ?? Environment.GetEnvironmentVariable(PasswordVariable) ?? throw new UsageException(
-                $"--user: expected NAME:PASSWORD, or a password in --password or ${PasswordVariable}"),
-        };
-    }
+    private AuthenticateRequest? Login(ParseResult parsed) => _user.Read(parsed) is { Name: { } name } login
+        ? new AuthenticateRequest { Name = name, Password = login.Password }
+        : null;
 }

@@ -33,14 +33,20 @@ internal sealed class History
             Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify),
         "recoverkv", "history");
 
-    /// <summary>Adds a line, unless it is empty or the same as the one before.</summary>
+    /// <summary>Adds a line, unless it is empty, repeats the one before, or may hold a password.</summary>
     public void Add(string line)
     {
-        if (line.Length == 0 || (_lines.Count > 0 && _lines[^1] == line)) return;
+        if (line.Length == 0 || (_lines.Count > 0 && _lines[^1] == line) || MayHoldPassword(line)) return;
         _lines.Add(line);
         if (_lines.Count > Kept) _lines.RemoveAt(0);
         Guarded(Save);
     }
+
+    // No command takes a password as an argument, but people who know etcdctl try it.
+    private static bool MayHoldPassword(string line) =>
+        line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is var words
+        && (Array.Exists(words, CommandTree.MayHoldPassword) || words.Where(word => word != "--json").ToArray()
+            is ["user", "add" or "passwd", ..] or ["auth", "reset-root", ..]);
 
     /// <summary>Values may be private: nobody else may read the file.</summary>
     private void Save()

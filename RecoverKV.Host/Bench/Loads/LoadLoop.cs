@@ -72,7 +72,7 @@ internal sealed class LoadLoop(IBenchClock clock, Workload workload, int callers
                 recorder.Done(caller.Index, caller.Kind, intended, clock.Now);
                 if (_failuresInARow != 0) Volatile.Write(ref _failuresInARow, 0);
             }
-            catch (RecoverKvException e)
+            catch (RecoverKvException e) when (e is not AccessDeniedException)
             {
                 recorder.Failed(caller.Index, caller.Kind, clock.Now, e);
                 // A cluster that is gone would otherwise be asked to the last operation, a deadline for each.

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.Bench.Loads;
 
@@ -14,6 +15,9 @@ internal sealed record PutGetJob
 
     /// <summary>How they are reached; null: without TLS.</summary>
     public TlsOptions? Tls { get; init; }
+
+    /// <summary>Who the client runs as. A worker process gets it on standard input.</summary>
+    public UserLogin Login { get; init; } = new();
 
     /// <summary>How many callers.</summary>
     public required int Callers { get; init; }
@@ -34,12 +38,12 @@ internal sealed record PutGetJob
     public required long Run { get; init; }
 
     /// <summary>How a client is made.</summary>
-    public RecoverKvClientOptions ClientOptions => new()
+    public RecoverKvClientOptions ClientOptions => Login.ApplyTo(new()
     {
         Deadline = TimeSpan.FromSeconds(TimeoutSeconds),
         ConnectTimeout = TimeSpan.FromSeconds(TimeoutSeconds),
         Tls = Tls,
-    };
+    });
 }
 
 /// <summary>The parts of such a load.</summary>

@@ -36,6 +36,7 @@ internal static class CheckCommand
             grpc, servers, contact, timeout, JsonOutput.NewOption(),
         };
         var tls = new TlsArguments(command);
+        var user = new UserArguments(command, terminal);
         command.Validators.Add(result =>
         {
             if (result.GetResult(contact) is { Implicit: false }
@@ -44,11 +45,15 @@ internal static class CheckCommand
         });
         command.SetAction(async (parsed, _) =>
         {
+            var isNative = parsed.GetResult(contact) is { Implicit: false };
+            var login = isNative ? user.Read(parsed) : user.Refuse(parsed, "--contact");
             using var interrupt = new InterruptSource();
             var patience = TimeSpan.FromSeconds(parsed.GetValue(timeout));
             bool HasTls() => tls.Read(parsed, ofNodes: false) is not null;
-            await using ICheckedStore store = parsed.GetResult(contact) is { Implicit: false }
-                ? await NativeStore.OpenAsync(Contacts.Given(parsed, contact, tls)!, tls.Read(parsed), interrupt.Token)
+            await using ICheckedStore store = isNative
+                ? await NativeStore.OpenAsync(
+                    Contacts.Given(parsed, contact, tls)!, login.ApplyTo(new() { Tls = tls.Read(parsed) }),
+                    interrupt.Token)
                 : await OpenAsync(
                     Contacts.Parse(parsed.GetRequiredValue(grpc), "--grpc", HasTls, GrpcOptions.DefaultPort)[0],
                     tls.Read(parsed, ofNodes: false),

@@ -32,7 +32,7 @@ internal static class CheckpointCommand
                             json.WriteString("message", message);
                         });
                     }
-                    catch (NotDoneException e) when (nodes.Length > 1)
+                    catch (NotDoneException e) when (nodes.Length > 1 && e is not AccessDeniedException)
                     {
                         context.Terminal.Error.WriteLine($"recoverkv: not applied: {Failures.OneLine(e.Message)}");
                         code = ExitCode.NotDone;

@@ -37,7 +37,7 @@ internal sealed class Promotion(RecoverKvClient client, Terminal terminal, strin
                     return promoted;
                 if (polls % PollsPerReport == 0) Report(Progress(await client.GetStatusAsync(cancellation)));
             }
-            catch (NotDoneException e) when (!client.IsReplaced)
+            catch (NotDoneException e) when (!client.IsReplaced && e is not AccessDeniedException)
             {
                 Report(e.Message);
             }

@@ -142,7 +142,8 @@ internal static class LeaseCommands
                 (lives, heard) = (TimeSpan.FromMilliseconds(state.TimeToLive), asked);
                 await Task.Delay(lives / 3 < MaxPause ? lives / 3 : MaxPause, interrupt);
             }
-            catch (NotDoneException) when (Environment.TickCount64 - heard < lives.TotalMilliseconds)
+            catch (NotDoneException e) when (e is not AccessDeniedException
+                && Environment.TickCount64 - heard < lives.TotalMilliseconds)
             {
                 // It still lives, and the nodes may come back.
                 await Task.Delay(Again, interrupt);

@@ -23,7 +23,7 @@ internal static class ImportCommand
             DefaultValueFactory = _ => "data",
         });
         var command = new Command("import", "Create a new cluster from the data of a running etcd") { folder };
-        var source = new EtcdOptions(command);
+        var source = new EtcdOptions(command, terminal);
         var nodes = BackupCommands.NodesOption();
         var bumpRevision = new BumpRevisionOption();
         var settings = SettingsOption.Create();

@@ -75,7 +75,7 @@ internal static class StateParts
                 refusal = new NotDoneException(
                     $"Node {giver} has not applied all committed writes yet; try again later.");
             }
-            catch (NotDoneException e)
+            catch (NotDoneException e) when (e is not AccessDeniedException)
             {
                 refusal = e;
             }

@@ -17,7 +17,7 @@ internal static class DeleteCommand
             return async (client, cancellation) =>
             {
                 var isDone = parsed.GetValue(prefix)
-                    ? await DeletePrefixAsync(context.Terminal, parsed, client, key, cancellation)
+                    ? await DeleteRangeAsync(context.Terminal, parsed, client, KeyRange.Prefix(key), cancellation)
                     : await DeleteAsync(context.Terminal, parsed, client, key, words.FormOf(parsed), cancellation);
                 if (isDone) return ExitCode.Done;
                 context.Terminal.Error.WriteLine($"recoverkv: absent: {words.Name(parsed)}");
@@ -35,18 +35,27 @@ internal static class DeleteCommand
         Terminal terminal, ParseResult parsed, RecoverKvClient client, Key key, ByteForm form,
         CancellationToken cancellation)
     {
-        var result = await client.DeleteAsync(key, returnPrevious: true, cancellation);
+        WriteResult result;
+        try
+        {
+            result = await client.DeleteAsync(key, returnPrevious: true, cancellation);
+        }
+        catch (PermissionDeniedException)
+        {
+            // The user may be allowed to write the key, but not to read it.
+            return await DeleteRangeAsync(terminal, parsed, client, KeyRange.Only(key), cancellation);
+        }
+
         if (!result.PreviousOmitted && result.Previous is not [{ }, ..]) return false;
         if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(terminal, result, form, isDelete: true);
         else VersionOutput.WriteWritten(terminal, result, form);
         return true;
     }
 
-    private static async Task<bool> DeletePrefixAsync(
-        Terminal terminal, ParseResult parsed, RecoverKvClient client, Key prefix, CancellationToken cancellation)
+    private static async Task<bool> DeleteRangeAsync(
+        Terminal terminal, ParseResult parsed, RecoverKvClient client, KeyRange range, CancellationToken cancellation)
     {
-        var result = await client.Transaction().Then(Operation.Delete(KeyRange.Prefix(prefix)))
-            .CommitAsync(cancellation);
+        var result = await client.Transaction().Then(Operation.Delete(range)).CommitAsync(cancellation);
         long? count = result.IsOmitted ? null : result.Outcomes[0].Count;
         if (count == 0) return false;
         if (count is null)

@@ -1,3 +1,5 @@
+using RecoverKV.Client;
+
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>put KEY VALUE|-|--file FILE [--lease ID|--ttl DURATION|--keep-lease] [--hex|--base64]</c></summary>
@@ -14,9 +16,21 @@ internal static class PutCommand
             var options = life.Read(parsed);
             return async (client, cancellation) =>
             {
-                var result = options is null
-                    ? await client.PutAsync(key, value, returnPrevious: true, cancellation)
-                    : await client.PutAsync(key, value, options with { ReturnPrevious = true }, cancellation);
+                Task<WriteResult> PutAsync(bool returnPrevious) => options is null
+                    ? client.PutAsync(key, value, returnPrevious, cancellation)
+                    : client.PutAsync(key, value, options with { ReturnPrevious = returnPrevious }, cancellation);
+
+                WriteResult result;
+                try
+                {
+                    result = await PutAsync(returnPrevious: true);
+                }
+                catch (PermissionDeniedException)
+                {
+                    // The user may be allowed to write the key, but not to read it.
+                    result = await PutAsync(returnPrevious: false);
+                }
+
                 var form = words.FormOf(parsed);
                 if (JsonOutput.IsRequested(parsed)) VersionOutput.WriteWrittenJson(context.Terminal, result, form);
                 else VersionOutput.WriteWritten(context.Terminal, result, form);

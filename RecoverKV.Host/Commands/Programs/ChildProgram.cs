@@ -39,6 +39,7 @@ internal sealed class ChildProgram
         }
 
         InlineSockets.HideFrom(start);
+        PasswordInput.HideFrom(start);
         if (!OperatingSystem.IsWindows()) EndWithPipes();
         try
         {

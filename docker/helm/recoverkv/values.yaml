@@ -23,6 +23,7 @@ listenHost: 0.0.0.0
 tls:
   # A Secret with files from `recoverkv certs`: authority.pem, admin.pem, admin.key, and nodeN.pem and nodeN.key for
   # each pod, from node0. Empty means no TLS, so that everybody who can reach the pods can read and write all keys.
+  # With authentication enabled, scaling needs a user "admin" with the role root.
   existingSecret: ""
   # "optional" admits clients without a certificate.
   clientCertificates: required

@@ -240,6 +240,21 @@ public sealed class WritePipelineSpec
         Assert.Contains("too large", (await Assert.ThrowsAsync(exception, () => write)).Message);
     }
 
+    [Theory]
+    [InlineData(0, typeof(OutcomeUnknownException))]
+    [InlineData(9, typeof(PermissionDeniedException))]
+    public async Task Nor_does_a_missing_permission_unless_the_log_says_so(long uid, Type exception)
+    {
+        await _h.OpenSessionAsync();
+        var write = _h.Put("k");
+        _h.Map.Offer(PipelineHarness.View(2, "b"), null);
+        var refusal = new WriteAnswer(7, 2, WriteStatus.Invalid, uid, []) { Error = AccessError.PermissionDenied };
+
+        _h.Writes.Receive(new WriteReplies([refusal]), _h.Map.Find("b"));
+
+        await Assert.ThrowsAsync(exception, () => write);
+    }
+
     private static WriteAnswer Full(long session, long number) =>
         new(session, number, WriteStatus.Full, 0, [], "the disk of a is full");
 

@@ -37,10 +37,11 @@ public sealed class HelpSpec : IDisposable
 
     [Theory]
     [InlineData("\nExit codes:\n  0  Success")]
-    [InlineData("\n  1  The key or lease does not exist")]
+    [InlineData("\n  1  The key, lease, user or role does not exist")]
     [InlineData("\n  2  Invalid arguments")]
     [InlineData("\n  3  Not applied")]
     [InlineData("\n  4  Outcome unknown")]
+    [InlineData("\n  5  Access denied")]
     [InlineData("sequencer (leader)")]
     [InlineData("checkpoint (snapshot)")]
     [InlineData("--contact HOST[:PORT]")]

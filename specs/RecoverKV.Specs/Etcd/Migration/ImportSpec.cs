@@ -152,7 +152,7 @@ public sealed class ImportSpec : IDisposable
         _meanwhile = (Copying, async () => second = await ImportAsync(etcd.Url));
 
         // etcd without users accepts any.
-        Assert.Equal(0, (await ImportAsync(etcd.Url["http://".Length..], "--user", "nobody:x")).Code);
+        Assert.Equal(0, (await ImportAsync(etcd.Url["http://".Length..], Login("nobody", "x"))).Code);
 
         Assert.Matches("another import is writing to", second.Error);
         var again = await ImportAsync(etcd.Url);
@@ -170,8 +170,8 @@ public sealed class ImportSpec : IDisposable
         foreach (var command in new[] { "user add root:a:b", "user add guest:g", "auth enable" })
             await SourceEtcd.EtcdctlAsync(etcd.Url, command.Split(' '));
         await AssertFailsAsync(3, "user name is empty; give a user with --user", etcd.Url);
-        await AssertFailsAsync(3, "authentication failed", etcd.Url, "--user", "root:wrong");
-        await AssertFailsAsync(3, "permission denied; the user must", etcd.Url, "--user", "guest", "--password", "g");
+        await AssertFailsAsync(3, "authentication failed", etcd.Url, Login("root", "wrong"));
+        await AssertFailsAsync(3, "permission denied; the user must", etcd.Url, Login("guest", "g"));
 
         async Task InvalidateTokensAsync()
         {
@@ -180,7 +180,7 @@ public sealed class ImportSpec : IDisposable
         }
 
         _meanwhile = (Comparing, InvalidateTokensAsync);
-        var run = await ImportAsync(etcd.Url, "--user", "root:a:b");
+        var run = await ImportAsync(etcd.Url, Login("root", "a:b"));
 
         Assert.True(run.Code == 0, run.Error);
         Assert.Contains("users and roles are not copied", run.Error, StringComparison.Ordinal);
@@ -220,12 +220,19 @@ public sealed class ImportSpec : IDisposable
 
         foreach (var endpoint in new[] { "", $"{closed},{closed}", $"unix://{closed}", $"http://{closed}/v3" })
             await AssertFailsAsync(2, "--etcd: expected one endpoint", endpoint);
-        await AssertFailsAsync(2, "give the user and the password with --user$", $"http://root:secret@{closed}");
-        await AssertFailsAsync(2, "--password requires --user", closed, "--password", "x");
+        await AssertFailsAsync(2, "give the user with --user$", $"http://root:secret@{closed}");
+        await AssertFailsAsync(2, "--password-file requires --user", closed, "--password-file", "x");
+        await AssertFailsAsync(2, "must not be an argument.*ETCDCTL_PASSWORD", closed, "--user", "root:secret");
         await AssertFailsAsync(2, "--cacert .*expected a readable PEM file", closed, "--cacert", _folder.File("none"));
         await AssertFailsAsync(2, "recoverkv.limits.value", closed, "--set", "recoverkv.limits.value=large");
         await File.WriteAllTextAsync(Target, "");
         await AssertFailsAsync(3, "is a file, not a directory", closed);
+    }
+
+    private string[] Login(string user, string password)
+    {
+        File.WriteAllText(_folder.File("password"), password);
+        return ["--user", user, "--password-file", _folder.File("password")];
     }
 
     private static Task<TxnResponse> PutAsync(SourceEtcd etcd, PutRequest put) =>

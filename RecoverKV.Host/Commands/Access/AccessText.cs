@@ -1,0 +1,43 @@
+using System.CommandLine;
+using System.Text.Json;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary>What the commands for users and roles share.</summary>
+internal static class AccessText
+{
+    /// <summary>The name of a user.</summary>
+    public static Argument<string> User() =>
+        Arguments.NeverEmpty(new Argument<string>("USER") { Description = "The name of the user." });
+
+    /// <summary>The name of a role.</summary>
+    public static Argument<string> Role() =>
+        Arguments.NeverEmpty(new Argument<string>("ROLE") { Description = "The name of the role." });
+
+    /// <summary>Groups subcommands, each of which takes <c>--json</c>.</summary>
+    public static Command Group(string name, string description, params Command[] commands)
+    {
+        var group = new Command(name, description);
+        foreach (var command in commands)
+        {
+            command.Add(JsonOutput.NewOption());
+            group.Add(command);
+        }
+
+        return group;
+    }
+
+    /// <summary>Prints a result as one line or as an object, and returns the exit code of success.</summary>
+    public static int Print(Terminal terminal, ParseResult parsed, string text, Action<Utf8JsonWriter> fields)
+    {
+        JsonOutput.Print(terminal, parsed, Failures.OneLine(text), fields);
+        return ExitCode.Done;
+    }
+
+    /// <summary>Prints one line or object per name.</summary>
+    public static int PrintNames(Terminal terminal, ParseResult parsed, string field, IEnumerable<string> names)
+    {
+        foreach (var name in names) Print(terminal, parsed, name, json => json.WriteString(field, name));
+        return ExitCode.Done;
+    }
+}

@@ -1,0 +1,71 @@
+using System.CommandLine;
+using RecoverKV.Actors.Access;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using static RecoverKV.Host.Commands.AccessText;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>auth enable|disable|status|reset-root</c></summary>
+internal static class AuthCommands
+{
+    public static Command Create(CommandContext context) => Group(
+        "auth", "Enable or disable authentication, or reset root's password",
+        Enable(context), Disable(context), Status(context), ResetRoot(context));
+
+    private static Command Enable(CommandContext context) => context.NewCommand(
+        "enable", "Require a user for every request", async (parsed, client, cancellation) =>
+        {
+            try
+            {
+                await client.EnableAuthAsync(cancellation);
+            }
+            catch (UserManagementException e) when (e.Reason == UserManagementError.RootRoleMissing)
+            {
+                await client.GrantRoleAsync(Principal.Root, Principal.Root, cancellation);
+                await client.EnableAuthAsync(cancellation);
+            }
+
+            return PrintState(context.Terminal, parsed, isEnabled: true);
+        });
+
+    private static Command Disable(CommandContext context) => context.NewCommand(
+        "disable", "Let everybody do everything", async (parsed, client, cancellation) =>
+        {
+            await client.DisableAuthAsync(cancellation);
+            return PrintState(context.Terminal, parsed, isEnabled: false);
+        });
+
+    private static Command Status(CommandContext context) => context.NewCommand(
+        "status", "Show whether authentication is enabled", async (parsed, client, cancellation) =>
+            PrintState(context.Terminal, parsed, await client.IsAuthEnabledAsync(cancellation)));
+
+    private static Command ResetRoot(CommandContext context)
+    {
+        var data = Arguments.NeverEmpty(new Option<string>("--data")
+        {
+            Description = "The data directory of one stopped node. Required.",
+            HelpName = "DIR",
+            Required = true,
+        });
+        var command = new Command("reset-root", "Set a new password for root through a data directory") { data };
+        var newPassword = new NewPasswordArguments();
+        newPassword.AddTo(command);
+        command.SetAction(parsed =>
+        {
+            var directory = Path.GetFullPath(parsed.GetRequiredValue(data));
+            if (!RootReset.IsDataDirectory(directory))
+                throw new UsageException($"--data: {directory} is not the data directory of a node");
+            RootReset.Prepare(directory, () => newPassword.Read(parsed, context, Principal.Root));
+            return Print(
+                context.Terminal, parsed,
+                "Start the node. The new password takes effect when the cluster has a quorum.",
+                json => json.WriteString("directory", directory));
+        });
+        return command;
+    }
+
+    private static int PrintState(Terminal terminal, ParseResult parsed, bool isEnabled) => Print(
+        terminal, parsed, $"Authentication is {(isEnabled ? "enabled" : "disabled")}",
+        json => json.WriteBoolean("enabled", isEnabled));
+}
