@@ -51,7 +51,7 @@ public sealed record RecoverKvClientOptions
     internal string? ChaosSecret { get; init; }
 
     /// <summary>Whether keys of <see cref="ReservedPrefix"/> may be written: by the gRPC endpoint only.</summary>
-    internal bool WritesReservedKeys { get; init; }
+    internal bool WritesReservedKeys => Delegation?.Principal.Kind == PrincipalKind.GrpcEndpoint;
 
     /// <summary>Whether the client serves a front of a node, which counts the requests in its own metrics.</summary>
     internal bool IsFront { get => field || LocalNode is not null; init; }

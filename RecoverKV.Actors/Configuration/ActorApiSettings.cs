@@ -37,6 +37,9 @@ internal sealed record ActorApiSettings
     /// <summary>The most open watches.</summary>
     public required int MaxWatches { get; init; }
 
+    /// <summary>The user as which the API acts while authentication is enabled; empty for none.</summary>
+    public required string User { get; init; }
+
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
     internal static ActorApiSettings Read(SettingsReader read, Member self, bool nodeHasTls)
     {
@@ -58,6 +61,7 @@ internal sealed record ActorApiSettings
             IsOptional = read.Choice("actors.port-in-use", SettingsReader.FailWarn),
             MaxRequests = read.Int("actors.max-requests", 1, 1_000_000),
             MaxWatches = read.Int("actors.max-watches", 1, 65_536),
+            User = read.User("actors.user"),
         };
     }
 

@@ -21,6 +21,9 @@ public sealed record GrpcSettings
     /// <summary>The nodes under the names that clients have for them; a node may have several.</summary>
     public required IReadOnlyList<Member> Servers { get; init; }
 
+    /// <summary>The user as which the endpoint acts while authentication is enabled; empty for none.</summary>
+    internal string User { get; init; } = "";
+
     /// <exception cref="InvalidSettingsException">One of the settings makes no sense.</exception>
     internal static GrpcSettings Read(SettingsReader read, IReadOnlyList<Member> members, bool tls) => new()
     {
@@ -29,6 +32,7 @@ public sealed record GrpcSettings
         Port = read.Int("grpc.port", 1, 65535),
         Tls = ReadTls(read, tls),
         Servers = ReadServers(read) is { Count: > 0 } servers ? servers : members,
+        User = read.User("grpc.user"),
     };
 
     /// <summary>As the node has it beyond loopback, where it must have been decided; without on loopback, where the

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Configuration;
@@ -100,6 +101,13 @@ internal sealed class SettingsReader
             : Hosts.Normalize(host, bare: true)
             ?? throw InvalidSettingsException.Expected(Full(path), Quote(host), "a host name or an IP address");
     }
+
+    /// <summary>The name of a user, or empty.</summary>
+    public string User(string path) => Text(path) is var name && (name.Length == 0 || Principal.IsName(name))
+        ? name
+        : throw InvalidSettingsException.Expected(
+            Full(path), Quote(name),
+            $"a user name of at most {Principal.MaxNameBytes} bytes, with no control characters");
 
     /// <summary>One of the choices, in any letter case. An error lists the first spelling of each value.</summary>
     public T Choice<T>(string path, IReadOnlyDictionary<string, T> choices)

@@ -38,6 +38,15 @@ public enum FailureReason
 
     /// <summary>The reply would not fit into one message.</summary>
     ReplyTooLarge = 10,
+
+    /// <summary>
+    /// Authentication is enabled, and the store actor has no user. A node's actor needs <c>recoverkv.actors.user</c>,
+    /// and a local one valid credentials in its options.
+    /// </summary>
+    Unauthenticated = 11,
+
+    /// <summary>No role of the store actor's user allows the request.</summary>
+    PermissionDenied = 12,
 }
 
 /// <summary>The reply to a request that failed: <see cref="NotApplied"/> or <see cref="OutcomeUnknown"/>.</summary>

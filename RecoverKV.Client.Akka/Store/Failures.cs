@@ -24,6 +24,8 @@ internal static class Failures
         ResponseTooLargeException => new NotApplied(FailureReason.ReplyTooLarge, failure.Message),
         CompactedException compacted =>
             new NotApplied(FailureReason.Compacted, failure.Message) { FirstRevision = compacted.FirstRevision },
+        AuthenticationFailedException => Transient(request, FailureReason.Unauthenticated, failure.Message),
+        PermissionDeniedException => Transient(request, FailureReason.PermissionDenied, failure.Message),
         StoreFullException => Transient(request, FailureReason.StoreFull, failure.Message),
         NotDoneException => Transient(request, FailureReason.Unavailable, failure.Message),
         ObjectDisposedException => NotStarted(request, FailureReason.Unavailable, "the client was closed."),

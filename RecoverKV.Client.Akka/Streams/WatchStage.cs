@@ -73,6 +73,8 @@ internal sealed class WatchStage(IActorRef store, Watch request)
                     {
                         FailureReason.Compacted => new CompactedException(failure.Message, failure.FirstRevision),
                         FailureReason.Invalid => new InvalidRequestException(failure.Message),
+                        FailureReason.Unauthenticated => new AuthenticationFailedException(failure.Message),
+                        FailureReason.PermissionDenied => new PermissionDeniedException(failure.Message),
                         _ => new NotDoneException(failure.Message),
                     });
                     break;

@@ -24,7 +24,8 @@ internal sealed class DelegatedLogin(Delegation delegation) : ILogin
 {
     private volatile string? _failure;
 
-    public string? Failure => _failure;
+    public string? Failure =>
+        _failure ?? (delegation.Setting is { } setting ? $"authentication is enabled, and {setting} is not set" : null);
 
     // The principal is fixed, so a refusal is meant for the caller.
     public bool MayRetry => false;

@@ -9,6 +9,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;
 using RecoverKV.Client.Akka.Store;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.ActorApi;
 
@@ -45,8 +46,18 @@ internal sealed class EndpointSystem
         var system = await Task.Factory.StartNew(
             () => ActorSystem.Create(Name, setup), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        var options = new RecoverKvClientOptions { Tls = OwnNode.Tls(settings), IsFront = true };
         var api = settings.ActorApi;
+        // Also without a user, because the client would otherwise be the user that the node's certificate names.
+        var delegation = new Delegation(Principal.Named(api.User), ClusterSecret.ForDelegation(settings))
+        {
+            Setting = "recoverkv.actors.user",
+        };
+        var options = new RecoverKvClientOptions
+        {
+            Tls = OwnNode.Tls(settings),
+            IsFront = true,
+            Delegation = delegation,
+        };
         var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };
         ClientSource Connect() => new(OwnNode.Contact(settings), options, followsNewCluster: true);
         system.ActorOf(StoreActor.PropsFor(Connect, limits, new ActorRequests(metrics).Answered), StoreName);

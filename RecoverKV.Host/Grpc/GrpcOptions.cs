@@ -44,8 +44,14 @@ internal sealed record GrpcOptions
     /// <summary>What the endpoint's reads promise, in this one place.</summary>
     public ReadConsistency Consistency { get; init; } = ReadConsistency.Available;
 
-    /// <summary>How the nodes are reached; null: without TLS.</summary>
+    /// <summary>How the nodes are reached, with a node's certificate; null: without TLS.</summary>
     public TlsOptions? Tls { get; init; }
+
+    /// <summary>The user as which all calls run; empty for none.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>The cluster's secret, by which the nodes recognize the endpoint.</summary>
+    public Lazy<byte[]> Secret { get; init; } = new(static () => []);
 
     /// <summary>What the endpoint itself is encrypted with; null: it is not.</summary>
     public NodeCredentials? Credentials { get; init; }
@@ -77,7 +83,10 @@ internal sealed record GrpcOptions
         {
             Deadline = TimeSpan.FromSeconds(30),
             ChaosSecret = ChaosSecret,
-            WritesReservedKeys = true,
+            Delegation = new(new Principal(PrincipalKind.GrpcEndpoint, User), Secret)
+            {
+                Setting = "recoverkv.grpc.user",
+            },
             Tls = Tls,
             LocalNode = LocalNode,
         },

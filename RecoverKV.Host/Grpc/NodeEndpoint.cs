@@ -30,6 +30,8 @@ internal static class NodeEndpoint
         Contact = OwnNode.Contact(settings),
         Servers = new ServerNames(settings.Grpc.Servers.Select(s => (Name(s), s.Node.Name))),
         Tls = OwnNode.Tls(settings),
+        User = settings.Grpc.User,
+        Secret = ClusterSecret.ForDelegation(settings),
         Credentials = settings.Grpc.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null,
         LongestWrite = GrpcOptions.LongestWriteOf(settings.FrameSize),
         Notice = log,

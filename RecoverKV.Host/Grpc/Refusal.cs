@@ -22,6 +22,8 @@ internal static class Refusal
         RefusalException refusal => new(refusal.Code, refusal.Message),
         InvalidRequestException => new(StatusCode.InvalidArgument, failure.Message),
         StoreFullException => new(StatusCode.ResourceExhausted, failure.Message),
+        AuthenticationFailedException => new(StatusCode.Unauthenticated, failure.Message),
+        PermissionDeniedException => new(StatusCode.PermissionDenied, failure.Message),
         NotDoneException { Refused: true } => new(StatusCode.FailedPrecondition, failure.Message),
         NotDoneException => new(StatusCode.Unavailable, failure.Message),
         // To UNAVAILABLE a client may answer by calling again; whether that does it twice is not known here.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Output;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
@@ -52,9 +53,7 @@ internal sealed class Runner
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
         var apis = await runner.CheckApisAsync(settings, Warn);
-        await using var grpc = options.GrpcPort > 0
-            ? await runner.ServeGrpcAsync(GrpcOptions.LongestWriteOf(settings.FrameSize))
-            : null;
+        await using var grpc = options.GrpcPort > 0 ? await runner.ServeGrpcAsync(settings) : null;
         using var interrupt = new InterruptSource(runner._cluster.KillAll, hangUp: true);
         await runner.RunAsync(grpc, apis, interrupt.Token);
         return ExitCode.Done;
@@ -91,17 +90,20 @@ internal sealed class Runner
         return lines;
     }
 
-    /// <summary>In this process and not in a node's: it stays whichever node dies.</summary>
-    private Task<GrpcEndpoint> ServeGrpcAsync(int longestWrite) => GrpcEndpoint.StartAsync(new GrpcOptions
+    /// <summary>In this process and not in a node's: it stays whichever node dies. The nodes trust it
+    /// because it has the secret and the certificate of the node with these settings.</summary>
+    private Task<GrpcEndpoint> ServeGrpcAsync(NodeSettings settings) => GrpcEndpoint.StartAsync(new GrpcOptions
     {
         Host = "localhost",
         Port = _options.GrpcPort,
         PortSetting = "--grpc-port (0 disables gRPC)",
         Contact = [.. _cluster.Nodes.Select(n => n.Address)],
         Servers = new ServerNames(() => _cluster.Options.GrpcServers),
-        Tls = _options.ClientTls,
+        Tls = OwnNode.Tls(settings),
+        User = settings.Grpc.User,
+        Secret = ClusterSecret.ForDelegation(settings),
         ChaosSecret = _options.ChaosSecret,
-        LongestWrite = longestWrite,
+        LongestWrite = GrpcOptions.LongestWriteOf(settings.FrameSize),
         // As the original did: meanwhile the others go on without it.
         Stopping = node => _cluster.ProcessOf(node)?.PauseOnce(RestartPause),
         Notice = entry => Notice(entry.Message),

@@ -170,6 +170,7 @@ public class NodeSettingsSpec
     public void The_keys_above_are_all_that_there_are() => Assert.Equal(
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
+            "grpc.user", "actors.user",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
             "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
             "zone", "discovery.method", "discovery.service", "discovery.kubernetes.url",
@@ -308,6 +309,7 @@ public class NodeSettingsSpec
     [InlineData("http.allowed-hosts = [\"https://kv.example\"]", "recoverkv.http.allowed-hosts")]
     [InlineData("grpc.host = \"a b\"", "recoverkv.grpc.host: expected", "got \"a b\"")]
     [InlineData("grpc.port = 0", "recoverkv.grpc.port: expected an integer from 1 to 65535", "got \"0\"")]
+    [InlineData("grpc.user = \"a\\tb\"", "recoverkv.grpc.user: expected a user name")]
     [InlineData("grpc.servers = a", "recoverkv.grpc.servers", "a list of \"id@host:port\"")]
     [InlineData(
         "grpc.servers = [\"a=h:1\"]", "recoverkv.grpc.servers: expected entries", "got \"a=h:1\"", "id@host:port")]

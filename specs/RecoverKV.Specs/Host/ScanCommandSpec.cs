@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 using RecoverKV.Specs.Client;
 
@@ -21,8 +22,9 @@ public sealed class ScanCommandSpec
         await using var cluster = new FakeCluster();
         using var terminal = new TestTerminal();
         foreach (var (key, value) in new[] { ("b", "3"), ("ab", "2"), ("a", "1") }) await RunAsync("put", key, value);
+        var grpc = new Delegation(new Principal(PrincipalKind.GrpcEndpoint), new(() => []));
         await using (var endpoint = await RecoverKvClient.ConnectAsync(
-            cluster.ContactPoints, new RecoverKvClientOptions { WritesReservedKeys = true }))
+            cluster.ContactPoints, new RecoverKvClientOptions { Delegation = grpc }))
         {
             await endpoint.PutAsync(ReservedKeys.OfClient("x"), "n1");
         }

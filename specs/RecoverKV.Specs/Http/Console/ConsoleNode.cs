@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
@@ -34,8 +35,9 @@ public sealed class ConsoleNode : IAsyncLifetime
         ReadWrite = await ServeAsync(_port + 1, "console = read-write, allowed-hosts = [kv.example]");
         ReadOnly = await ServeAsync(_port + 2, "console = read-only");
         Off = await ServeAsync(_port + 3, "");
+        var grpc = new Delegation(new Principal(PrincipalKind.GrpcEndpoint), ClusterSecret.ForDelegation(Settings("")));
         Client = await RecoverKvClient.ConnectAsync(
-            [$"127.0.0.1:{_port}"], new RecoverKvClientOptions { WritesReservedKeys = true });
+            [$"127.0.0.1:{_port}"], new RecoverKvClientOptions { Delegation = grpc });
         await RunningNodes.UntilAsync(Client, status => status.Mode == NodeMode.Alive);
 
         async Task<HttpClient> ServeAsync(int port, string settings)
