@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -47,6 +48,10 @@ internal sealed class HttpEndpoint : IAsyncDisposable
         new Probes(node, _gateway).Map(_server);
         if (settings.Http.Console != ConsoleAccess.Off) _console = new ConsoleRoutes(_server, node, _stopping.Token);
     }
+
+    /// <summary>The patterns of all routes.</summary>
+    internal IEnumerable<string?> Routes => ((IEndpointRouteBuilder)_server).DataSources
+        .SelectMany(source => source.Endpoints).Select(endpoint => (endpoint as RouteEndpoint)?.RoutePattern.RawText);
 
     /// <summary>Starts to listen, which it does while the node itself is still starting.</summary>
     /// <exception cref="CommandFailedException">It cannot listen on its address.</exception>

@@ -20,6 +20,9 @@ internal sealed class RangeSet
         _ranges = [.. merged];
     }
 
+    /// <summary>Its ranges in ascending order.</summary>
+    public IReadOnlyList<KeyRange> Ranges => _ranges;
+
     /// <summary>Whether it has every key.</summary>
     public bool IsAll => Covers(KeyRange.All);
 

@@ -2,7 +2,9 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.State;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace RecoverKV.Host.Http.WebConsole;
@@ -22,6 +24,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
     // Two of the longest keys, with every byte escaped.
     private const int MaxRequestBytes = 1024 * 1024;
 
+    // The longest name and password, likewise.
+    private const int MaxLoginBytes = 8 * 1024;
+
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
 
     private readonly SemaphoreSlim _calls = new(MaxConcurrentCalls);
@@ -30,15 +35,19 @@ internal sealed class ConsoleApi : IAsyncDisposable
     private readonly NodeSettings _settings;
     private readonly CancellationToken _stopping;
     private readonly ClusterMonitor _monitor;
-
-    // A node whose console nobody uses needs no client for data.
-    private readonly Lazy<ClientSource> _clients;
+    private readonly ConsoleLogins _logins;
+    private readonly UserClients _clients;
 
     public ConsoleApi(OwnNode node, CancellationToken stopping)
     {
         (_node, _settings, _stopping) = (node, node.Settings, stopping);
-        _monitor = new ClusterMonitor(Connect(node, ClusterMonitor.StatusTimeout));
-        _clients = new(() => Connect(node, Deadline));
+        _monitor = new ClusterMonitor(new ClientSource(
+            OwnNode.Contact(node.Settings),
+            node.ClientOptions(Principal.Anonymous) with { Deadline = ClusterMonitor.StatusTimeout },
+            followsNewCluster: true));
+        _logins = new ConsoleLogins(node);
+        // Enough for every call and watch to have another user.
+        _clients = new UserClients(node, Deadline, capacity: MaxConcurrentCalls + MaxWatches);
     }
 
     private bool IsEditable => _settings.Http.Console == ConsoleAccess.ReadWrite;
@@ -56,7 +65,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
         }
         catch (Exception e) when (ErrorOf(e) is var (status, message))
         {
-            await ConsoleJson.WriteErrorAsync(http, status, message);
+            await ConsoleJson.WriteErrorAsync(http, status, message, isRefused: e is AccessDeniedException);
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or IOException)
         {
@@ -69,15 +78,10 @@ internal sealed class ConsoleApi : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _monitor.DisposeAsync();
-        if (_clients.IsValueCreated) await _clients.Value.DisposeAsync();
+        await _clients.DisposeAsync();
         _calls.Dispose();
         _watches.Dispose();
     }
-
-    private static ClientSource Connect(OwnNode node, TimeSpan deadline) => new(
-        OwnNode.Contact(node.Settings),
-        new RecoverKvClientOptions { Tls = OwnNode.Tls(node.Settings), LocalNode = node, Deadline = deadline },
-        followsNewCluster: true);
 
     private static void CheckRequest(HttpContext http)
     {
@@ -95,6 +99,8 @@ internal sealed class ConsoleApi : IAsyncDisposable
     {
         BadHttpRequestException e => (e.StatusCode, e.Message),
         JsonException e => (Status400BadRequest, $"invalid request: {e.Message}"),
+        AuthenticationFailedException e => (Status401Unauthorized, e.Message),
+        PermissionDeniedException e => (Status403Forbidden, e.Message),
         InvalidRequestException e => (Status400BadRequest, e.Message),
         CompactedException e => (Status410Gone, e.Message),
         RevisionUnknownException e => (Status410Gone, e.Message),
@@ -102,39 +108,59 @@ internal sealed class ConsoleApi : IAsyncDisposable
         _ => null,
     };
 
-    private Task DispatchAsync(HttpContext http, string operation, CancellationToken ended) => operation switch
+    private Task DispatchAsync(HttpContext http, string name, CancellationToken ended) => OperationOf(name) switch
     {
-        "cluster" => ClusterAsync(http, ended),
-        "keys" => CallAsync<KeyList.Request, KeyList.Page>(http, KeyList.ReadAsync, ended),
-        "get" => CallAsync<SingleKey.Get, SingleKey.Found>(http, SingleKey.GetAsync, ended),
-        "leases" => CallAsync<LeaseList.Request, LeaseList.Page>(http, LeaseList.ReadAsync, ended),
-        "watch" => WatchAsync(http, ended),
-        "put" or "delete" when !IsEditable => throw new BadHttpRequestException(
+        ConsoleOperation.Cluster => ClusterAsync(http, ended),
+        ConsoleOperation.Session => SessionAsync(http, ended),
+        ConsoleOperation.Login => LoginAsync(http, ended),
+        ConsoleOperation.Keys => CallAsync<KeyList.Request, KeyList.Page>(http, KeyList.ReadAsync, ended),
+        ConsoleOperation.Get => CallAsync<SingleKey.Get, SingleKey.Found>(
+            http, (client, get, _, end) => SingleKey.GetAsync(client, get, end), ended),
+        ConsoleOperation.Leases => CallAsync<LeaseList.Request, LeaseList.Page>(http, LeaseList.ReadAsync, ended),
+        ConsoleOperation.Watch => WatchAsync(http, ended),
+        ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable => throw new BadHttpRequestException(
             "the console is read-only: set recoverkv.http.console = read-write to allow edits", Status403Forbidden),
-        "put" => CallAsync<SingleKey.Put, SingleKey.Edited>(
-            http, SingleKey.PutAsync, ended, MaxRequestBytes + 2L * LongestWrite),
-        "delete" => CallAsync<SingleKey.Delete, SingleKey.Edited>(http, SingleKey.DeleteAsync, ended),
-        _ => throw new BadHttpRequestException($"unknown operation \"{operation}\"", Status404NotFound),
+        ConsoleOperation.Put => CallAsync<SingleKey.Put, SingleKey.Edited>(
+            http, (client, put, _, end) => SingleKey.PutAsync(client, put, end), ended,
+            MaxRequestBytes + 2L * LongestWrite),
+        ConsoleOperation.Delete => CallAsync<SingleKey.Delete, SingleKey.Edited>(
+            http, (client, delete, _, end) => SingleKey.DeleteAsync(client, delete, end), ended),
+        _ => throw new BadHttpRequestException($"unknown operation \"{name}\"", Status404NotFound),
     };
+
+    private static ConsoleOperation? OperationOf(string name) => Enum.GetValues<ConsoleOperation>()
+        .Cast<ConsoleOperation?>().FirstOrDefault(it => JsonNamingPolicy.CamelCase.ConvertName($"{it}") == name);
 
     private async Task ClusterAsync(HttpContext http, CancellationToken ended)
     {
         var request = await ReadAsync<ClusterRequest>(http, maxBytes: 1024, ended);
         var (time, nodes, points, events, pool) = await _monitor.NextAsync(request.After, ended);
+        var (node, isAuthEnabled) = (_settings.Self.Node.Name, _logins.IsEnabled);
         await ConsoleJson.WriteLineAsync(
-            http, new { Node = _settings.Self.Node.Name, IsEditable, time, nodes, points, events, pool }, ended);
+            http, new { node, IsEditable, isAuthEnabled, time, nodes, points, events, pool }, ended);
+    }
+
+    private async Task SessionAsync(HttpContext http, CancellationToken ended) =>
+        await ConsoleJson.WriteLineAsync(http, await _logins.SessionAsync(http), ended);
+
+    private async Task LoginAsync(HttpContext http, CancellationToken ended)
+    {
+        var credentials = await ReadAsync<ConsoleLogins.Credentials>(http, MaxLoginBytes, ended);
+        await ConsoleJson.WriteLineAsync(http, await _logins.LoginAsync(http, credentials), ended);
     }
 
     private async Task CallAsync<TRequest, TResult>(
-        HttpContext http, Func<RecoverKvClient, TRequest, CancellationToken, Task<TResult>> call,
+        HttpContext http, Func<RecoverKvClient, TRequest, RangeSet?, CancellationToken, Task<TResult>> call,
         CancellationToken ended, long maxBytes = MaxRequestBytes)
     {
+        var principal = await _logins.PrincipalAsync(http);
         if (!await _calls.WaitAsync(Deadline, ended))
             throw new BadHttpRequestException("the console is busy with other requests", Status429TooManyRequests);
         try
         {
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);
-            var result = await call(await _clients.Value.GetAsync(ended), request, ended);
+            using var user = await _clients.BorrowAsync(principal, ended);
+            var result = await call(await user.GetAsync(ended), request, _logins.Readable(principal), ended);
             await ConsoleJson.WriteLineAsync(http, result, ended);
         }
         finally
@@ -145,14 +171,16 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     private async Task WatchAsync(HttpContext http, CancellationToken ended)
     {
+        var principal = await _logins.PrincipalAsync(http);
         if (!await _watches.WaitAsync(TimeSpan.Zero, ended))
             throw new BadHttpRequestException(
                 $"this node's console already has {MaxWatches} watches: stop one of them", Status429TooManyRequests);
         try
         {
             var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended);
+            using var user = await _clients.BorrowAsync(principal, ended);
             await LiveWatch.RunAsync(
-                await _clients.Value.GetAsync(ended), request,
+                await user.GetAsync(ended), request,
                 (batch, cancellation) => ConsoleJson.WriteLineAsync(http, batch, cancellation), ended);
         }
         finally

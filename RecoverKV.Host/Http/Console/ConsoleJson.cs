@@ -31,11 +31,12 @@ internal static class ConsoleJson
         await http.Response.WriteAsync("\n", cancellation);
     }
 
-    /// <summary>Sends an error as the response, or as the last line of a stream.</summary>
-    public static Task WriteErrorAsync(HttpContext http, int status, string message)
+    /// <summary>Sends an error as the response, or as the last line of a stream. It is a refusal if the caller
+    /// lacks a login or a permission.</summary>
+    public static Task WriteErrorAsync(HttpContext http, int status, string message, bool isRefused = false)
     {
         if (!http.Response.HasStarted) http.Response.StatusCode = status;
-        return WriteLineAsync(http, new { Error = Failures.OneLine(message) }, http.RequestAborted);
+        return WriteLineAsync(http, new { Error = Failures.OneLine(message), isRefused }, http.RequestAborted);
     }
 
     private sealed class Int64AsString : JsonConverter<long>

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -28,16 +29,27 @@ internal static class KeyList
     /// <summary>A key, or the prefix of a group. Its name is the part after the listed prefix.</summary>
     public sealed record Entry(string Key, string Name, bool IsGroup, long Version = 0, long ModRevision = 0);
 
-    public static async Task<Page> ReadAsync(RecoverKvClient client, Request request, CancellationToken cancellation)
+    /// <summary>Lists only the <paramref name="readable"/> keys, unless that is null.</summary>
+    public static async Task<Page> ReadAsync(
+        RecoverKvClient client, Request request, RangeSet? readable, CancellationToken cancellation)
     {
         var (prefix, from) = (KeyText.Parse(request.Prefix), KeyText.Parse(request.From));
-        var end = KeyRange.Prefix(prefix).To;
-        var rest = KeyRange.OfBounds((from > prefix ? from : prefix).Bytes, end);
+        var rest = KeyRange.OfBounds((from > prefix ? from : prefix).Bytes, KeyRange.Prefix(prefix).To);
+        // If nothing is readable, the cluster's refusal says so.
+        var ranges = new Queue<KeyRange>(
+            readable?.Ranges.Any(range => !Common(range, rest).IsEmpty) == true ? readable.Ranges : [rest]);
         var entries = new List<Entry>();
         var bytes = 0;
-        for (var more = true; more && !rest.IsEmpty;)
+        while (ranges.TryPeek(out var range))
         {
-            var query = new RangeQuery { Range = rest, Limit = Rows + 1 - entries.Count, KeysOnly = true };
+            var part = Common(range, rest);
+            if (part.IsEmpty)
+            {
+                ranges.Dequeue();
+                continue;
+            }
+
+            var query = new RangeQuery { Range = part, Limit = Rows + 1 - entries.Count, KeysOnly = true };
             var read = await client.RangePageAsync(query, ReadConsistency.Linearizable, MaxBytes, cancellation);
             foreach (var item in read.Items)
             {
@@ -50,17 +62,21 @@ internal static class KeyList
                 var covered = isReserved ? ReservedKeys.In(rest)!.Value
                     : group is null ? KeyRange.Only(item.Key)
                     : KeyRange.Prefix(group.Value);
-                rest = KeyRange.OfBounds(covered.To!.Value, end);
+                rest = KeyRange.OfBounds(covered.To!.Value, rest.To);
                 if (isReserved) continue;
                 entries.Add(EntryOf(item, group, prefix));
                 bytes += item.Key.Length;
             }
 
-            more = read.More;
+            if (!read.More) ranges.Dequeue();
         }
 
         return new Page(entries, null);
     }
+
+    private static KeyRange Common(KeyRange one, KeyRange other) => KeyRange.OfBounds(
+        one.IsAtOrAboveFrom(other.From.Span) ? other.From : one.From,
+        other.To is { } end && one.IsBelowTo(end.Span) ? other.To : one.To);
 
     private static Key? GroupOf(Key key, Key prefix) =>
         key.Bytes.Span[prefix.Length..].IndexOf((byte)'/') is >= 0 and var slash

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -32,7 +33,9 @@ internal static class LeaseList
     /// <summary>A lock or an election. If it has more waiters than were read, its holder is not known.</summary>
     public sealed record LockRow(string Name, long Holder, string Value, long Token, int Waiting, bool HasMoreWaiting);
 
-    public static async Task<Page> ReadAsync(RecoverKvClient client, Request request, CancellationToken cancellation)
+    /// <summary>Leaves out the locks whose keys are not all <paramref name="readable"/>, unless that is null.</summary>
+    public static async Task<Page> ReadAsync(
+        RecoverKvClient client, Request request, RangeSet? readable, CancellationToken cancellation)
     {
         var all = await client.ListLeasesAsync(cancellation);
         var page = all.Where(lease => lease.Lease >= request.From).Take(Rows + 1).ToList();
@@ -47,7 +50,7 @@ internal static class LeaseList
         }
 
         var locks = new List<LockRow>();
-        foreach (var prefix in prefixes)
+        foreach (var prefix in prefixes.Where(prefix => readable?.Covers(KeyRange.Prefix(prefix)) != false))
             if (await ReadLockAsync(client, prefix, cancellation) is { } found) locks.Add(found);
         return new Page(leases, locks, all.Count, page.Count > Rows ? page[Rows].Lease : null);
     }

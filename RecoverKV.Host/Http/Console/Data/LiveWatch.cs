@@ -47,11 +47,12 @@ internal sealed class LiveWatch
     public static async Task RunAsync(
         RecoverKvClient client, Request request, Func<Batch, CancellationToken, Task> send, CancellationToken ended)
     {
-        if (request.After > 0 && request.After > await RevisionAsync(client, ended))
+        var prefix = KeyText.Parse(request.Prefix);
+        if (request.After > 0 && request.After > await RevisionAsync(client, prefix, ended))
             throw new RevisionUnknownException("The watch cannot resume: the cluster has been replaced or restored.");
         var options = new WatchOptions { FromRevision = request.After == 0 ? 0 : request.After + 1, Progress = true };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended);
-        var events = client.WatchAsync(KeyRange.Prefix(KeyText.Parse(request.Prefix)), options, stop.Token);
+        var events = client.WatchAsync(KeyRange.Prefix(prefix), options, stop.Token);
         var watch = new LiveWatch();
         var reading = watch.ReadAsync(events);
         try
@@ -67,9 +68,11 @@ internal sealed class LiveWatch
         await reading;
     }
 
-    private static async Task<long> RevisionAsync(RecoverKvClient client, CancellationToken cancellation)
+    // Reads a key within the prefix, because the user may be allowed to read no other.
+    private static async Task<long> RevisionAsync(RecoverKvClient client, Key prefix, CancellationToken cancellation)
     {
-        var query = new RangeQuery { Range = KeyRange.Only(ReservedKeys.Probe) };
+        var key = prefix.Length > 0 ? prefix : ReservedKeys.Probe;
+        var query = new RangeQuery { Range = KeyRange.Only(key), KeysOnly = true };
         return (await client.RangeAsync(query, cancellationToken: cancellation)).Revision;
     }
 

@@ -17,9 +17,11 @@ internal static class SingleKey
     /// <summary>The item is null if the key is absent, or if the revision has been compacted.</summary>
     public sealed record Found(Item? Item, bool IsCompacted = false);
 
-    /// <summary>A version of a key. The time that its lease has left is in milliseconds.</summary>
+    /// <summary>A version of a key. The time that its lease has left is in milliseconds. It is hidden from a user who
+    /// may not read all keys of the lease.</summary>
     public sealed record Item(
-        ReadOnlyMemory<byte> Value, long Version, long CreateRevision, long ModRevision, long Lease, long? LeaseLeft);
+        ReadOnlyMemory<byte> Value, long Version, long CreateRevision, long ModRevision, long Lease, long? LeaseLeft,
+        bool IsLeaseHidden);
 
     public sealed record Edited(bool IsApplied);
 
@@ -30,9 +32,9 @@ internal static class SingleKey
         {
             var read = await client.RangeAsync(query, cancellationToken: cancellation);
             if (read.Items is not [var item] || ReservedKeys.Holds(item.Key)) return new Found(null);
-            var lease = item.Lease == 0 ? null : await client.GetLeaseAsync(item.Lease, cancellation);
+            var (left, isHidden) = await LeaseLeftAsync(client, item.Lease, cancellation);
             return new Found(
-                new Item(item.Value, item.Version, item.CreateRevision, item.ModRevision, item.Lease, lease?.Left));
+                new Item(item.Value, item.Version, item.CreateRevision, item.ModRevision, item.Lease, left, isHidden));
         }
         catch (CompactedException)
         {
@@ -52,6 +54,19 @@ internal static class SingleKey
     {
         var key = KeyText.Parse(request.Key);
         return EditAsync(client, Condition.Unchanged(key, request.ModRevision), Operation.Delete(key), cancellation);
+    }
+
+    private static async Task<(long? Left, bool IsHidden)> LeaseLeftAsync(
+        RecoverKvClient client, long lease, CancellationToken cancellation)
+    {
+        try
+        {
+            return (lease == 0 ? null : (await client.GetLeaseAsync(lease, cancellation))?.Left, false);
+        }
+        catch (PermissionDeniedException)
+        {
+            return (null, true);
+        }
     }
 
     private static async Task<Edited> EditAsync(

@@ -1,5 +1,7 @@
 // The only module that talks to the node.
 
+import { storage } from "./dom.js";
+
 /** The cluster cannot serve the request now, but may later. */
 export class Unavailable extends Error {}
 
@@ -14,16 +16,35 @@ export const sleep = milliseconds => new Promise(resolve => setTimeout(resolve, 
 
 const unreachable = () => Promise.reject(new Unreachable());
 
+/** Has an event "refused" whenever the node refuses a request for lack of a login or a permission. */
+export const refusals = new EventTarget();
+
+// The token is not a cookie: a browser would send that by itself, and to every other port of the host too.
+let token = storage("sessionStorage")?.getItem("token");
+
+export function setToken(value) {
+  token = value;
+  if (value) storage("sessionStorage")?.setItem("token", value);
+  else storage("sessionStorage")?.removeItem("token");
+}
+
 async function post(operation, request, signal) {
+  // A page that only shows the cluster does not keep a login alive.
+  const sent = operation !== "cluster" && token;
   const response = await fetch(`console/api/${operation}`, {
     method: "POST",
-    headers: { "Content-Type": "application/json" },
+    headers: { "Content-Type": "application/json", ...(sent && { "RecoverKV-Token": sent }) },
     body: JSON.stringify(request),
     signal,
   }).catch(unreachable);
   if (response.ok) return response;
-  const { error } = await response.json().catch(unreachable);
-  throw response.status === 503 ? new Unavailable(error) : new Error(error);
+  const failure = await response.json().catch(unreachable);
+  throw response.status === 503 ? new Unavailable(failure.error) : errorOf(failure);
+}
+
+function errorOf({ error, isRefused }) {
+  if (isRefused) refusals.dispatchEvent(new Event("refused"));
+  return new Error(error);
 }
 
 export async function call(operation, request, timeout = 30_000) {
@@ -40,7 +61,10 @@ export async function* stream(operation, request, signal) {
     if (done) return;
     const lines = (rest + value).split("\n");
     rest = lines.pop();
-    yield* lines.map(line => JSON.parse(line));
+    for (const message of lines.map(line => JSON.parse(line))) {
+      if (message.error) throw errorOf(message);
+      yield message;
+    }
   }
 }
 

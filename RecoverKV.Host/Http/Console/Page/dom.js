@@ -2,6 +2,15 @@
 
 export const byId = id => document.getElementById(id);
 
+/** `localStorage` or `sessionStorage`; null if the browser blocks site data. */
+export function storage(name) {
+  try {
+    return window[name];
+  } catch {
+    return null;
+  }
+}
+
 export const html = (name, attributes, ...children) => fill(document.createElement(name), attributes, children);
 
 export const svg = (name, attributes, ...children) =>

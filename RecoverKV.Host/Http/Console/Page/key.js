@@ -53,7 +53,8 @@ function head(key, actions) {
 }
 
 function facts(item) {
-  const left = item.leaseLeft === null ? "expiring" : `${wholeDuration(item.leaseLeft)} left`;
+  const left = item.isLeaseHidden ? "with keys that you may not read"
+    : item.leaseLeft === null ? "expiring" : `${wholeDuration(item.leaseLeft)} left`;
   // A key with a time to live of its own has a negative lease id.
   const lease = item.lease === "0" ? "none" : `${item.lease.startsWith("-") ? "own TTL" : item.lease}, ${left}`;
   return html("dl", {},

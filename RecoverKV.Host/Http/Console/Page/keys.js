@@ -27,6 +27,13 @@ export function openKeys(parameters) {
   refresh();
 }
 
+/** Removes what a previous user saw. */
+export function resetKeys() {
+  pager.reset();
+  update(rows);
+  showKey();
+}
+
 function refresh() {
   showKey(selected, refresh);
   load();

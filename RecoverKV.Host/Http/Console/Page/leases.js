@@ -1,6 +1,6 @@
 // One page of the leases, and the locks and elections in which they take part.
 
-import { latestOnly } from "./api.js";
+import { latestOnly, Unavailable } from "./api.js";
 import { bar, byId, emptyRow, escaped, html, update } from "./dom.js";
 import { count, duration, integer, wholeDuration } from "./format.js";
 import { Pager } from "./pager.js";
@@ -20,9 +20,14 @@ export async function openLeases() {
     if (!document.hidden) show(await call("leases", { from: pager.start }));
   } catch (error) {
     update(byId("leases-error"), error.message);
+    if (!(error instanceof Unavailable)) resetLeases();
   }
   // Many leases take the sequencer a while to list, so they are listed less often.
   timer = setTimeout(openLeases, Math.min(30_000, Math.max(1000, 10 * (performance.now() - start))));
+}
+
+export function resetLeases() {
+  for (const id of ["locks", "leases", "leases-status"]) update(byId(id));
 }
 
 function show({ leases, locks, total, next }) {

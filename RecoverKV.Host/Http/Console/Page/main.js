@@ -2,12 +2,13 @@
 
 import { call, sleep, Unreachable } from "./api.js";
 import { showCluster, showDisconnected } from "./cluster.js";
-import { byId, setAttributes, update } from "./dom.js";
+import { byId, setAttributes, storage, update } from "./dom.js";
 import { clock } from "./format.js";
-import { openKeys } from "./keys.js";
-import { openLeases } from "./leases.js";
+import { openKeys, resetKeys } from "./keys.js";
+import { openLeases, resetLeases } from "./leases.js";
+import { isSessionKnown, needsLogin, setAuthEnabled, startSession } from "./login.js";
 import { currentRoute } from "./route.js";
-import { openWatch } from "./watch.js";
+import { openWatch, resetWatch } from "./watch.js";
 
 const views = { cluster: () => {}, keys: openKeys, watch: openWatch, leases: openLeases };
 const tabs = [...document.querySelectorAll(".top nav a")];
@@ -15,13 +16,21 @@ const tabs = [...document.querySelectorAll(".top nav a")];
 function navigate() {
   const { view, parameters } = currentRoute();
   const current = Object.hasOwn(views, view) ? view : "cluster";
+  const isLocked = current !== "cluster" && needsLogin();
   Object.keys(views).forEach((name, i) => {
-    byId(`${name}-view`).hidden = name !== current;
+    byId(`${name}-view`).hidden = name !== current || isLocked;
     setAttributes(tabs[i], { "aria-current": name === current && "page" });
     // Each tab leads back to where its view was left.
     if (name === view) tabs[i].href = location.hash;
   });
-  views[current](parameters);
+  byId("login-view").hidden = !isLocked;
+  if (isLocked) byId("login-name").focus();
+  else if (isSessionKnown()) views[current](parameters);
+}
+
+function onUserChange(isFirst) {
+  if (!isFirst) [resetKeys, resetWatch, resetLeases].forEach(reset => reset());
+  navigate();
 }
 
 function setTheme(theme) {
@@ -32,15 +41,7 @@ function setTheme(theme) {
 function nextTheme() {
   const theme = { auto: "light", light: "dark" }[document.documentElement.dataset.theme] ?? "auto";
   setTheme(theme);
-  storage()?.setItem("theme", theme);
-}
-
-function storage() {
-  try {
-    return localStorage;
-  } catch {
-    return null; // The browser blocks site data.
-  }
+  storage("localStorage")?.setItem("theme", theme);
 }
 
 function onKey(event) {
@@ -77,6 +78,7 @@ async function followCluster() {
       continue;
     }
     setOffline(null);
+    setAuthEnabled(last.isAuthEnabled);
     document.title = `RecoverKV · ${last.node}`;
     document.body.classList.toggle("editable", last.isEditable);
     const isOutside = last.nodes.length > 0 && last.nodes.every(node => node.id !== last.node);
@@ -86,9 +88,10 @@ async function followCluster() {
   }
 }
 
-setTheme(storage()?.getItem("theme") ?? "auto");
+setTheme(storage("localStorage")?.getItem("theme") ?? "auto");
 byId("theme").addEventListener("click", nextTheme);
 addEventListener("keydown", onKey);
 addEventListener("hashchange", navigate);
 navigate();
+startSession(onUserChange);
 followCluster();

@@ -14,6 +14,13 @@ export function openWatch({ prefix }) {
   if (prefix !== undefined) prefixInput.value = prefix;
 }
 
+/** Ends the watch of a previous user, and removes what it showed. */
+export function resetWatch() {
+  if (running) stop();
+  update(byId("watch-error"));
+  update(rows);
+}
+
 const setStatus = (state, tone, ...text) => update(byId("watch-status"), badge(state, tone), " ", ...text);
 
 /** Follows the changes until it is stopped. After a broken connection, it resumes where it was. */
@@ -22,7 +29,6 @@ async function watch(prefix, signal) {
   while (!signal.aborted) {
     try {
       for await (const batch of stream("watch", { prefix, after }, signal)) {
-        if (batch.error) throw new Error(batch.error);
         after = batch.revision;
         setStatus("LIVE", "good", "Watching ", prefix ? escaped(prefix) : "all keys");
         show(batch);

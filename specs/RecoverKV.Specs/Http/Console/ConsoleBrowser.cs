@@ -44,6 +44,10 @@ public sealed class ConsoleBrowser : IAsyncLifetime
             _up.Contact.Split(','), new RecoverKvClientOptions { Deadline = TimeSpan.FromSeconds(30) });
     }
 
+    /// <summary>Connects another client, as a user.</summary>
+    internal Task<RecoverKvClient> ConnectAsync(string user, string password) =>
+        RecoverKvClient.ConnectAsync(_up!.Contact.Split(','), Client.Options with { User = user, Password = password });
+
     /// <summary>The address of the HTTP port of a node, such as <c>node1</c>.</summary>
     internal string UrlOf(string node) => $"http://127.0.0.1:{_firstPort + (node[^1] - '1')}/";
 

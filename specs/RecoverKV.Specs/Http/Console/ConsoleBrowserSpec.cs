@@ -12,7 +12,7 @@ namespace RecoverKV.Specs.Http.WebConsole;
 /// <summary>The console in Chromium. Every spec also fails on any error in the browser's console that it does not
 /// expect.</summary>
 [Trait(Tier.Name, Tier.Slow)]
-public sealed class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassFixture<ConsoleBrowser>, IAsyncLifetime
+public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassFixture<ConsoleBrowser>, IAsyncLifetime
 {
     private const string Program = "chromium", Remedy = "apt-get install chromium";
     private const string Markup = "<img src=x onerror=alert(1)>";

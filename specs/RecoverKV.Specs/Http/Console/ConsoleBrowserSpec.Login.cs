@@ -1,0 +1,63 @@
+using Microsoft.Playwright;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Specs.Etcd;
+using RecoverKV.Specs.Fronts;
+using static Microsoft.Playwright.Assertions;
+
+namespace RecoverKV.Specs.Http.WebConsole;
+
+// The login.
+public sealed partial class ConsoleBrowserSpec
+{
+    [ProgramFact(Program, Remedy)]
+    public async Task A_user_logs_in_sees_only_its_keys_and_is_told_when_its_access_ends()
+    {
+        _expectedError = "status of 40[13]";
+        await Client.PutAsync("team/own", "value");
+        await Client.PutAsync("foreign", "");
+        await NodeWithUsers.AddUserAsync(Client, Markup, KeyRange.Prefix("team/"));
+        var page = await browser.OpenAsync("#keys?prefix=foreign");
+        await Expect(page.Locator("#keys a")).ToHaveTextAsync("foreign");
+        await NodeWithUsers.EnableAsync(Client);
+        await using var root = await browser.ConnectAsync(Principal.Root, NodeWithUsers.Password);
+        try
+        {
+            await LogInAsync(page, "wrong");
+            await Expect(page.Locator("#login-error")).ToContainTextAsync("the password is wrong");
+            await LogInAsync(page, NodeWithUsers.Password);
+            await Expect(page.Locator("#user")).ToHaveTextAsync(Markup);
+            await Expect(page.Locator("#keys-error")).ToContainTextAsync("may not read");
+            await page.ClickAsync("#keys-ranges a");
+            await Expect(page.Locator("#keys a")).ToHaveTextAsync("own");
+
+            await page.ReloadAsync();
+            await page.ClickAsync("#log-out");
+            await LogInAsync(page, NodeWithUsers.Password);
+            await page.ClickAsync("#keys-watch");
+            await page.ClickAsync("#watch-form .primary");
+            await Expect(page.Locator("#watch-status")).ToContainTextAsync("LIVE");
+            await root.RevokeRoleAsync(Markup, Markup);
+            await Expect(page.Locator("#watch-error")).ToContainTextAsync("may not read");
+
+            await root.DeleteUserAsync(Markup);
+            await page.ClickAsync(".top nav a[href^='#keys']");
+            await Expect(page.Locator("#login-error")).ToContainTextAsync("Log in again");
+            await page.ClickAsync(".top nav a[href^='#cluster']");
+            await Expect(page.Locator("#health")).ToHaveTextAsync("Healthy");
+        }
+        finally
+        {
+            await root.DisableAuthAsync();
+        }
+
+        await Expect(page.Locator("#log-in")).ToBeHiddenAsync();
+    }
+
+    private static async Task LogInAsync(IPage page, string password)
+    {
+        await page.FillAsync("#login-name", Markup);
+        await page.FillAsync("#login-password", password);
+        await page.ClickAsync("#login-fields .primary");
+    }
+}
