@@ -59,6 +59,8 @@ public sealed partial class RecoverKvClient
     /// <summary>Why a node refused the client's password, as a sentence; null if none did.</summary>
     internal string? LoginFailure => _login?.Failure is { } failure ? $"T{failure[1..]}." : null;
 
+    private bool IsUnused => _options.IsInUse?.Invoke() == false;
+
     private ClusterView View => Map.Table!.View;
 
     private long Deadline => _clock() + (long)_options.Deadline.TotalMilliseconds;
@@ -182,7 +184,7 @@ public sealed partial class RecoverKvClient
         _sweeps.Wake();
     }
 
-    private bool IsIdle() => !IsDisposed && _poolQueue.IsIdle && _core.IsIdle;
+    private bool IsIdle() => !IsDisposed && _poolQueue.IsIdle && (IsUnused || _core.IsIdle);
 
     private bool Sweep()
     {
@@ -190,6 +192,7 @@ public sealed partial class RecoverKvClient
         try
         {
             _poolQueue.Sweep();
+            if (IsUnused) return true;
             _connections.Sweep(_clock(), node => Map.Choosing || Map.Find(node) is not null);
             _core.Sweep();
         }

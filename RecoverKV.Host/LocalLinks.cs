@@ -17,10 +17,14 @@ internal sealed class LocalLinks(OwnNode own) : ILocalNode
     public ContactPoint Address => own.Address;
 
     /// <inheritdoc/>
-    public Func<IClientMessage, bool> Connect(Principal principal, Action<IClientMessage> received, Action lost) =>
-        new Link(own, principal, received, lost, _closed.Token).TrySend;
+    public Func<IClientMessage, bool> Connect(Principal principal, Action<IClientMessage> received, Action lost)
+    {
+        // The node remembers a connection for a while after its last request, but need not keep the client.
+        _closed.Token.Register(() => (received, lost) = (static _ => { }, static () => { }));
+        return new Link(own, principal, message => received(message), () => lost(), _closed.Token).TrySend;
+    }
 
-    /// <summary>Stops telling the clients about changes of the membership and the end of the node.</summary>
+    /// <summary>Disconnects the clients.</summary>
     public void Close() => _closed.Cancel();
 
     /// <summary>One client's connection to whichever run of the node is current.</summary>

@@ -21,9 +21,10 @@ internal sealed class UserClients : IAsyncDisposable
     private readonly OwnNode _own;
     private readonly TimeSpan? _deadline;
     private readonly SemaphoreSlim _places;
+    private readonly UserClient.Turns _turns = new();
 
     // Clients are created one at a time, in the order of their callers.
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _creating = new(1);
 
     // It runs only while there are clients of users.
     private readonly Timer _sweeps;
@@ -66,7 +67,7 @@ internal sealed class UserClients : IAsyncDisposable
 
     private async Task<UserClient> CreateAsync(Principal principal, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation);
+        await _creating.WaitAsync(cancellation);
         try
         {
             if (Existing(principal) is { } existing) return existing;
@@ -76,7 +77,7 @@ internal sealed class UserClients : IAsyncDisposable
         }
         finally
         {
-            _turn.Release();
+            _creating.Release();
         }
     }
 
@@ -86,7 +87,7 @@ internal sealed class UserClients : IAsyncDisposable
         {
             if (_isDisposed) _places.Release();
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            var client = new UserClient(_own, principal, _deadline, () => _places.Release());
+            var client = new UserClient(_own, principal, _deadline, _turns, () => _places.Release());
             client.TryLend();
             _clients[principal] = client;
             if (!_isSweeping) SweepLater();
