@@ -14,7 +14,8 @@ namespace RecoverKV.Host.Etcd;
 /// <summary>
 /// The cluster, as the services of etcd's API use it. Reads and watches go straight to the gateway of this node. Writes
 /// and keep-alives must reach the sequencer, so they go through a native client, whose session makes each write take
-/// effect once across a fail-over. That client uses a socket only if the sequencer is on another node. Thread-safe.
+/// effect once across a fail-over. That client uses a socket only if the sequencer is on another node. Services
+/// make their requests through a <see cref="Caller"/>. Thread-safe.
 /// </summary>
 internal sealed class Backend(OwnNode own) : IAsyncDisposable
 {
@@ -27,16 +28,9 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
 
     private const long StatusMaxAgeMilliseconds = 200;
 
-    // No key is in it, so its only result is the revision.
-    private static readonly KeyRange NoKeys = KeyRange.OfBounds(new byte[1], new byte[1]);
-
-    private readonly ClientSource _clients = new(
-        OwnNode.Contact(own.Settings), new RecoverKvClientOptions { Tls = OwnNode.Tls(own.Settings), LocalNode = own },
-        followsNewCluster: true);
-
     private readonly RequestLimits _limits = LimitsOf(own.Settings);
     private readonly RequestLimits _smallLimits = LimitsOf(own.Settings.WithLimits(areSmall: true));
-    private readonly GatewayLink _gateway = new(own);
+    private readonly GatewayLink _gateway = new(own, Principal.Node);
     private volatile CachedStatus? _status;
     private volatile ViewFacts? _facts;
 
@@ -50,6 +44,19 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
 
     /// <summary>Counts the calls and connections.</summary>
     public NodeMetrics Metrics => own.Metrics;
+
+    /// <summary>The connections of the callers.</summary>
+    public UserClients Clients { get; } = new(own);
+
+    /// <summary>Checks passwords, tokens and access rules.</summary>
+    public Logins Logins => LazyInitializer.EnsureInitialized(ref field, () => new Logins(this));
+
+    /// <summary>The node as a caller, for reads whose results the client either does not get or has a right
+    /// to.</summary>
+    public Caller Itself => field ??= new Caller(this, default, Principal.Node);
+
+    /// <summary>Whether authentication is enabled, as far as this node knows.</summary>
+    public bool IsAuthEnabled => Node is { Access.State.IsEnabled: true };
 
     /// <summary>The memory that calls may hold.</summary>
     public CallBudget Budget { get; } = new(own.Settings.Quota.Memory);
@@ -136,19 +143,17 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     public async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
         Header((await StatusAsync(cancellation)).Revision);
 
-    /// <summary>The revision that a read of this consistency would see now.</summary>
-    public async Task<long> RevisionAsync(ReadConsistency consistency, CancellationToken cancellation) =>
-        (await ScanAsync(new ScanRequest(0, consistency, default, 1, Range: NoKeys), cancellation)).Revision;
-
-    /// <summary>One page of a scan on this node.</summary>
-    /// <exception cref="RpcException">The revision is not available, or the node has no read lease.</exception>
-    public async ValueTask<ScanReply> ScanAsync(ScanRequest request, CancellationToken cancellation)
+    /// <inheritdoc cref="Caller.ScanAsync"/>
+    public async ValueTask<ScanReply> ScanAsync(
+        Principal principal, ScanRequest request, CancellationToken cancellation)
     {
+        // The health checks must not wait for a place among the users' clients.
+        using var client = principal == Principal.Node ? null : await BorrowAsync(principal, cancellation);
         var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
         do
         {
             cancellation.ThrowIfCancellationRequested();
-            var page = await _gateway.ScanAsync(request);
+            var page = await (client?.Gateway ?? _gateway).ScanAsync(request);
             switch (page?.Status)
             {
                 case ReadStatus.Done:
@@ -156,8 +161,7 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
                     return page;
                 case ReadStatus.Compacted: throw EtcdErrors.Compacted;
                 case ReadStatus.RevisionUnknown: throw EtcdErrors.Future;
-                case ReadStatus.Invalid:
-                    throw EtcdErrors.Other(StatusCode.InvalidArgument, page.Text ?? "invalid read");
+                case ReadStatus.Invalid: throw EtcdErrors.Of(page.Error, page.Text);
             }
 
             await Task.Delay(RetryPause, cancellation);
@@ -167,16 +171,34 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
         throw EtcdErrors.NoLeader;
     }
 
-    /// <summary>Executes a command exactly once, or fails with the error that etcd would report.</summary>
-    public Task<WriteResult> WriteAsync(Client.Contracts.Command command, CancellationToken cancellation) =>
-        CallAsync(client => client.ExecuteAsync(command, cancellation), cancellation);
+    /// <inheritdoc cref="Caller.AskAsync"/>
+    public async ValueTask<AccessReply> AskAsync(
+        Principal principal, AccessRequest request, CancellationToken cancellation)
+    {
+        using var client = principal == Principal.Node ? null : await BorrowAsync(principal, cancellation);
+        var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
+        do
+        {
+            var reply = await (client?.Gateway ?? _gateway).AskAsync(request);
+            if (reply is { Status: ReadStatus.Done }) return reply;
+            if (reply is { Status: ReadStatus.Invalid }) throw EtcdErrors.Of(reply.Error, reply.Text);
+            await Task.Delay(RetryPause, cancellation);
+        }
+        while (Environment.TickCount64 < end);
 
-    /// <summary>Makes a call of the native client, and translates its failure.</summary>
-    public async Task<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
+        throw EtcdErrors.NoLeader;
+    }
+
+    /// <inheritdoc cref="Caller.CallAsync"/>
+    public async ValueTask<T> CallAsync<T>(
+        Principal principal, Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
     {
         try
         {
-            var result = await call(await _clients.GetAsync(cancellation));
+            using var client = await BorrowAsync(principal, cancellation);
+            var result = principal == Principal.Anonymous
+                ? await call(await client.GetAsync(cancellation))
+                : await client.CallAsync(call, cancellation);
             if (_status is null) await LearnClusterAsync();
             return result;
         }
@@ -194,7 +216,19 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _gateway.Dispose();
-        return _clients.DisposeAsync();
+        return Clients.DisposeAsync();
+    }
+
+    private async ValueTask<UserClient> BorrowAsync(Principal principal, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Clients.BorrowAsync(principal, cancellation);
+        }
+        catch (ObjectDisposedException)
+        {
+            throw EtcdErrors.NoLeader;
+        }
     }
 
     // Headers take the cluster id from the status. A call that began before the node had a view must ask again.

@@ -70,6 +70,12 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     /// <summary>The memory that its calls hold.</summary>
     public CallBudget Budget => _backend.Budget;
 
+    /// <summary>The connections of its callers.</summary>
+    public UserClients Clients => _backend.Clients;
+
+    /// <summary>The methods that it serves.</summary>
+    public IReadOnlyList<EtcdMethod> Methods { get; private set; } = [];
+
     /// <summary>Ends the streams, and gives other calls a moment to finish.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -82,9 +88,10 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     private WebApplication Build(IReadOnlyList<IPAddress> addresses, NodeCredentials? credentials, RateLimitedLog log)
     {
         var reader = new RangeReader(_backend);
-        var maintenance = new MaintenanceService(_backend, reader);
+        var maintenance = new MaintenanceService(_backend);
         var admission = new Admission(_backend, _stopping.Token);
         var methods = new EtcdMethods(_backend, reader, maintenance, admission);
+        Methods = methods.All;
         var routes = new HttpRoutes(_backend, maintenance);
         var silent = new SilentConnections();
 

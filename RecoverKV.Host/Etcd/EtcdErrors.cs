@@ -1,5 +1,6 @@
 using Grpc.Core;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
 
@@ -29,6 +30,18 @@ internal static class EtcdErrors
     public static RpcException PeerUrlExists => Server(StatusCode.FailedPrecondition, "Peer URLs already exists");
     public static RpcException NotForLearner => Server(StatusCode.Unavailable, "rpc not supported for learner");
     public static RpcException Stopped => Server(StatusCode.Unavailable, "server stopped");
+    public static RpcException UserEmpty => Server(StatusCode.InvalidArgument, "user name is empty");
+    public static RpcException RoleEmpty => Server(StatusCode.InvalidArgument, "role name is empty");
+    public static RpcException InvalidToken => Server(StatusCode.Unauthenticated, "invalid auth token");
+    public static RpcException PermissionDenied => Server(StatusCode.PermissionDenied, "permission denied");
+    public static RpcException PermissionNotGiven => Server(StatusCode.InvalidArgument, "permission not given");
+    public static RpcException InvalidAuthManagement => Server(StatusCode.InvalidArgument, "invalid auth management");
+
+    public static RpcException AuthFailed =>
+        Server(StatusCode.InvalidArgument, "authentication failed, invalid user ID or password");
+
+    public static RpcException PermissionNotGranted =>
+        Server(StatusCode.FailedPrecondition, "permission is not granted to the role");
 
     public static RpcException NotEnoughStartedMembers =>
         Server(StatusCode.FailedPrecondition, "re-configuration failed due to not enough started members");
@@ -48,6 +61,7 @@ internal static class EtcdErrors
     /// <summary>The error for a failure of the native client.</summary>
     public static RpcException Of(RecoverKvException failure) => failure switch
     {
+        NotDoneException { AccessError: not AccessError.None and var error } => Of(error, failure.Message),
         StoreFullException => NoSpace,
         LeaseUnknownException => LeaseNotFound,
         LeaseExistsException => LeaseExists,
@@ -58,6 +72,35 @@ internal static class EtcdErrors
         NotDoneException => NoLeader,
         _ => TimedOut,
     };
+
+    /// <summary>The error for a request that the node has refused as invalid.</summary>
+    public static RpcException Of(AccessError error, string? text) => error switch
+    {
+        AccessError.Unauthenticated => UserEmpty,
+        AccessError.LoginEnded => InvalidToken,
+        AccessError.PermissionDenied => PermissionDenied,
+        AccessError.UserExists => Server(StatusCode.FailedPrecondition, "user name already exists"),
+        AccessError.UserUnknown => Server(StatusCode.FailedPrecondition, "user name not found"),
+        AccessError.RoleExists => Server(StatusCode.FailedPrecondition, "role name already exists"),
+        AccessError.RoleUnknown => Server(StatusCode.FailedPrecondition, "role name not found"),
+        AccessError.RoleNotGranted => Server(StatusCode.FailedPrecondition, "role is not granted to the user"),
+        AccessError.PermissionNotGranted => PermissionNotGranted,
+        AccessError.RootUserMissing => Server(StatusCode.FailedPrecondition, "root user does not exist"),
+        AccessError.RootRoleMissing => Server(StatusCode.FailedPrecondition, "root user does not have root role"),
+        AccessError.RootRequired => InvalidAuthManagement,
+        _ => Other(StatusCode.InvalidArgument, text ?? "the request is invalid"),
+    };
+
+    /// <summary>Whether two errors are the same.</summary>
+    public static bool Is(this RpcException error, RpcException other) => error.Status.Detail == other.Status.Detail;
+
+    /// <summary>Whether an error says that the caller is not who it claims, or may not do this.</summary>
+    public static bool IsRefusal(this RpcException error) =>
+        error.Is(PermissionDenied) || error.Is(UserEmpty) || error.Is(InvalidToken);
+
+    /// <summary>An error as the reason for canceling a watch, where etcd has Go's format of it.</summary>
+    public static string CancelReason(RpcException error) =>
+        $"rpc error: code = {error.StatusCode} desc = {error.Status.Detail}";
 
     private static RpcException Server(StatusCode code, string message) => Other(code, $"etcdserver: {message}");
 }

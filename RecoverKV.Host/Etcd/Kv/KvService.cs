@@ -11,61 +11,64 @@ internal sealed class KvService(Backend backend, RangeReader reader)
 {
     private RequestTranslator Requests => new(backend.Limits);
 
-    public async Task<Api.RangeResponse> RangeAsync(Api.RangeRequest request, CancellationToken cancellation)
+    public async Task<Api.RangeResponse> RangeAsync(
+        Caller caller, Api.RangeRequest request, CancellationToken cancellation)
     {
         var query = Requests.Query(request);
         var consistency = request.Serializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         if (query.Revision == 0)
         {
-            var (outcome, revision) = await OnCurrentAsync(() => reader.ReadAsync(query, consistency, cancellation));
+            var (outcome, revision) =
+                await OnCurrentAsync(() => reader.ReadAsync(caller, query, consistency, cancellation));
             return Responses.Range(backend.Header(revision), outcome);
         }
 
         // The header of a read in the past has the current revision.
-        var current = await backend.RevisionAsync(consistency, cancellation);
+        var current = await caller.RevisionAsync(query.Range, consistency, cancellation);
         if (query.Revision > current) throw EtcdErrors.Future;
-        var (past, _) = await reader.ReadAsync(query, ReadConsistency.Stale, cancellation);
+        var (past, _) = await reader.ReadAsync(caller, query, ReadConsistency.Stale, cancellation);
         return Responses.Range(backend.Header(current), past);
     }
 
-    public async Task<Api.PutResponse> PutAsync(Api.PutRequest request, CancellationToken cancellation)
+    public async Task<Api.PutResponse> PutAsync(Caller caller, Api.PutRequest request, CancellationToken cancellation)
     {
         var put = Requests.Put(request);
         if (put is { Lease: 0, ReturnPrevious: false, KeepValue: false, KeepLease: false })
         {
             // A plain write costs every replica less than a transaction.
-            var result = await backend.CallAsync(
+            var result = await caller.CallAsync(
                 client => client.PutAsync(put.Key, put.Value, returnPrevious: false, cancellation), cancellation);
             return new Api.PutResponse { Header = backend.Header(result.Revision) };
         }
 
         try
         {
-            var (header, outcome) = await WriteAsync(new Transaction([], [put], []), cancellation);
+            var (header, outcome) = await WriteAsync(caller, new Transaction([], [put], []), cancellation);
             return Responses.Put(header, outcome.Outcomes[0]);
         }
-        catch (RpcException e) when (put.Lease != 0 && e.Status.Detail == EtcdErrors.KeyNotFound.Status.Detail)
+        catch (RpcException e) when (put.Lease != 0 && e.Is(EtcdErrors.KeyNotFound))
         {
             // Outside a transaction, etcd checks the lease before the key.
-            var lease = await backend.CallAsync(client => client.GetLeaseAsync(put.Lease, cancellation), cancellation);
+            var lease = await caller.LeaseWithoutKeysAsync(put.Lease, cancellation);
             throw lease is null ? EtcdErrors.LeaseNotFound : EtcdErrors.KeyNotFound;
         }
     }
 
     public async Task<Api.DeleteRangeResponse> DeleteAsync(
-        Api.DeleteRangeRequest request, CancellationToken cancellation)
+        Caller caller, Api.DeleteRangeRequest request, CancellationToken cancellation)
     {
-        var (header, outcome) = await WriteAsync(new Transaction([], [Requests.Delete(request)], []), cancellation);
+        var delete = new Transaction([], [Requests.Delete(request)], []);
+        var (header, outcome) = await WriteAsync(caller, delete, cancellation);
         return Responses.Delete(header, outcome.Outcomes[0]);
     }
 
-    public async Task<Api.TxnResponse> TxnAsync(Api.TxnRequest request, CancellationToken cancellation)
+    public async Task<Api.TxnResponse> TxnAsync(Caller caller, Api.TxnRequest request, CancellationToken cancellation)
     {
         var transaction = Requests.Transaction(request);
         if (!TransactionReplay.IsReadOnly(transaction))
         {
             if (request.CalculateSize() > backend.Limits.Request) throw EtcdErrors.TooLarge;
-            var (header, outcome) = await WriteAsync(transaction, cancellation);
+            var (header, outcome) = await WriteAsync(caller, transaction, cancellation);
             return Responses.Txn(header, transaction, outcome);
         }
 
@@ -75,17 +78,18 @@ internal sealed class KvService(Backend backend, RangeReader reader)
             : ReadConsistency.Linearizable;
         return await OnCurrentAsync(async () =>
         {
-            var revision = await backend.RevisionAsync(consistency, cancellation);
-            var outcome = await ReplayAsync(transaction, revision, cancellation);
+            var revision = await caller.RevisionAsync(consistency, cancellation);
+            await caller.CheckReadsAsync(TransactionReplay.Reads(transaction), cancellation);
+            var outcome = await ReplayAsync(caller, transaction, revision, cancellation);
             return Responses.Txn(backend.Header(revision), transaction, outcome);
         });
     }
 
     public async Task<Api.CompactionResponse> CompactAsync(
-        Api.CompactionRequest request, CancellationToken cancellation)
+        Caller caller, Api.CompactionRequest request, CancellationToken cancellation)
     {
         if (request.Revision <= 0) throw EtcdErrors.Compacted;
-        var result = await backend.WriteAsync(new Compact(request.Revision), cancellation);
+        var result = await caller.WriteAsync(new Compact(request.Revision), cancellation);
         return new Api.CompactionResponse { Header = backend.Header(result.Revision) };
     }
 
@@ -98,7 +102,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
             {
                 return await read();
             }
-            catch (RpcException e) when (attempt < 3 && e.Status.Detail == EtcdErrors.Compacted.Status.Detail)
+            catch (RpcException e) when (attempt < 3 && e.Is(EtcdErrors.Compacted))
             {
                 // The next attempt starts from a newer revision.
             }
@@ -130,24 +134,27 @@ internal sealed class KvService(Backend backend, RangeReader reader)
             || (operation is TransactionOperation.Nested nested && ReadsRevision(nested.Transaction)));
 
     private async Task<TransactionOutcome> ReplayAsync(
-        Transaction transaction, long revision, CancellationToken cancellation)
+        Caller caller, Transaction transaction, long revision, CancellationToken cancellation)
     {
         using var results = new ResultSize(backend.Budget);
-        return await new TransactionReplay(reader, revision, results, cancellation).RunAsync(transaction);
+        return await new TransactionReplay(caller, reader, revision, results, cancellation).RunAsync(transaction);
     }
 
     private async Task<(Api.ResponseHeader Header, TransactionOutcome Outcome)> WriteAsync(
-        Transaction transaction, CancellationToken cancellation)
+        Caller caller, Transaction transaction, CancellationToken cancellation)
     {
-        var result = await backend.CallAsync(client => ExecuteAsync(client, transaction, cancellation), cancellation);
+        var result = await caller.CallAsync(client => ExecuteAsync(client, transaction, cancellation), cancellation);
         var outcome = result.Transaction ?? throw EtcdErrors.TimedOut;
         if (TransactionReplay.IsComplete(transaction, outcome)) return (backend.Header(result.Revision), outcome);
         try
         {
             // The linearizable read waits until this node has applied the write.
-            await backend.RevisionAsync(ReadConsistency.Linearizable, cancellation);
+            await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation);
             var before = result.Revision - (outcome.Changed ? 1 : 0);
-            return (backend.Header(result.Revision), await ReplayAsync(transaction, before, cancellation));
+            // The node has permitted the transaction, and the replay yields only its outcome. But the replay also reads
+            // the keys that it writes, which the caller may not.
+            outcome = await ReplayAsync(backend.Itself, transaction, before, cancellation);
+            return (backend.Header(result.Revision), outcome);
         }
         catch (RpcException e)
         {

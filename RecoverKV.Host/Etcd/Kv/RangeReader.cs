@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -32,11 +33,11 @@ internal sealed class RangeReader(Backend backend)
     /// </summary>
     /// <returns>The outcome, and the revision that was read.</returns>
     public async Task<(OperationOutcome Outcome, long Revision)> ReadAsync(
-        RangeQuery query, ReadConsistency consistency, CancellationToken cancellation)
+        Caller caller, RangeQuery query, ReadConsistency consistency, CancellationToken cancellation)
     {
         if (query.CountOnly)
         {
-            var (all, at) = await CountAsync(query.Range, query.Revision, consistency, cancellation);
+            var (all, at) = await CountAsync(caller, query.Range, query.Revision, consistency, cancellation);
             return (new OperationOutcome([], all), at);
         }
 
@@ -49,7 +50,7 @@ internal sealed class RangeReader(Backend backend)
         long revision;
         do
         {
-            var page = await backend.ScanAsync(
+            var page = await caller.ScanAsync(
                 request with { MaxItems = (int)Math.Min(wanted - items.Count, PageItems) }, cancellation);
             foreach (var item in page.Items)
             {
@@ -63,20 +64,20 @@ internal sealed class RangeReader(Backend backend)
 
         var hasAll = request.Cursor.IsEmpty
             && query is { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
-        var count = hasAll ? items.Count : await CountAtAsync(query.Range, revision, cancellation);
+        var count = hasAll ? items.Count : await CountAtAsync(caller, query.Range, revision, cancellation);
         if (request.Reverse) items.Reverse();
         return (Finish(query, items, count), revision);
     }
 
     /// <summary>The keys of a range at a revision that this node has, in key order and page by page.</summary>
-    public async IAsyncEnumerable<KeyValue> ScanAsync(
-        KeyRange range, long revision,
+    public static async IAsyncEnumerable<KeyValue> ScanAsync(
+        Caller caller, KeyRange range, long revision,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var request = Request(new RangeQuery { Range = range, Revision = revision }, ReadConsistency.Stale);
         do
         {
-            var page = await backend.ScanAsync(request, cancellation);
+            var page = await caller.ScanAsync(request, cancellation);
             foreach (var item in page.Items) yield return ItemOf(item);
             request = Next(request, page);
         }
@@ -103,23 +104,34 @@ internal sealed class RangeReader(Backend backend)
 
     // Each page of a client's list asks for the number of remaining keys. Counting them all again would make the list
     // quadratic, so only the keys since an earlier page are counted.
-    private async Task<long> CountAtAsync(KeyRange range, long revision, CancellationToken cancellation)
+    private async Task<long> CountAtAsync(Caller caller, KeyRange range, long revision, CancellationToken cancellation)
     {
-        var earlier = _counts.Find(range, revision);
-        var counted = earlier is null ? range : KeyRange.OfBounds(earlier.From, range.From);
-        var (count, _) = await CountAsync(counted, revision, ReadConsistency.Stale, cancellation);
-        if (earlier is not null) count = earlier.Count - count;
-        _counts.Remember(range, revision, count);
-        return count;
+        long? count = null;
+        try
+        {
+            if (_counts.Find(caller.Principal, range, revision) is { } earlier)
+                count = earlier.Count - await CountOfAsync(KeyRange.OfBounds(earlier.From, range.From));
+        }
+        catch (RpcException e) when (e.Is(EtcdErrors.PermissionDenied))
+        {
+            // The caller may no longer read the earlier pages.
+        }
+
+        count ??= await CountOfAsync(range);
+        _counts.Remember(caller.Principal, range, revision, count.Value);
+        return count.Value;
+
+        async Task<long> CountOfAsync(KeyRange keys) =>
+            (await CountAsync(caller, keys, revision, ReadConsistency.Stale, cancellation)).Count;
     }
 
-    private async Task<(long Count, long Revision)> CountAsync(
-        KeyRange range, long revision, ReadConsistency consistency, CancellationToken cancellation)
+    private static async Task<(long Count, long Revision)> CountAsync(
+        Caller caller, KeyRange range, long revision, ReadConsistency consistency, CancellationToken cancellation)
     {
         var request = Request(new RangeQuery { Range = range, Revision = revision, CountOnly = true }, consistency);
         for (long count = 0; ;)
         {
-            var page = await backend.ScanAsync(request, cancellation);
+            var page = await caller.ScanAsync(request, cancellation);
             count += page.Count;
             if (page.Next.IsEmpty) return (count, page.Revision);
             request = Next(request, page);

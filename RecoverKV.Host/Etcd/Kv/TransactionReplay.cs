@@ -9,12 +9,13 @@ namespace RecoverKV.Host.Etcd;
 /// it reads. This executes a read-only transaction. It also completes the response of a committed transaction whose
 /// results did not fit into one native message. Used for one transaction.
 /// </summary>
+/// <param name="caller">Who reads.</param>
 /// <param name="reader">Reads this node's history.</param>
 /// <param name="revision">The revision just before the transaction. This node must have it.</param>
 /// <param name="results">Counts the keys in the outcome.</param>
 /// <param name="cancellation">Ends the reads.</param>
 internal sealed class TransactionReplay(
-    RangeReader reader, long revision, ResultSize results, CancellationToken cancellation)
+    Caller caller, RangeReader reader, long revision, ResultSize results, CancellationToken cancellation)
 {
     // The transaction's own writes so far, which its later reads see.
     private readonly Dictionary<Key, KeyValue> _puts = [];
@@ -24,6 +25,16 @@ internal sealed class TransactionReplay(
     public static bool IsReadOnly(Transaction transaction) => transaction.Then.Concat(transaction.Else).All(
         operation => operation is TransactionOperation.Read
             || (operation is TransactionOperation.Nested nested && IsReadOnly(nested.Transaction)));
+
+    /// <summary>The ranges that a transaction compares or reads, whichever branches it takes.</summary>
+    public static IEnumerable<KeyRange> Reads(Transaction transaction) =>
+        transaction.Conditions.Select(condition => condition.Range).Concat(
+            transaction.Then.Concat(transaction.Else).SelectMany(operation => operation switch
+            {
+                TransactionOperation.Read read => [read.Query.Range],
+                TransactionOperation.Nested nested => Reads(nested.Transaction),
+                _ => [],
+            }));
 
     /// <summary>Whether a native outcome has everything that the transaction asked for.</summary>
     public static bool IsComplete(Transaction transaction, TransactionOutcome outcome) =>
@@ -61,7 +72,7 @@ internal sealed class TransactionReplay(
     private async Task<bool> HoldsAsync(Condition condition)
     {
         var isEmpty = true;
-        await foreach (var item in reader.ScanAsync(condition.Range, revision, cancellation))
+        await foreach (var item in RangeReader.ScanAsync(caller, condition.Range, revision, cancellation))
         {
             var numbers = new KeyNumbers(item.CreateRevision, item.ModRevision, item.Version, item.Lease);
             if (!Conditions.Holds(condition, numbers, item.Value)) return false;
@@ -77,7 +88,7 @@ internal sealed class TransactionReplay(
         if (query.Revision > 0 || (_puts.Count == 0 && _deleted.Count == 0))
         {
             var at = query.Revision > 0 ? query : query with { Revision = revision };
-            return (await reader.ReadAsync(at, ReadConsistency.Stale, cancellation)).Outcome;
+            return (await reader.ReadAsync(caller, at, ReadConsistency.Stale, cancellation)).Outcome;
         }
 
         var all = await CurrentAsync(query.Range);
@@ -106,7 +117,7 @@ internal sealed class TransactionReplay(
     private async Task<List<KeyValue>> CurrentAsync(KeyRange range)
     {
         var query = new RangeQuery { Range = range, Revision = revision };
-        var (stored, _) = await reader.ReadAsync(query, ReadConsistency.Stale, cancellation);
+        var (stored, _) = await reader.ReadAsync(caller, query, ReadConsistency.Stale, cancellation);
         var items = stored.Items.Where(item => !_puts.ContainsKey(item.Key) && !IsDeleted(item.Key))
             .Concat(_puts.Values.Where(item => range.Contains(item.Key)));
         return [.. _puts.Count == 0 ? items : items.OrderBy(item => item.Key)];

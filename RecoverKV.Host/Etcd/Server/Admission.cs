@@ -3,11 +3,14 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
 
-/// <summary>What precedes and surrounds every call: etcd's <c>hasleader</c> metadata, what a learner refuses, and the
-/// end of streams when the server stops or the node is removed. Thread-safe.</summary>
+/// <summary>What precedes and surrounds every call: etcd's <c>hasleader</c> metadata, what a learner refuses, the
+/// method's access rule, and the end of streams when the server stops or the node is removed.
+/// Thread-safe.</summary>
 /// <param name="backend">The cluster.</param>
 /// <param name="stopping">Cancelled when the server stops.</param>
 internal sealed class Admission(Backend backend, CancellationToken stopping)
@@ -37,6 +40,24 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         if (backend.Removed.IsCancellationRequested) throw EtcdErrors.Stopped;
         if (backend.IsLearner && request is not (Api.StatusRequest or Api.RangeRequest { Serializable: true }))
             throw EtcdErrors.NotForLearner;
+    }
+
+    /// <summary>The caller of a method, unless its rule refuses that caller.</summary>
+    public async ValueTask<Caller> AuthorizeAsync(
+        HttpContext http, string method, AccessRule rule, CancellationToken cancellation)
+    {
+        var credentials = new CallerCredentials(http);
+        var caller = new Caller(backend, credentials, rule == AccessRule.Open ? Principal.Anonymous : null);
+        var requirement = rule switch
+        {
+            AccessRule.Open or AccessRule.Requests => Requirement.Nothing,
+            // If authentication has only just been enabled, the node refuses the requests of these methods.
+            AccessRule.User => backend.IsAuthEnabled ? Requirement.User : Requirement.Nothing,
+            AccessRule.Root => Requirement.Root,
+            _ => Requirement.Unknown,
+        };
+        if (requirement != Requirement.Nothing) await caller.RequireAsync(requirement, $"call {method}", cancellation);
+        return caller;
     }
 
     /// <summary>Runs a call that lasts for as long as its client wants.</summary>

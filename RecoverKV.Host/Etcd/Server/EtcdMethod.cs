@@ -9,8 +9,9 @@ namespace RecoverKV.Host.Etcd;
 /// <summary>A method of etcd's API. One implementation serves both gRPC and the JSON gateway.</summary>
 /// <param name="Name">Its gRPC service and method.</param>
 /// <param name="Paths">Its paths in the JSON gateway, after <c>/v3/</c>.</param>
+/// <param name="Rule">Who may call it.</param>
 /// <param name="Serve">Reads the requests of a call and writes its responses.</param>
-internal sealed record EtcdMethod(string Name, string[] Paths, Func<EtcdCall, Task> Serve)
+internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, Func<EtcdCall, Task> Serve)
 {
     private static readonly string NoSpace = EtcdErrors.NoSpace.Status.Detail;
 
@@ -20,26 +21,29 @@ internal sealed record EtcdMethod(string Name, string[] Paths, Func<EtcdCall, Ta
 
     /// <summary>A method with one request and one response.</summary>
     public static EtcdMethod Unary<TRequest, TResponse>(
-        string name, string[] paths, Admission admission, Func<TRequest, CancellationToken, Task<TResponse>> serve)
+        string name, string[] paths, AccessRule rule, Admission admission,
+        Func<Caller, TRequest, CancellationToken, Task<TResponse>> serve)
         where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : IMessage => new(name, paths, async call =>
+        where TResponse : IMessage => new(name, paths, rule, async call =>
         {
             await admission.CheckAsync(call.Http);
             var aborted = call.Http.RequestAborted;
             var request = await call.ReadAsync<TRequest>(aborted) ?? call.Missing<TRequest>();
             admission.CheckStanding(request);
-            await call.RespondAsync(await serve(request, aborted));
+            var caller = await admission.AuthorizeAsync(call.Http, name, rule, aborted);
+            await call.RespondAsync(await serve(caller, request, aborted));
         });
 
     /// <summary>A method with a stream of responses.</summary>
     public static EtcdMethod Stream<TRequest, TResponse>(
-        string name, string[] paths, Admission admission,
-        Func<IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
+        string name, string[] paths, AccessRule rule, Admission admission,
+        Func<Caller, IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
         where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : IMessage => new(name, paths, call => admission.RunStreamAsync(call.Http, async end =>
+        where TResponse : IMessage => new(name, paths, rule, call => admission.RunStreamAsync(call.Http, async end =>
         {
+            var caller = await admission.AuthorizeAsync(call.Http, name, rule, end);
             await call.BeginStreamAsync();
-            await serve(call.ReadAllAsync<TRequest>(end), response => call.SendAsync(response), end);
+            await serve(caller, call.ReadAllAsync<TRequest>(end), response => call.SendAsync(response), end);
         }))
         { IsStream = true };
 

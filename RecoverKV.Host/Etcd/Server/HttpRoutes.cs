@@ -12,10 +12,12 @@ namespace RecoverKV.Host.Etcd;
 internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance) : IHealthCheck
 {
     private static readonly EtcdMethod FromWebPage = new(
-        "", [], _ => throw EtcdErrors.Other(StatusCode.PermissionDenied, "requests from web pages are not allowed"));
+        "", [], AccessRule.Open,
+        _ => throw EtcdErrors.Other(StatusCode.PermissionDenied, "requests from web pages are not allowed"));
 
     private static readonly EtcdMethod Unknown = new(
-        "", [], _ => throw EtcdErrors.Other(StatusCode.Unimplemented, "this method is not implemented"));
+        "", [], AccessRule.Open,
+        _ => throw EtcdErrors.Other(StatusCode.Unimplemented, "this method is not implemented"));
 
     /// <summary>Adds the routes.</summary>
     public void Map(IEndpointRouteBuilder routes, EtcdMethods methods)
@@ -76,7 +78,7 @@ internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance
     {
         try
         {
-            await backend.RevisionAsync(consistency, cancellation);
+            await backend.Itself.RevisionAsync(consistency, cancellation);
             return null;
         }
         catch (RpcException e)

@@ -53,6 +53,7 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
         Http.Response.StatusCode = status.StatusCode switch
         {
             StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.FailedPrecondition => 400,
+            StatusCode.Unauthenticated => 401,
             StatusCode.PermissionDenied => 403,
             StatusCode.NotFound => 404,
             StatusCode.ResourceExhausted => 429,

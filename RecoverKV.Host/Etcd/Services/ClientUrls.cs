@@ -45,7 +45,8 @@ internal sealed class ClientUrls(Backend backend)
     {
         try
         {
-            var status = await backend.CallAsync(client => client.NodeStatusAsync(node), CancellationToken.None);
+            var status = await backend.CallAsync(
+                Principal.Anonymous, client => client.NodeStatusAsync(node), CancellationToken.None);
             if (status is not { Figures: { } figures } || status.Node != node.Node) return false;
             entry.Urls = figures.EtcdUrls;
             return true;

@@ -6,7 +6,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Host.Etcd;
 
 /// <summary>etcd's Lease service, whose times are in whole seconds. Thread-safe.</summary>
-internal sealed class LeaseService(Backend backend, RangeReader reader)
+internal sealed class LeaseService(Backend backend)
 {
     // As in etcd with its default election timeout, a shorter lease could expire during a fail-over.
     private const long MinSeconds = 2;
@@ -14,7 +14,8 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
     // Keep-alives of one stream that may be in flight. The first one of a lease waits for a log entry.
     private const int KeepAlivesInFlight = 256;
 
-    public async Task<Api.LeaseGrantResponse> GrantAsync(Api.LeaseGrantRequest request, CancellationToken cancellation)
+    public async Task<Api.LeaseGrantResponse> GrantAsync(
+        Caller caller, Api.LeaseGrantRequest request, CancellationToken cancellation)
     {
         if (request.TTL > ClientLimits.TimeToLive / 1000) throw EtcdErrors.LeaseTooLong;
         if (request.ID < 0) throw EtcdErrors.Other(StatusCode.InvalidArgument, "a lease id must not be negative");
@@ -23,7 +24,7 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
         {
             try
             {
-                var result = await backend.WriteAsync(new GrantLease(request.ID, 1000 * seconds), cancellation);
+                var result = await caller.WriteAsync(new GrantLease(request.ID, 1000 * seconds), cancellation);
                 var id = request.ID == 0 ? result.Uid : request.ID;
                 return new Api.LeaseGrantResponse { Header = backend.Header(result.Revision), ID = id, TTL = seconds };
             }
@@ -35,17 +36,17 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
     }
 
     public async Task<Api.LeaseRevokeResponse> RevokeAsync(
-        Api.LeaseRevokeRequest request, CancellationToken cancellation)
+        Caller caller, Api.LeaseRevokeRequest request, CancellationToken cancellation)
     {
         if (request.ID <= 0) throw EtcdErrors.LeaseNotFound;
-        var result = await backend.WriteAsync(new RevokeLease(request.ID), cancellation);
+        var result = await caller.WriteAsync(new RevokeLease(request.ID), cancellation);
         return new Api.LeaseRevokeResponse { Header = backend.Header(result.Revision) };
     }
 
     /// <summary>Answers the keep-alives of a stream in order. A lease that is gone has the TTL 0.</summary>
     public async Task KeepAliveAsync(
-        IAsyncEnumerable<Api.LeaseKeepAliveRequest> requests, Func<Api.LeaseKeepAliveResponse, Task> send,
-        CancellationToken cancellation)
+        Caller caller, IAsyncEnumerable<Api.LeaseKeepAliveRequest> requests,
+        Func<Api.LeaseKeepAliveResponse, Task> send, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var responses = Channel.CreateBounded<Task<Api.LeaseKeepAliveResponse>>(KeepAlivesInFlight);
@@ -65,7 +66,7 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
             try
             {
                 await foreach (var request in requests.WithCancellation(end.Token))
-                    await responses.Writer.WriteAsync(RenewAsync(request.ID, end.Token), end.Token);
+                    await responses.Writer.WriteAsync(RenewAsync(caller, request.ID, end.Token), end.Token);
                 responses.Writer.Complete();
             }
             catch (Exception e)
@@ -77,11 +78,13 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
 
     /// <summary>A lease that is gone has the TTL -1.</summary>
     public async Task<Api.LeaseTimeToLiveResponse> TimeToLiveAsync(
-        Api.LeaseTimeToLiveRequest request, CancellationToken cancellation)
+        Caller caller, Api.LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
-        var lease = await backend.CallAsync(client => client.GetLeaseAsync(request.ID, cancellation), cancellation);
-        var keys = !request.Keys || lease is null ? []
-            : lease.MoreKeys ? await ScanKeysAsync(request.ID, cancellation)
+        var lease = request.Keys
+            ? await caller.CallAsync(client => client.GetLeaseAsync(request.ID, cancellation), cancellation)
+            : await caller.LeaseWithoutKeysAsync(request.ID, cancellation);
+        var keys = lease is null ? []
+            : lease.MoreKeys ? await ScanKeysAsync(caller, request.ID, cancellation)
             : lease.Keys;
         return new Api.LeaseTimeToLiveResponse
         {
@@ -93,9 +96,10 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
         };
     }
 
-    public async Task<Api.LeaseLeasesResponse> LeasesAsync(Api.LeaseLeasesRequest _, CancellationToken cancellation)
+    public async Task<Api.LeaseLeasesResponse> LeasesAsync(
+        Caller caller, Api.LeaseLeasesRequest _, CancellationToken cancellation)
     {
-        var leases = await backend.CallAsync(client => client.ListLeasesAsync(cancellation), cancellation);
+        var leases = await caller.CallAsync(client => client.ListLeasesAsync(cancellation), cancellation);
         return new Api.LeaseLeasesResponse
         {
             Header = await HeaderAsync(cancellation),
@@ -106,9 +110,9 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
     // A lease of the native API may be shorter than a second, and 0 would mean that it is gone.
     private static long Seconds(LeaseState? lease) => lease is null ? 0 : Math.Max(1, lease.TimeToLive / 1000);
 
-    private async Task<Api.LeaseKeepAliveResponse> RenewAsync(long id, CancellationToken cancellation)
+    private async Task<Api.LeaseKeepAliveResponse> RenewAsync(Caller caller, long id, CancellationToken cancellation)
     {
-        var lease = await backend.CallAsync(client => client.KeepAliveAsync(id, cancellation), cancellation);
+        var lease = await caller.CallAsync(client => client.KeepAliveAsync(id, cancellation), cancellation);
         var status = await backend.RecentStatusAsync(cancellation);
         return new Api.LeaseKeepAliveResponse
         {
@@ -118,22 +122,24 @@ internal sealed class LeaseService(Backend backend, RangeReader reader)
         };
     }
 
-    // For a lease whose keys do not fit into one native message.
-    private async Task<IReadOnlyList<Key>> ScanKeysAsync(long lease, CancellationToken cancellation)
+    // For a lease whose keys do not fit into one native message. The search needs all keys, and the caller only the
+    // right to those that it finds.
+    private async Task<IReadOnlyList<Key>> ScanKeysAsync(Caller caller, long lease, CancellationToken cancellation)
     {
-        var revision = await backend.RevisionAsync(ReadConsistency.Linearizable, cancellation);
+        var revision = await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation);
         using var size = new ResultSize(backend.Budget);
         var keys = new List<Key>();
-        await foreach (var item in reader.ScanAsync(KeyRange.All, revision, cancellation))
+        await foreach (var item in RangeReader.ScanAsync(backend.Itself, KeyRange.All, revision, cancellation))
         {
             if (item.Lease != lease) continue;
             size.Add(item with { Value = default });
             keys.Add(item.Key);
         }
 
+        await caller.CheckReadsAsync(keys.Select(KeyRange.Only), cancellation);
         return keys;
     }
 
     private async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
-        backend.Header(await backend.RevisionAsync(ReadConsistency.Linearizable, cancellation));
+        backend.Header(await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation));
 }

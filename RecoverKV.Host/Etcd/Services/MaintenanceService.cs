@@ -2,14 +2,15 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using Grpc.Core;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Etcd;
 
-/// <summary>etcd's Maintenance and Auth services. Thread-safe.</summary>
-internal sealed class MaintenanceService(Backend backend, RangeReader reader)
+/// <summary>etcd's Maintenance service. Thread-safe.</summary>
+internal sealed class MaintenanceService(Backend backend)
 {
     private readonly EtcdSettings _etcd = backend.Settings.Etcd;
 
@@ -18,7 +19,8 @@ internal sealed class MaintenanceService(Backend backend, RangeReader reader)
     /// </summary>
     public string ClusterVersion => $"{_etcd.Version.Major}.{_etcd.Version.Minor}.0";
 
-    public async Task<Api.StatusResponse> StatusAsync(Api.StatusRequest _, CancellationToken cancellation)
+    public async Task<Api.StatusResponse> StatusAsync(
+        Caller caller, Api.StatusRequest _, CancellationToken cancellation)
     {
         var status = await backend.StatusAsync(cancellation);
         var size = new[] { CheckpointFile.Name, JournalFile.Name }
@@ -45,29 +47,37 @@ internal sealed class MaintenanceService(Backend backend, RangeReader reader)
     /// <summary>
     /// There are no alarms to list or to clear, because a full cluster accepts writes again as soon as it has space.
     /// </summary>
-    public async Task<Api.AlarmResponse> AlarmAsync(Api.AlarmRequest request, CancellationToken cancellation) =>
-        request.Action == Api.AlarmRequest.Types.AlarmAction.Activate
+    public async Task<Api.AlarmResponse> AlarmAsync(
+        Caller caller, Api.AlarmRequest request, CancellationToken cancellation)
+    {
+        // Any user may list them, as `etcdctl endpoint health` does.
+        if (request.Action != Api.AlarmRequest.Types.AlarmAction.Get)
+            await caller.RequireAsync(Requirement.Root, "change alarms", cancellation);
+        return request.Action == Api.AlarmRequest.Types.AlarmAction.Activate
             ? throw EtcdErrors.Other(StatusCode.Unimplemented, "RecoverKV has no alarms to activate")
             : new Api.AlarmResponse { Header = await backend.HeaderAsync(cancellation) };
+    }
 
     /// <summary>There is nothing to do, because a node shrinks its files by itself.</summary>
     public async Task<Api.DefragmentResponse> DefragmentAsync(
-        Api.DefragmentRequest _, CancellationToken cancellation) =>
+        Caller caller, Api.DefragmentRequest _, CancellationToken cancellation) =>
         new() { Header = await backend.HeaderAsync(cancellation) };
 
-    public async Task<Api.HashResponse> HashAsync(Api.HashRequest _, CancellationToken cancellation)
+    public async Task<Api.HashResponse> HashAsync(Caller caller, Api.HashRequest _, CancellationToken cancellation)
     {
         var status = await backend.StatusAsync(cancellation);
         return new Api.HashResponse { Header = backend.Header(status.Revision), Hash = (uint)status.Digest };
     }
 
     /// <summary>A hash of all keys as of a revision, which is equal on all nodes.</summary>
-    public async Task<Api.HashKVResponse> HashKvAsync(Api.HashKVRequest request, CancellationToken cancellation)
+    public async Task<Api.HashKVResponse> HashKvAsync(
+        Caller caller, Api.HashKVRequest request, CancellationToken cancellation)
     {
-        var current = await backend.RevisionAsync(ReadConsistency.Stale, cancellation);
+        var current = await caller.RevisionAsync(ReadConsistency.Stale, cancellation);
         var revision = request.Revision > 0 ? request.Revision : current;
         var hash = new Crc32();
-        await foreach (var item in reader.ScanAsync(KeyRange.All, revision, cancellation)) Append(hash, item);
+        await foreach (var item in RangeReader.ScanAsync(caller, KeyRange.All, revision, cancellation))
+            Append(hash, item);
         return new Api.HashKVResponse
         {
             Header = backend.Header(current),
@@ -76,14 +86,6 @@ internal sealed class MaintenanceService(Backend backend, RangeReader reader)
             CompactRevision = -1,
         };
     }
-
-    /// <summary>Clients that were given a user name take this error to mean that they may continue without.</summary>
-    public static Task<Api.AuthenticateResponse> AuthenticateAsync(Api.AuthenticateRequest _, CancellationToken __) =>
-        Task.FromException<Api.AuthenticateResponse>(EtcdErrors.AuthDisabled);
-
-    public async Task<Api.AuthStatusResponse> AuthStatusAsync(
-        Api.AuthStatusRequest _, CancellationToken cancellation) =>
-        new() { Header = await backend.HeaderAsync(cancellation), AuthRevision = 1 };
 
     private static void Append(Crc32 hash, KeyValue item)
     {

@@ -12,21 +12,23 @@ internal sealed class MemberService(Backend backend)
 
     private readonly ClientUrls _clientUrls = new(backend);
 
-    public async Task<Api.MemberListResponse> ListAsync(Api.MemberListRequest request, CancellationToken cancellation)
+    public async Task<Api.MemberListResponse> ListAsync(
+        Caller caller, Api.MemberListRequest request, CancellationToken cancellation)
     {
-        var view = request.Linearizable ? await CurrentAsync(cancellation) : await LocalAsync(cancellation);
+        var view = request.Linearizable ? await CurrentAsync(caller, cancellation) : await LocalAsync(cancellation);
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(view) } };
     }
 
     /// <summary>Reserves an address for the node that joins from it. That node is a learner at first, whatever the
     /// request says.</summary>
-    public async Task<Api.MemberAddResponse> AddAsync(Api.MemberAddRequest request, CancellationToken cancellation)
+    public async Task<Api.MemberAddResponse> AddAsync(
+        Caller caller, Api.MemberAddRequest request, CancellationToken cancellation)
     {
         var address = AddressOf(request.PeerURLs);
-        var before = await CurrentAsync(cancellation);
+        var before = await CurrentAsync(caller, cancellation);
         if (before.AllNodes.Any(node => node.Endpoint.Equals(address, StringComparison.OrdinalIgnoreCase)))
             throw EtcdErrors.PeerUrlExists;
-        var after = await ChangeAsync(new(0, MembershipAction.Add) { Address = address }, before, cancellation);
+        var after = await ChangeAsync(caller, new(0, MembershipAction.Add) { Address = address }, before, cancellation);
         var members = await MembersAsync(after);
         return new()
         {
@@ -38,37 +40,37 @@ internal sealed class MemberService(Backend backend)
     }
 
     public async Task<Api.MemberRemoveResponse> RemoveAsync(
-        Api.MemberRemoveRequest request, CancellationToken cancellation)
+        Caller caller, Api.MemberRemoveRequest request, CancellationToken cancellation)
     {
-        var before = await CurrentAsync(cancellation);
+        var before = await CurrentAsync(caller, cancellation);
         var remove = new MembershipRequest(0, MembershipAction.Remove) { Node = Find(before, request.ID).Node };
-        var after = await ChangeAsync(remove, before, cancellation);
+        var after = await ChangeAsync(caller, remove, before, cancellation);
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(after) } };
     }
 
     public async Task<Api.MemberUpdateResponse> UpdateAsync(
-        Api.MemberUpdateRequest request, CancellationToken cancellation)
+        Caller caller, Api.MemberUpdateRequest request, CancellationToken cancellation)
     {
         var address = AddressOf(request.PeerURLs);
-        var before = await CurrentAsync(cancellation);
+        var before = await CurrentAsync(caller, cancellation);
         var node = Find(before, request.ID).Node;
         var after = await ChangeAsync(
-            new(0, MembershipAction.Update) { Node = node, Address = address }, before, cancellation);
+            caller, new(0, MembershipAction.Update) { Node = node, Address = address }, before, cancellation);
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(after) } };
     }
 
     /// <summary>Waits briefly for the sequencer to promote a learner. It succeeds for a member too, because the
     /// promotion usually comes before this request.</summary>
     public async Task<Api.MemberPromoteResponse> PromoteAsync(
-        Api.MemberPromoteRequest request, CancellationToken cancellation)
+        Caller caller, Api.MemberPromoteRequest request, CancellationToken cancellation)
     {
         var end = Environment.TickCount64 + (long)PromoteTimeout.TotalMilliseconds;
-        var view = await CurrentAsync(cancellation);
+        var view = await CurrentAsync(caller, cancellation);
         while (Find(view, request.ID) is var node && view.Learners.Contains(node))
         {
             if (node.IsUnnamed || Environment.TickCount64 > end) throw EtcdErrors.LearnerNotReady;
             await Task.Delay(5 * Backend.RetryPause, cancellation);
-            view = await CurrentAsync(cancellation);
+            view = await CurrentAsync(caller, cancellation);
         }
 
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(view) } };
@@ -76,13 +78,13 @@ internal sealed class MemberService(Backend backend)
 
     /// <summary>Hands over to another node, and returns once this node follows it.</summary>
     public async Task<Api.MoveLeaderResponse> MoveLeaderAsync(
-        Api.MoveLeaderRequest request, CancellationToken cancellation)
+        Caller caller, Api.MoveLeaderRequest request, CancellationToken cancellation)
     {
         if (!(await backend.StatusAsync(cancellation)).IsSequencer) throw EtcdErrors.NotLeader;
         var view = await LocalAsync(cancellation);
         var target = view.Nodes.FirstOrDefault(node => Backend.MemberId(node) == request.TargetID)?.Node
             ?? throw EtcdErrors.BadTransferee;
-        await ChangeAsync(new(0, MembershipAction.MoveSequencer) { Node = target }, view, cancellation);
+        await ChangeAsync(caller, new(0, MembershipAction.MoveSequencer) { Node = target }, view, cancellation);
         var end = Environment.TickCount64 + (long)Backend.ReadTimeout.TotalMilliseconds;
         while (Environment.TickCount64 < end
             && await backend.StatusAsync(cancellation) is var status
@@ -100,8 +102,8 @@ internal sealed class MemberService(Backend backend)
             ? address
             : throw EtcdErrors.BadMemberUrls;
 
-    private Task<ClusterView> CurrentAsync(CancellationToken cancellation) =>
-        backend.CallAsync(client => client.ReadViewAsync(ReadConsistency.Linearizable, cancellation), cancellation);
+    private static ValueTask<ClusterView> CurrentAsync(Caller caller, CancellationToken cancellation) =>
+        caller.CallAsync(client => client.ReadViewAsync(ReadConsistency.Linearizable, cancellation), cancellation);
 
     // Clients replace their endpoints with this list, so a node that knows no cluster yet must not give one.
     private async Task<ClusterView> LocalAsync(CancellationToken cancellation)
@@ -115,14 +117,15 @@ internal sealed class MemberService(Backend backend)
             : throw EtcdErrors.NoLeader;
     }
 
-    private async Task<ClusterView> ChangeAsync(
-        MembershipRequest request, ClusterView before, CancellationToken cancellation)
+    private static async Task<ClusterView> ChangeAsync(
+        Caller caller, MembershipRequest request, ClusterView before, CancellationToken cancellation)
     {
         request = request with { Version = before.MembershipVersion };
-        var reply = await backend.CallAsync(client => client.SendMembershipAsync(request, cancellation), cancellation);
+        var reply = await caller.CallAsync(client => client.SendMembershipAsync(request, cancellation), cancellation);
+        if (reply.Error != AccessError.None) throw EtcdErrors.Of(reply.Error, reply.Reason);
         return reply.Status switch
         {
-            MembershipStatus.Done => reply.View ?? await CurrentAsync(cancellation),
+            MembershipStatus.Done => reply.View ?? await CurrentAsync(caller, cancellation),
             MembershipStatus.UnknownNode => throw EtcdErrors.MemberNotFound,
             MembershipStatus.InUse => throw EtcdErrors.PeerUrlExists,
             MembershipStatus.Unsafe when request.Action == MembershipAction.Remove =>

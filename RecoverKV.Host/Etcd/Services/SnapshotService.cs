@@ -25,7 +25,7 @@ internal sealed class SnapshotService(Backend backend)
     private readonly SemaphoreSlim _turn = new(1);
 
     public async Task SnapshotAsync(
-        IAsyncEnumerable<Api.SnapshotRequest> requests, Func<Api.SnapshotResponse, Task> send,
+        Caller caller, IAsyncEnumerable<Api.SnapshotRequest> requests, Func<Api.SnapshotResponse, Task> send,
         CancellationToken cancellation)
     {
         // The request has no fields, and the JSON gateway accepts an empty body for it.
@@ -33,7 +33,7 @@ internal sealed class SnapshotService(Backend backend)
         await _turn.WaitAsync(cancellation);
         try
         {
-            await SaveAndSendAsync(send, cancellation);
+            await SaveAndSendAsync(caller, send, cancellation);
         }
         catch (Exception e) when (e is BadBackupException or IOException or UnauthorizedAccessException
             or SqliteException or FormatException)
@@ -49,11 +49,12 @@ internal sealed class SnapshotService(Backend backend)
     private static RpcException Failed(StatusCode code, string reason) =>
         EtcdErrors.Other(code, $"the snapshot failed: {reason}");
 
-    private async Task SaveAndSendAsync(Func<Api.SnapshotResponse, Task> send, CancellationToken cancellation)
+    private async Task SaveAndSendAsync(
+        Caller caller, Func<Api.SnapshotResponse, Task> send, CancellationToken cancellation)
     {
         try
         {
-            var info = await backend.CallAsync(client => SaveAsync(client, cancellation), cancellation);
+            var info = await caller.CallAsync(client => SaveAsync(client, cancellation), cancellation);
             await SendAsync(backend.Header(info.Totals.Revision), send, cancellation);
         }
         finally

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Grpc;
 
@@ -13,7 +14,7 @@ namespace RecoverKV.Host.Etcd;
 /// </summary>
 /// <remarks>While the client does not read, the loop waits and the replica stops sending. The backlog stays in the key
 /// history, and the watch is canceled if that is compacted first.</remarks>
-internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task> send) : IDisposable
+internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.WatchResponse, Task> send) : IDisposable
 {
     private const long NoWatch = -1;
     private const long MaxQueuedBytes = 1024 * 1024;
@@ -52,8 +53,6 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _node = backend.Node ?? throw Elsewhere();
-        _connection = _node.Connect(
-            Principal.Anonymous, Received, () => Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes);
         var reading = ReadAsync(requests, end.Token);
         var second = TimeSpan.FromSeconds(1);
         await using var ticks = new System.Threading.Timer(
@@ -68,7 +67,7 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         }
         finally
         {
-            _connection.Close();
+            _connection?.Close();
             await end.CancelAsync();
             await reading;
         }
@@ -151,16 +150,9 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         // The empty key stands for the smallest one.
         var key = request.Key.IsEmpty ? Responses.Bytes(new byte[1]) : request.Key;
         var range = new RequestTranslator(backend.Limits).Range(key, request.RangeEnd);
-        try
-        {
-            _revision = Math.Max(_revision, await backend.RevisionAsync(ReadConsistency.Linearizable, cancellation));
-        }
-        catch (RpcException)
-        {
-            throw Elsewhere();
-        }
-
+        var denial = await CheckAsync(range, cancellation);
         var refusal = request.StartRevision < 0 ? EtcdErrors.Compacted.Status.Detail
+            : denial is not null ? EtcdErrors.CancelReason(denial)
             : range.IsEmpty ? "mvcc: watcher range is empty"
             : request.WatchId != 0 && _watches.ContainsKey(request.WatchId)
                 ? "mvcc: duplicate watch ID provided on the WatchStream"
@@ -188,8 +180,31 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
         await SendAsync(new() { WatchId = id, Created = true });
     }
 
+    // Learns the current revision, and why the caller may not read the range. A refusal must be the response that
+    // creates the watch, so it cannot be left to the native watch.
+    private async Task<RpcException?> CheckAsync(KeyRange range, CancellationToken cancellation)
+    {
+        try
+        {
+            var revision = await caller.RevisionAsync(range, ReadConsistency.Linearizable, cancellation);
+            _revision = Math.Max(_revision, revision);
+            return null;
+        }
+        catch (RpcException e) when (e.IsRefusal())
+        {
+            _revision = Math.Max(_revision, (await backend.StatusAsync(cancellation)).Revision);
+            return e;
+        }
+        catch (RpcException)
+        {
+            throw Elsewhere();
+        }
+    }
+
     private void Start(EtcdWatch watch)
     {
+        _connection ??= _node!.Connect(
+            caller.Principal, Received, () => Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes);
         _byNativeId.Remove(watch.NativeId);
         _byNativeId.Add(++_lastNativeId, watch);
         _connection!.Send(watch.Start(_lastNativeId));
@@ -234,8 +249,18 @@ internal sealed class WatchSession(Backend backend, Func<Api.WatchResponse, Task
             if (answer.Status == WatchStatus.Done) await SendEventsAsync(watch, answer);
             else if (answer.Status == WatchStatus.Compacted) await CancelAsync(watch, answer.Revision);
             else if (answer.Status == WatchStatus.Busy) await CancelAsync(watch, 0, "this node has too many watches");
+            else if (answer.Error != AccessError.None) await RefusedAsync(watch, answer);
             else Interrupt(watch);
         }
+    }
+
+    // If authentication has been enabled or the login has ended, a client can go on with a new stream, and Go's does.
+    private Task RefusedAsync(EtcdWatch watch, WatchAnswer answer)
+    {
+        var error = EtcdErrors.Of(answer.Error, answer.Text);
+        return answer.Error == AccessError.PermissionDenied
+            ? CancelAsync(watch, 0, EtcdErrors.CancelReason(error))
+            : throw EtcdErrors.Other(StatusCode.Unavailable, $"log in and watch again: {error.Status.Detail}");
     }
 
     // The response to a progress request counts for every watch of the stream, so it waits until all are up to date.

@@ -8,6 +8,8 @@ namespace RecoverKV.Specs.Etcd;
 /// <summary>A gRPC and an HTTP client of etcd's API on a loopback port. No call takes longer than a minute.</summary>
 internal sealed class EtcdClient(int port) : IDisposable
 {
+    private Metadata? _metadata;
+
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
         $"http://127.0.0.1:{port}",
         new()
@@ -20,7 +22,7 @@ internal sealed class EtcdClient(int port) : IDisposable
     public HttpClient Http { get; } =
         new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
 
-    private static CallOptions Options => new(deadline: DateTime.UtcNow.AddMinutes(1));
+    private CallOptions Options => new(_metadata, deadline: DateTime.UtcNow.AddMinutes(1));
 
     public static ByteString B(string text) => ByteString.CopyFromUtf8(text);
 
@@ -29,6 +31,18 @@ internal sealed class EtcdClient(int port) : IDisposable
 
     public static RequestOp PutOp(string key, string value) =>
         new() { RequestPut = new() { Key = B(key), Value = B(value) } };
+
+    /// <summary>A client that shares this one's connections, and sends a token with its gRPC calls.</summary>
+    public EtcdClient With(string token, string name = "token")
+    {
+        var client = (EtcdClient)MemberwiseClone();
+        client._metadata = new() { { name, token } };
+        return client;
+    }
+
+    public async Task<string> LoginAsync(string name, string password) =>
+        (await CallAsync<AuthenticateResponse>(
+            "etcdserverpb.Auth/Authenticate", new AuthenticateRequest { Name = name, Password = password })).Token;
 
     public async Task WaitUntilReadyAsync()
     {

@@ -103,7 +103,7 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
         var unknown = await Assert.ThrowsAsync<RpcException>(
             () => _etcd.CallAsync<RangeResponse>("etcdserverpb.KV/RangeStream", new RangeRequest()));
         Assert.Equal(StatusCode.Unimplemented, unknown.StatusCode);
-        using var json = await _etcd.Http.PostAsync("/v3/auth/user/list", null);
+        using var json = await _etcd.Http.PostAsync("/v3/maintenance/downgrade", null);
         Assert.Equal(HttpStatusCode.NotImplemented, json.StatusCode);
     }
 

@@ -12,7 +12,6 @@ internal sealed class EtcdNode : IAsyncDisposable
 {
     private readonly RunningNodes _nodes = new();
     private readonly int _port;
-    private EtcdEndpoint _endpoint = null!;
 
     private EtcdNode(int port) => (_port, Client) = (port, new EtcdClient(port + 1));
 
@@ -26,7 +25,11 @@ internal sealed class EtcdNode : IAsyncDisposable
 
     public RecoverKvNode Run { get; private set; } = null!;
 
-    public CallBudget Budget => _endpoint.Budget;
+    public OwnNode Own { get; private set; } = null!;
+
+    public EtcdEndpoint Endpoint { get; private set; } = null!;
+
+    public CallBudget Budget => Endpoint.Budget;
 
     /// <summary>Starts the node, with further settings below <c>recoverkv</c>, and waits until it is ready.
     /// <paramref name="early"/> runs when the port is open and the node has not started. The node listens on
@@ -45,8 +48,8 @@ internal sealed class EtcdNode : IAsyncDisposable
               {{settings}}
             }
             """));
-        var own = new OwnNode(loaded);
-        node._endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
+        var own = node.Own = new OwnNode(loaded);
+        node.Endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
         if (early is not null) await early(node.Client);
         own.Attach(node.Run = await node._nodes.StartAsync(loaded));
         await node.Client.WaitUntilReadyAsync();
@@ -56,7 +59,7 @@ internal sealed class EtcdNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Client.Dispose();
-        await _endpoint.DisposeAsync();
+        await Endpoint.DisposeAsync();
         await _nodes.DisposeAsync();
     }
 }
