@@ -24,8 +24,9 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
     private readonly List<Watch> _watches = [];
 
     /// <param name="Request">What both were asked for.</param>
+    /// <param name="User">Who asked.</param>
     /// <param name="Compacted">Where history began then.</param>
-    private sealed record Watch(WatchRequest Request, long Compacted, IEvents Etcd, IEvents Other);
+    private sealed record Watch(WatchRequest Request, string? User, long Compacted, IEvents Etcd, IEvents Other);
 
     /// <summary>How many requests were made.</summary>
     public int Asked { get; private set; }
@@ -38,7 +39,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
             while (Asked < requests)
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (_random.Chance(0.01) && _watches.Count < MaxWatches) await BeginAsync(_requests.Watch(Asked + 1));
+                if (_random.Chance(0.01) && _watches.Count < MaxWatches) await BeginAsync();
                 if (_random.Chance(0.01) && _watches.Count > 0) await EndAsync(_random.Pick(_watches));
                 await DoAsync(_requests.Next());
             }
@@ -59,6 +60,8 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
         // etcd tells of old changes when it gets around to it: not before, and what is given up by then is lost.
         if (request is Request.Order { Command: Compact })
             foreach (var watch in _watches) await CompareAsync(watch);
+        foreach (var watch in _watches.FindAll(watch => KnownDifferences.MayEndWatch(request, watch.User)))
+            await EndAsync(watch);
         Asked++;
         tally.Add(AllRequests);
         tally.Add(KindOf(request));
@@ -85,12 +88,15 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
         return expected;
     }
 
-    private async Task BeginAsync(WatchRequest request)
+    private async Task BeginAsync()
     {
+        var user = _requests.AnyUser();
+        var request = _requests.Watch(Asked + 1);
         tally.Add("watches");
-        Remember(Words.Of(request));
+        Remember(Words.As(user) + Words.Of(request));
         var watch = new Watch(
-            request, _requests.Compacted, await etcd.WatchAsync(request), await other.WatchAsync(request));
+            request, user, _requests.Compacted, await etcd.WatchAsync(request, user),
+            await other.WatchAsync(request, user));
         _watches.Add(watch);
         if (request.Range.IsEmpty || request.From > 0 && request.From < watch.Compacted)
         {
@@ -160,6 +166,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
             _ => "transactions",
         },
         Request.Order { Command: Compact } => "compactions",
+        Request.Auth => "requests about users and roles",
         _ => "lease requests",
     };
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Differential;
@@ -9,7 +10,7 @@ internal interface IStore : IAsyncDisposable
     Task<Answer> DoAsync(Request request);
 
     /// <summary>Begins a watch: it is told of all that is done from now on.</summary>
-    Task<IEvents> WatchAsync(WatchRequest request);
+    Task<IEvents> WatchAsync(WatchRequest request, string? user);
 }
 
 /// <summary>What a watch is told.</summary>
@@ -31,9 +32,15 @@ internal sealed record Told(
 /// <summary>Something that is asked of both stores. The set is closed.</summary>
 internal abstract record Request
 {
+    /// <summary>The user and the role that may do everything.</summary>
+    public const string Root = "root";
+
     private Request()
     {
     }
+
+    /// <summary>Whose latest token goes with the request; null for none.</summary>
+    public string? User { get; init; } = Root;
 
     /// <summary>A put, a deletion, a read or a transaction.</summary>
     public sealed record Operate(TransactionOperation Operation) : Request;
@@ -46,6 +53,13 @@ internal abstract record Request
 
     /// <summary>Which leases there are.</summary>
     public sealed record ListLeases : Request;
+
+    /// <summary>A request of etcd's Auth service, with its path in the JSON gateway after <c>auth/</c>.</summary>
+    public sealed record Auth(string Path, JsonObject Body) : Request
+    {
+        /// <summary>The user or role that it names.</summary>
+        public string Name => (string)Body["name"]!;
+    }
 }
 
 /// <summary>The answer to a request.</summary>
@@ -73,4 +87,19 @@ internal enum Refusal
     LeaseGiven,
     TooManyOperations,
     RangeEmpty,
+    PermissionDenied,
+    UserEmpty,
+    InvalidToken,
+    LoginFailed,
+    AuthDisabled,
+    UserExists,
+    UserUnknown,
+    RoleEmpty,
+    RoleExists,
+    RoleUnknown,
+    RoleNotGranted,
+    PermissionNotGranted,
+    NoRootUser,
+    NoRootRole,
+    RootNeeded,
 }

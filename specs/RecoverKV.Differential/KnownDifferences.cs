@@ -21,7 +21,16 @@ namespace RecoverKV.Differential;
 /// <item>Keys that begin with a zero byte and "grpc-", which RecoverKV spares when it deletes a range.</item>
 /// <item>With the state machine only: negative limits and revisions, and ranges that end before they start. The native
 /// API refuses them.</item>
+/// <item>Empty ranges by users other than root. Whether etcd permits one depends on the shape of its interval tree.
+/// </item>
+/// <item>Two permissions of a role that begin with the same key. etcd then may add a permission that it should replace.
+/// </item>
+/// <item>A second login while a user's token is valid. etcd ends only one token when the password changes.</item>
+/// <item>A token from before authentication was disabled and enabled again. RecoverKV still accepts it.</item>
+/// <item>A login or a new password for a user without a password. RecoverKV answers the first as it does a wrong
+/// password, and makes the change.</item>
 /// </list>
+/// <see cref="Etcd.ClosedHoles"/> adds the permission checks that the installed etcd lacks.
 /// </remarks>
 internal static class KnownDifferences
 {
@@ -33,6 +42,14 @@ internal static class KnownDifferences
     public static bool IsOtherOfTwoMistakes(Request request, Answer etcd, Answer other) =>
         request is Request.Operate { Operation: TransactionOperation.Put { KeepValue: true, Lease: not 0 } }
         && etcd.Refusal == Refusal.LeaseUnknown && other.Refusal == Refusal.KeyUnknown;
+
+    /// <summary>Whether a request may take away the right to a watch of this user. RecoverKV then ends the watch, and
+    /// etcd does not.</summary>
+    public static bool MayEndWatch(Request request, string? user) => request is Request.Auth { Path: var path }
+        && (path is "enable"
+            || (user != Request.Root
+                && path is "user/delete" or "user/changepw" or "user/revoke" or "role/delete" or "role/grant"
+                    or "role/revoke"));
 
     /// <summary>An old etcd's gateway answers a failed precondition with HTTP status 412, and 3.6 with 400.</summary>
     public static string WithNewStatus(string wire) => wire.Replace("http: 412", "http: 400", StringComparison.Ordinal);

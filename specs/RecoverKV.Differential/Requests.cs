@@ -9,7 +9,7 @@ namespace RecoverKV.Differential;
 /// bad.</summary>
 /// <param name="random">Draws them.</param>
 /// <param name="atPort">Adds what etcd's API takes and the native one refuses: ranges that end before they start, and
-/// negative numbers.</param>
+/// negative numbers. It also adds users and roles.</param>
 internal sealed class Requests(Prng random, bool atPort)
 {
     private const double Bad = 0.01;
@@ -27,6 +27,11 @@ internal sealed class Requests(Prng random, bool atPort)
     // Revisions of keys that were read: conditions on others hardly ever hold.
     private readonly Queue<long> _seen = new([1]);
 
+    // Whether the request that is being drawn may have empty ranges: see KnownDifferences.
+    private bool _hasEmptyRanges = true;
+
+    private AccessRequests? Access => atPort ? field ??= new AccessRequests(random, Range) : null;
+
     /// <summary>The present revision.</summary>
     public long Revision { get; private set; } = 1;
 
@@ -36,6 +41,7 @@ internal sealed class Requests(Prng random, bool atPort)
     /// <summary>What was answered shapes what comes next.</summary>
     public void Learn(Request request, Answer answer)
     {
+        Access?.Learn(request, answer);
         if (answer.Refusal is not null) return;
         Revision = answer.Revision;
         if (request is Request.Order { Command: Compact compact }) Compacted = compact.Revision;
@@ -48,7 +54,23 @@ internal sealed class Requests(Prng random, bool atPort)
         while (_seen.Count > 20) _seen.Dequeue();
     }
 
-    public Request Next() => random.Below(1000) switch
+    public Request Next()
+    {
+        if (Access?.Next() is { } request) return request;
+        var user = AnyUser();
+        return KeysOrLeases() with { User = user };
+    }
+
+    /// <summary>Draws the user for whom the next request or watch is drawn.</summary>
+    public string? AnyUser()
+    {
+        if (Access is null) return Request.Root;
+        var user = Access.AnyUser();
+        _hasEmptyRanges = !Access.Restricts(user);
+        return user;
+    }
+
+    private Request KeysOrLeases() => random.Below(1000) switch
     {
         < 250 => new Request.Operate(Put(AnyKey())),
         < 340 => new Request.Operate(new TransactionOperation.Delete(Range(), random.Chance(0.5))),
@@ -80,6 +102,12 @@ internal sealed class Requests(Prng random, bool atPort)
     private Key AnyKey() => random.Chance(Bad) ? default : random.Pick(Keys);
 
     private KeyRange Range()
+    {
+        var range = AnyRange();
+        return range.IsEmpty && !_hasEmptyRanges ? Range() : range;
+    }
+
+    private KeyRange AnyRange()
     {
         Key one = AnyKey(), other = AnyKey();
         if (atPort && other.Length > 0 && other < one && random.Chance(0.1))

@@ -8,15 +8,18 @@ namespace RecoverKV.Differential;
 /// <summary>Requests and answers as text with all that counts: what is compared, and shown where it differs.</summary>
 internal static class Words
 {
-    public static string Of(Request request) => request switch
+    public static string Of(Request request) => As(request.User) + request switch
     {
         Request.Operate m => Of(m.Operation),
         Request.Order { Command: GrantLease m } => $"grant lease {m.Lease} of {m.TimeToLive} ms",
         Request.Order { Command: RevokeLease m } => $"revoke lease {m.Lease}",
         Request.Order { Command: Compact m } => $"compact to {m.Revision}",
         Request.ShowLease m => $"show lease {m.Lease}",
+        Request.Auth m => $"auth/{m.Path} {m.Body.ToJsonString()}",
         _ => "list leases",
     };
+
+    public static string As(string? user) => If(user != Request.Root, $"as {user ?? "nobody"}: ");
 
     public static string Of(WatchRequest m) =>
         $"watch {m.Id} of {Of(m.Range)}{If(m.From > 0, $" from {m.From}")}{If(m.Previous, ", with versions before")}"

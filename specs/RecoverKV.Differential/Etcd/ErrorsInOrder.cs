@@ -22,7 +22,7 @@ internal sealed class ErrorsInOrder(IStore etcd) : IStore
             : answer;
     }
 
-    public Task<IEvents> WatchAsync(WatchRequest request) => etcd.WatchAsync(request);
+    public Task<IEvents> WatchAsync(WatchRequest request, string? user) => etcd.WatchAsync(request, user);
 
     public ValueTask DisposeAsync() => etcd.DisposeAsync();
 

@@ -23,6 +23,21 @@ internal static class EtcdAnswers
         ["etcdserver: lease is provided"] = Refusal.LeaseGiven,
         ["etcdserver: too many operations in txn request"] = Refusal.TooManyOperations,
         ["mvcc: watcher range is empty"] = Refusal.RangeEmpty,
+        ["etcdserver: permission denied"] = Refusal.PermissionDenied,
+        ["etcdserver: user name is empty"] = Refusal.UserEmpty,
+        ["etcdserver: invalid auth token"] = Refusal.InvalidToken,
+        ["etcdserver: authentication failed, invalid user ID or password"] = Refusal.LoginFailed,
+        ["etcdserver: authentication is not enabled"] = Refusal.AuthDisabled,
+        ["etcdserver: user name already exists"] = Refusal.UserExists,
+        ["etcdserver: user name not found"] = Refusal.UserUnknown,
+        ["etcdserver: role name is empty"] = Refusal.RoleEmpty,
+        ["etcdserver: role name already exists"] = Refusal.RoleExists,
+        ["etcdserver: role name not found"] = Refusal.RoleUnknown,
+        ["etcdserver: role is not granted to the user"] = Refusal.RoleNotGranted,
+        ["etcdserver: permission is not granted to the role"] = Refusal.PermissionNotGranted,
+        ["etcdserver: root user does not exist"] = Refusal.NoRootUser,
+        ["etcdserver: root user does not have root role"] = Refusal.NoRootRole,
+        ["etcdserver: invalid auth management"] = Refusal.RootNeeded,
     };
 
     /// <summary>The answer to a request.</summary>

@@ -18,16 +18,16 @@ internal sealed class EtcdEvents : IEvents
     // The responses without events: the first one, and the one that cancels the watch.
     private string _wire = "";
 
-    private EtcdEvents(IEtcdTransport transport, JsonObject request) =>
-        _responses = transport.WatchAsync(request, _timeout.Token).GetAsyncEnumerator();
+    private EtcdEvents(IEtcdTransport transport, JsonObject request, string? token) =>
+        _responses = transport.WatchAsync(request, token, _timeout.Token).GetAsyncEnumerator();
 
     /// <summary>Waits until the watch is there.</summary>
-    public static async Task<EtcdEvents> BeginAsync(IEtcdTransport transport, JsonObject request)
+    public static async Task<EtcdEvents> BeginAsync(IEtcdTransport transport, JsonObject request, string? token)
     {
-        var watch = new EtcdEvents(transport, request);
+        var watch = new EtcdEvents(transport, request, token);
         var created = await watch.NextAsync() ?? throw new DifferenceException("a watch was not confirmed");
         if (created.TryGetProperty("cancel_reason", out var reason))
-            watch._refusal = EtcdAnswers.RefusalOf(reason.GetString()!);
+            watch._refusal = EtcdAnswers.RefusalOf(reason.GetString()!.Split("desc = ")[^1]);
         return watch;
     }
 

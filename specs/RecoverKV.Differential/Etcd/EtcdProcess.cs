@@ -37,6 +37,7 @@ internal sealed class EtcdProcess : IEtcdServer
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                 "--max-txn-ops", TransactionLimit.ToString(CultureInfo.InvariantCulture),
+                "--bcrypt-cost", "4",
                 // It is elected at once: nobody else is there.
                 "--heartbeat-interval", "20", "--election-timeout", "100",
             ])

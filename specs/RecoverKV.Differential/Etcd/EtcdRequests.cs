@@ -25,6 +25,7 @@ internal static class EtcdRequests
             ("kv/compaction", new JsonObject { ["revision"] = compact.Revision, ["physical"] = true }),
         Request.ShowLease show => ("lease/timetolive", new JsonObject { ["ID"] = show.Lease, ["keys"] = true }),
         Request.ListLeases => ("lease/leases", []),
+        Request.Auth auth => ($"auth/{auth.Path}", auth.Body),
         _ => throw new InvalidOperationException($"etcd has no such request: {request}"),
     };
 
@@ -43,7 +44,8 @@ internal static class EtcdRequests
         return new JsonObject { ["create_request"] = body };
     }
 
-    private static JsonObject Of(KeyRange range)
+    /// <summary>The fields of a range.</summary>
+    public static JsonObject Of(KeyRange range)
     {
         var key = range.Single is { } single ? single.Bytes : range.From.IsEmpty ? Zero : range.From;
         var end = range.Single is not null ? default : range.To ?? Zero;

@@ -9,26 +9,30 @@ internal sealed class EtcdStore : IStore
 {
     private readonly IEtcdServer _server;
     private readonly IEtcdTransport _transport;
+    private readonly Dictionary<string, string> _tokens = [];
 
     public EtcdStore(IEtcdServer server, bool grpc = false)
     {
         _server = server;
         var connections = new SocketsHttpHandler { ConnectCallback = ConnectAsync, UseProxy = false };
         _transport = grpc ? new GrpcTransport(connections) : new JsonTransport(connections);
+        if (server is EtcdProcess) _transport = new ClosedHoles(_transport);
     }
 
     public async Task<Answer> DoAsync(Request request)
     {
         var (path, body) = EtcdRequests.Of(request);
-        var response = await _transport.CallAsync(path, body);
+        var response = await _transport.CallAsync(path, body, TokenOf(request.User));
+        if (response["token"] is { } token) _tokens[((Request.Auth)request).Name] = (string)token!;
+        if (path == "auth/disable" && !response.ContainsKey("error")) _tokens.Clear();
         return EtcdAnswers.Of(request, JsonSerializer.SerializeToElement(response)) with
         {
             Wire = WireText.Of(response),
         };
     }
 
-    public async Task<IEvents> WatchAsync(WatchRequest request) =>
-        await EtcdEvents.BeginAsync(_transport, EtcdRequests.Of(request));
+    public async Task<IEvents> WatchAsync(WatchRequest request, string? user) =>
+        await EtcdEvents.BeginAsync(_transport, EtcdRequests.Of(request), TokenOf(user));
 
     public ValueTask DisposeAsync()
     {
@@ -36,6 +40,8 @@ internal sealed class EtcdStore : IStore
         _server.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    private string? TokenOf(string? user) => user is null ? null : _tokens.GetValueOrDefault(user);
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext _, CancellationToken cancellation)
     {

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Grpc.Net.Client;
+using RecoverKV.Host.Etcd.Api;
 
 namespace RecoverKV.Differential.Etcd;
 
@@ -14,8 +15,7 @@ internal sealed class GrpcTransport(HttpMessageHandler connections) : IEtcdTrans
     private static readonly JsonFormatter Formatter =
         new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
-    private static readonly Method<JsonObject, JsonObject> Watch =
-        Describe("Watch", "Watch", type: MethodType.DuplexStreaming);
+    private static readonly Method<JsonObject, JsonObject> Watch = Describe("Watch", "Watch");
 
     private static readonly Dictionary<string, Method<JsonObject, JsonObject>> Methods = new()
     {
@@ -23,22 +23,38 @@ internal sealed class GrpcTransport(HttpMessageHandler connections) : IEtcdTrans
         ["kv/deleterange"] = Describe("KV", "DeleteRange"),
         ["kv/range"] = Describe("KV", "Range"),
         ["kv/txn"] = Describe("KV", "Txn"),
-        ["kv/compaction"] = Describe("KV", "Compact", messages: "Compaction"),
+        ["kv/compaction"] = Describe("KV", "Compact"),
         ["lease/grant"] = Describe("Lease", "LeaseGrant"),
         ["lease/revoke"] = Describe("Lease", "LeaseRevoke"),
         ["lease/timetolive"] = Describe("Lease", "LeaseTimeToLive"),
         ["lease/leases"] = Describe("Lease", "LeaseLeases"),
+        ["auth/enable"] = Describe("Auth", "AuthEnable"),
+        ["auth/disable"] = Describe("Auth", "AuthDisable"),
+        ["auth/authenticate"] = Describe("Auth", "Authenticate"),
+        ["auth/user/add"] = Describe("Auth", "UserAdd"),
+        ["auth/user/get"] = Describe("Auth", "UserGet"),
+        ["auth/user/list"] = Describe("Auth", "UserList"),
+        ["auth/user/delete"] = Describe("Auth", "UserDelete"),
+        ["auth/user/changepw"] = Describe("Auth", "UserChangePassword"),
+        ["auth/user/grant"] = Describe("Auth", "UserGrantRole"),
+        ["auth/user/revoke"] = Describe("Auth", "UserRevokeRole"),
+        ["auth/role/add"] = Describe("Auth", "RoleAdd"),
+        ["auth/role/get"] = Describe("Auth", "RoleGet"),
+        ["auth/role/list"] = Describe("Auth", "RoleList"),
+        ["auth/role/delete"] = Describe("Auth", "RoleDelete"),
+        ["auth/role/grant"] = Describe("Auth", "RoleGrantPermission"),
+        ["auth/role/revoke"] = Describe("Auth", "RoleRevokePermission"),
     };
 
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
         "http://localhost",
         new() { HttpHandler = connections, DisposeHttpClient = true, ThrowOperationCanceledOnCancellation = true });
 
-    public async Task<JsonObject> CallAsync(string path, JsonObject request)
+    public async Task<JsonObject> CallAsync(string path, JsonObject request, string? token)
     {
         try
         {
-            var options = new CallOptions(deadline: DateTime.UtcNow.AddMinutes(1));
+            var options = new CallOptions(Headers(token), deadline: DateTime.UtcNow.AddMinutes(1));
             return await _channel.CreateCallInvoker().AsyncUnaryCall(Methods[path], null, options, request);
         }
         catch (RpcException e)
@@ -48,24 +64,25 @@ internal sealed class GrpcTransport(HttpMessageHandler connections) : IEtcdTrans
     }
 
     public async IAsyncEnumerable<JsonObject> WatchAsync(
-        JsonObject request, [EnumeratorCancellation] CancellationToken cancellation)
+        JsonObject request, string? token, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var call = _channel.CreateCallInvoker()
-            .AsyncDuplexStreamingCall(Watch, null, new CallOptions(cancellationToken: cancellation));
+            .AsyncDuplexStreamingCall(Watch, null, new CallOptions(Headers(token), cancellationToken: cancellation));
         await call.RequestStream.WriteAsync(request, cancellation);
         while (await call.ResponseStream.MoveNext(cancellation)) yield return call.ResponseStream.Current;
     }
 
     public void Dispose() => _channel.Dispose();
 
-    private static Method<JsonObject, JsonObject> Describe(
-        string service, string name, string? messages = null, MethodType type = MethodType.Unary)
+    private static Metadata? Headers(string? token) => token is null ? null : new() { { "token", token } };
+
+    private static Method<JsonObject, JsonObject> Describe(string service, string name)
     {
-        MessageParser ParserOf(string kind) => Host.Etcd.Api.RpcReflection.Descriptor
-            .FindTypeByName<MessageDescriptor>((messages ?? name) + kind).Parser;
-        var (requests, responses) = (ParserOf("Request"), ParserOf("Response"));
+        var schema = service == "Auth" ? AuthReflection.Descriptor : RpcReflection.Descriptor;
+        var method = schema.FindTypeByName<ServiceDescriptor>(service).FindMethodByName(name);
+        var (requests, responses) = (method.InputType.Parser, method.OutputType.Parser);
         return new(
-            type, $"etcdserverpb.{service}", name,
+            method.IsServerStreaming ? MethodType.DuplexStreaming : MethodType.Unary, $"etcdserverpb.{service}", name,
             new Marshaller<JsonObject>(
                 json => requests.ParseJson(json.ToJsonString()).ToByteArray(), _ => throw new NotSupportedException()),
             new Marshaller<JsonObject>(

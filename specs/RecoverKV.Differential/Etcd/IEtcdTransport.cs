@@ -7,8 +7,8 @@ internal interface IEtcdTransport : IDisposable
 {
     /// <summary>Calls the method that has this path in the JSON gateway.</summary>
     /// <returns>The response, or an error with <c>error</c> and <c>code</c>.</returns>
-    Task<JsonObject> CallAsync(string path, JsonObject request);
+    Task<JsonObject> CallAsync(string path, JsonObject request, string? token);
 
     /// <summary>Opens a watch stream, sends one request, and returns the responses.</summary>
-    IAsyncEnumerable<JsonObject> WatchAsync(JsonObject request, CancellationToken cancellation);
+    IAsyncEnumerable<JsonObject> WatchAsync(JsonObject request, string? token, CancellationToken cancellation);
 }

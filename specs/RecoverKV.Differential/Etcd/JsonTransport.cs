@@ -10,18 +10,19 @@ internal sealed class JsonTransport(HttpMessageHandler connections) : IEtcdTrans
 {
     private readonly HttpClient _http = new(connections) { BaseAddress = new Uri("http://localhost/v3/") };
 
-    public async Task<JsonObject> CallAsync(string path, JsonObject request)
+    public async Task<JsonObject> CallAsync(string path, JsonObject request, string? token)
     {
-        using var response = await _http.PostAsJsonAsync(path, request);
+        using var post = Post(path, request, token);
+        using var response = await _http.SendAsync(post);
         var body = (await response.Content.ReadFromJsonAsync<JsonObject>())!;
         if (response.StatusCode != HttpStatusCode.OK) body["http"] = (int)response.StatusCode;
         return body;
     }
 
     public async IAsyncEnumerable<JsonObject> WatchAsync(
-        JsonObject request, [EnumeratorCancellation] CancellationToken cancellation)
+        JsonObject request, string? token, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        using var post = new HttpRequestMessage(HttpMethod.Post, "watch") { Content = JsonContent.Create(request) };
+        using var post = Post("watch", request, token);
         using var response = await _http.SendAsync(post, HttpCompletionOption.ResponseHeadersRead, cancellation);
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellation));
         while (await lines.ReadLineAsync(cancellation) is { } line)
@@ -29,4 +30,11 @@ internal sealed class JsonTransport(HttpMessageHandler connections) : IEtcdTrans
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static HttpRequestMessage Post(string path, JsonObject request, string? token)
+    {
+        var post = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(request) };
+        if (token is not null) post.Headers.TryAddWithoutValidation("Authorization", token);
+        return post;
+    }
 }

@@ -204,7 +204,7 @@ internal sealed class StateStore : IStore
             : _state.Answer(request, 200);
     }
 
-    public Task<IEvents> WatchAsync(WatchRequest request)
+    public Task<IEvents> WatchAsync(WatchRequest request, string? user)
     {
         var events = new StateEvents(request, CatchUp);
         if (_state.Check(request) is { } wrong) events.Refuse(RefusalOf(wrong));

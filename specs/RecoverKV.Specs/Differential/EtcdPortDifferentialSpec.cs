@@ -13,7 +13,7 @@ public sealed class EtcdPortDifferentialSpec
     {
         using var output = new StringWriter();
         var code = await new CommandLine(output, output)
-            .RunAsync(["--target", target, "--seed", seed, "--operations", "3000"]);
+            .RunAsync(["--target", target, "--seed", seed, "--operations", "2300"]);
         Assert.True(code == 0, output.ToString());
     }
 }

@@ -86,7 +86,8 @@ internal sealed class MistakenStore(IStore store) : IStore
 
     public async Task<Answer> DoAsync(Request request) => Says(request, await store.DoAsync(Hears(request)));
 
-    public async Task<IEvents> WatchAsync(WatchRequest request) => new Events(await store.WatchAsync(request), Tells);
+    public async Task<IEvents> WatchAsync(WatchRequest request, string? user) =>
+        new Events(await store.WatchAsync(request, user), Tells);
 
     public ValueTask DisposeAsync() => store.DisposeAsync();
 
