@@ -360,7 +360,7 @@ internal static class HelpTopics
             is never an argument, because other users of the machine could see it.
             """,
             "recoverkv user add alice",
-            "recoverkv user add billing --no-password",
+            "recoverkv user add billing --no-password --role shop",
             "recoverkv user add shop --new-password-file shop.password"),
         "user delete" => new(
             """

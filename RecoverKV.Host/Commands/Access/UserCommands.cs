@@ -16,6 +16,11 @@ internal static class UserCommands
     {
         var (name, newPassword) = (User(), new NewPasswordArguments());
         var noPassword = Arguments.Flag("--no-password", "The user logs in only with a client certificate.");
+        var role = new Option<string[]>("--role")
+        {
+            Description = "Grant this role to the new user. Can be repeated.",
+            HelpName = "ROLE",
+        };
         var command = context.NewCommand("add", "Add a user", parsed =>
         {
             var (user, hasPassword) = (parsed.GetRequiredValue(name), !parsed.GetValue(noPassword));
@@ -24,15 +29,21 @@ internal static class UserCommands
             if (hasPassword && user.Contains(':', StringComparison.Ordinal))
                 throw new UsageException(
                     $"USER has a colon: {PasswordInput.NoArgument}; {NewPasswordArguments.Advice}");
+            var roles = parsed.GetValue(role) ?? [];
+            if (roles.Contains("")) throw new UsageException("--role must not be empty");
             var password = hasPassword ? newPassword.Read(parsed, context, user) : null;
             return async (client, cancellation) =>
             {
+                // A mistyped role must not leave a user behind.
+                foreach (var granted in roles) await RoleCommands.GetAsync(client, granted, cancellation);
                 await client.AddUserAsync(user, password, cancellation);
+                foreach (var granted in roles) await client.GrantRoleAsync(user, granted, cancellation);
                 return Print(context.Terminal, parsed, $"User {user} created", json => json.WriteString("user", user));
             };
         });
         command.Add(name);
         command.Add(noPassword);
+        command.Add(role);
         newPassword.AddTo(command);
         return command;
     }

@@ -47,8 +47,8 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
         await ExpectAsync("Role forms created\n", "role add forms", "root");
         foreach (var permission in permissions)
             Assert.Equal(0, (await RunAsync($"role grant-permission forms {permission}", "root")).Code);
-        await ExpectAsync("User a:b created\n", "user add a:b --no-password", "root");
-        await ExpectAsync("{\"user\":\"a:b\",\"role\":\"forms\"}\n", "user grant-role a:b forms --json", "root");
+        Assert.Equal(1, (await RunAsync("user add a:b --no-password --role typo", "root")).Code);
+        await ExpectAsync("User a:b created\n", "user add --role forms a:b --no-password", "root");
 
         await ExpectAsync(
             """
@@ -75,6 +75,7 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
         foreach (var permission in permissions)
             Assert.Equal(0, (await RunAsync($"role revoke-permission forms {KeysOf(permission)}", "root")).Code);
         await ExpectAsync("Role forms is revoked from user a:b\n", "user revoke-role a:b forms", "root");
+        await ExpectAsync("{\"user\":\"a:b\",\"role\":\"forms\"}\n", "user grant-role a:b forms --json", "root");
         await ExpectAsync("Role forms deleted\n", "role delete forms", "root");
         await ExpectAsync("User a:b deleted\n", "user delete a:b", "root");
         Assert.Equal(1, (await RunAsync("user get a:b", "root")).Code);
