@@ -54,9 +54,14 @@ internal sealed class Arbitrary(Prng random)
         if (type == typeof(ulong)) return (ulong)Number();
         if (type == typeof(StatePart)) return Part();
         if (type.IsAbstract) return Of(random.Pick(Kinds(type)));
-        // No version has uid 0: it stands for none.
-        var made = Made(type);
-        return made is Version { Uid: 0 } none ? none with { Uid = 1 } : made;
+        return Made(type) switch
+        {
+            // No version has uid 0: it stands for none.
+            Version { Uid: 0 } none => none with { Uid = 1 },
+            LeaseRecord { CountedFrom: < 0 } lease => lease with { CountedFrom = 0 },
+            Principal { Name.Length: > Principal.MaxNameBytes } user => user with { Name = Principal.Root },
+            var made => made,
+        };
     }
 
     // What can be made of a closed set.
@@ -81,6 +86,7 @@ internal sealed class Arbitrary(Prng random)
         {
             Leases = [.. (LeaseRecord[])Many(typeof(LeaseRecord), null)],
             History = [.. (HistoryRow[])Many(typeof(HistoryRow), null)],
+            Access = [.. (AccessRecord[])Many(typeof(AccessRecord), null)],
         };
         part.Keys.AddRange((KeyRecord[])Many(typeof(KeyRecord), null));
         part.Sessions.AddRange((SessionRecord[])Many(typeof(SessionRecord), null));
