@@ -37,7 +37,7 @@ public sealed partial class RecoverKvClient
         };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
-        _core.Map.AskContacts = AskContacts;
+        (_core.Map.AskContacts, _core.Map.PollsUnasked) = (AskContacts, options.IsInUse is null);
         _core.Map.LoginFailure = () => _connections.Login?.Failure;
         _connections.IsFront = options.IsFront;
         if (options.LocalNode is { } node)

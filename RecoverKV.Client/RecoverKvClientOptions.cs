@@ -59,8 +59,8 @@ public sealed record RecoverKvClientOptions
     /// <summary>For whom a client that is part of a node acts; null for other clients.</summary>
     internal Delegation? Delegation { get; init; }
 
-    /// <summary>Whether any call is in flight; null if the owner does not tell. Without one, the client neither asks
-    /// for views nor probes nodes, which matters in a front that has a client for each of many users.</summary>
+    /// <summary>Whether any call is in flight; null if the owner does not tell. If it does, the client asks for views
+    /// and probes nodes only for its calls. That matters in a front with a client for each of many users.</summary>
     internal Func<bool>? IsInUse { get; init; }
 
     /// <summary>The node in this process, or null.</summary>

@@ -28,7 +28,9 @@ internal sealed class UserClient : IDisposable
 
     // The epoch in which its latest turn began. In another one it may have to connect to a new sequencer.
     private long _epoch = -1;
-    private volatile bool _isAlwaysInUse;
+
+    // Whether a borrower has made calls that are not counted.
+    private volatile bool _isDirect;
 
     public UserClient(OwnNode own, Principal principal, TimeSpan? deadline, Turns turns, Action closed)
     {
@@ -41,7 +43,7 @@ internal sealed class UserClient : IDisposable
             {
                 LocalNode = _links,
                 Deadline = deadline ?? options.Deadline,
-                IsInUse = () => _isAlwaysInUse || Volatile.Read(ref _running) > 0,
+                IsInUse = _isDirect ? null : () => _isDirect || Volatile.Read(ref _running) > 0,
             };
             return new ClientSource(OwnNode.Contact(own.Settings), options, followsNewCluster: true);
         });
@@ -70,7 +72,7 @@ internal sealed class UserClient : IDisposable
     /// <exception cref="NotDoneException">No node has responded in time.</exception>
     public Task<RecoverKvClient> GetAsync(CancellationToken cancellation)
     {
-        if (!_isAlwaysInUse) _isAlwaysInUse = true;
+        if (!_isDirect) _isDirect = true;
         return _source.Value.GetAsync(cancellation);
     }
 

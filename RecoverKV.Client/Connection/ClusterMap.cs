@@ -69,6 +69,9 @@ internal sealed class ClusterMap
     internal NotDoneException Refusal(AccessError error, string outcome, string? text) =>
         Refusals.ExceptionOf(error, outcome, Refusals.NeedsLogin(error) ? LoginFailure() ?? text : text);
 
+    /// <summary>Whether it also asks for views that no call needs, which keeps a connection to every node.</summary>
+    internal bool PollsUnasked { get; set; } = true;
+
     /// <summary>Whether the client is still looking for the cluster: of two stores it then takes the one that is
     /// led.</summary>
     internal bool Choosing { get; set; }
@@ -192,7 +195,8 @@ internal sealed class ClusterMap
         }
 
         if (now < _nextPoll) return;
-        if (!_wanted && now < _nextPoll + Timing.IdlePoll) return;
+        var polls = PollsUnasked || Array.Exists(table.Nodes, node => node.IsStranger);
+        if (!_wanted && (!polls || now < _nextPoll + Timing.IdlePoll)) return;
         _nextPoll = now + Timing.Poll + _random.Next(Timing.Poll + 1);
         Interlocked.CompareExchange(ref _askContactsAt, now + Timing.ContactFallback, 0);
         // Two of them: one may be dead, or on the wrong side of a partition.

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
 using RecoverKV.Actors.Access;
 using RecoverKV.Client.Contracts;
 
@@ -20,11 +21,8 @@ internal readonly struct CallerCredentials
     public CallerCredentials(HttpContext http)
     {
         var (headers, tls) = (http.Request.Headers, http.Features.Get<ITlsConnectionFeature>());
-        var token = headers["token"].ToString();
-        if (token.Length == 0) token = headers.Authorization.ToString();
-        if (token.Length == 0) token = headers["Grpc-Metadata-token"].ToString();
-        if (token.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)) token = token[Bearer.Length..];
-        Token = token.Length > 0 ? token : null;
+        var token = First(headers["token"]) ?? First(headers.Authorization) ?? First(headers["Grpc-Metadata-token"]);
+        Token = token?.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) == true ? token[Bearer.Length..] : token;
         (_certificate, Origin) = (tls?.ClientCertificate, new(http.Connection.RemoteIpAddress, tls is not null));
     }
 
@@ -40,4 +38,7 @@ internal readonly struct CallerCredentials
 
     /// <summary>Where the call comes from.</summary>
     public Origin Origin { get; }
+
+    // python3-etcd3 sends its token twice.
+    private static string? First(StringValues values) => values is [{ Length: > 0 } first, ..] ? first : null;
 }

@@ -34,6 +34,13 @@ public sealed class EtcdLoginSpec(SecuredEtcdNode secured) : IClassFixture<Secur
     }
 
     [Fact]
+    public void Of_a_repeated_header_the_first_counts()
+    {
+        var http = new DefaultHttpContext { Request = { Headers = { ["token"] = new(["one", "two"]) } } };
+        Assert.Equal("one", new CallerCredentials(http).Token);
+    }
+
+    [Fact]
     public async Task A_new_password_ends_tokens_and_streams()
     {
         var user = await secured.UserAsync("changed", Both("c"));
