@@ -54,6 +54,9 @@ internal sealed record ChaosOptions
     /// <summary>Whether connections are encrypted, and certificates exchanged under way.</summary>
     public bool Tls { get; init; }
 
+    /// <summary>Whether authentication is enabled. That needs <see cref="Tls"/>.</summary>
+    public bool Auth { get; init; }
+
     /// <summary>Where the data, logs and histories go; null for a temporary folder that is deleted after a good
     /// run.</summary>
     public string? Folder { get; init; }

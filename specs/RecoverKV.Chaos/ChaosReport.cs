@@ -14,15 +14,16 @@ internal static class ChaosReport
     public static string Section(ChaosOptions options) => options.IsOfLocks
         ? "locks"
         : string.Create(
-            CultureInfo.InvariantCulture, $"chaos of {options.Nodes} nodes{(options.Tls ? " with TLS" : "")}");
+            CultureInfo.InvariantCulture,
+            $"chaos of {options.Nodes} nodes{(options.Auth ? " with users" : options.Tls ? " with TLS" : "")}");
 
     public static string Text(ChaosOptions options, ChaosResult result)
     {
         var text = new StringBuilder();
         var (title, command) = options.IsOfLocks
             ? ("Locks", $"locks --contenders {options.Contenders}")
-            : ($"Chaos, {options.Nodes} nodes{(options.Tls ? ", TLS" : "")}",
-                $"--nodes {options.Nodes}{(options.Tls ? " --tls" : "")}");
+            : ($"Chaos, {options.Nodes} nodes{(options.Auth ? ", TLS and users" : options.Tls ? ", TLS" : "")}",
+                $"--nodes {options.Nodes}{(options.Auth ? " --auth" : options.Tls ? " --tls" : "")}");
         text.Append(CultureInfo.InvariantCulture, $"""
             ## {title}
 

@@ -5,6 +5,7 @@ using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Network;
+using RecoverKV.Host.Certificates;
 using RecoverKV.Simulation.Linearizability;
 
 namespace RecoverKV.Chaos;
@@ -57,6 +58,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             + $"{kinds.Count} kinds of faults; {network.Description}");
         if (await cluster.WaitAsync(cluster.IsWell, Nemesis.Timeout, cancellation) is null)
             throw new ChaosException($"the cluster did not start; see the logs in {_folder}");
+        if (options.Auth) await EnableAuthAsync(cluster);
         await using var companions =
             new Companions(cluster, options.Contenders, new Random(options.Seed), options.EtcdClients);
         companions.Start();
@@ -116,6 +118,22 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Transfers = cluster.All.Sum(n => n.Transfers),
             Coordination = coordination,
         };
+    }
+
+    // The faults and the membership changes need the role root.
+    private static async Task EnableAuthAsync(ChaosCluster cluster)
+    {
+        string[][] commands =
+        [
+            ["user", "add", "root", "--no-password"],
+            ["user", "add", CertificateFolder.Client, "--no-password", "--role", "root"],
+            ["auth", "enable"],
+        ];
+        foreach (var command in commands)
+        {
+            await Commands.RunAsync(cluster.Network.AtClients(
+                Commands.Program("recoverkv", [.. command, "--contact", string.Join(',', cluster.Contacts)])));
+        }
     }
 
     private bool Wanted(FaultKind kind) => options.Kinds?.Contains(kind)

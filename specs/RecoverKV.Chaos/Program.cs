@@ -34,7 +34,7 @@ internal static partial class Program
 
         var root = new RootCommand("Breaks a cluster of real processes in every way, and checks what its clients saw.")
         {
-            Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Kinds, Folder, Results,
+            Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Auth, Kinds, Folder, Results,
         };
         root.SetAction(RunAsync);
         var check = new Command("check", "Checks the history of an earlier run again.") { File };
@@ -126,7 +126,8 @@ internal static partial class Program
             EtcdClients = parsed.GetValue(EtcdClients),
             Workers = parsed.GetValue(Workers),
             Think = TimeSpan.FromMilliseconds(parsed.GetValue(Think)),
-            Tls = parsed.GetValue(Tls),
+            Tls = parsed.GetValue(Tls) || parsed.GetValue(Auth),
+            Auth = parsed.GetValue(Auth),
             Kinds = kinds,
         };
         return RunAsync(parsed, options, cancellation);

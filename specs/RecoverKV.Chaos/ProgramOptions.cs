@@ -75,6 +75,11 @@ internal static partial class Program
         Description = "Connections are encrypted, and certificates exchanged between faults."
     };
 
+    private static readonly Option<bool> Auth = new("--auth")
+    {
+        Description = "Authentication is enabled, and clients are the user that their certificate names. Implies --tls."
+    };
+
     private static readonly Option<int> Contenders = new("--contenders")
     {
         Description = "Processes that contend for one lock.",
