@@ -36,12 +36,20 @@ internal sealed class ClientCredentials(EndPoint? address, bool isEncrypted, X50
                 : await access.LoginAsync(request.Name, request.Password, _origin).ConfigureAwait(false);
         }
 
-        var proof = Delegation.Proof(ClusterSecret.ForDelegation(context.Settings).Value, Nonce, principal);
         if ((context.Tls is null || _hasNodeCertificate)
-            && CryptographicOperations.FixedTimeEquals(proof, request.Proof.Span))
+            && AddressesOf(context).Any(address => CryptographicOperations.FixedTimeEquals(
+                Delegation.Proof(ClusterSecret.ForDelegation(context.Settings).Value, address, Nonce, principal),
+                request.Proof.Span)))
             return Login.Done(principal);
         const string reason = "only a node may act for others; its certificate or its secret does not match";
         access.Audit.LoginFailed(null, $"{_origin}", reason);
         return Login.Failed(LoginStatus.Refused, reason);
     }
+
+    // The two differ while a node waits for its new address to be recorded.
+    private static IEnumerable<string> AddressesOf(ListenerContext context) =>
+    [
+        context.Settings.Self.Endpoint,
+        .. context.Membership.View?.AllNodes.Where(node => node.Node == context.Self).Select(n => n.Endpoint) ?? [],
+    ];
 }

@@ -51,6 +51,9 @@ internal sealed class NodeAccess : IExtension
         set => (_state, _metrics.IsAuthEnabled) = (value, value.IsEnabled);
     }
 
+    /// <summary>Whether the replica has started, so that an empty <see cref="State"/> means no users.</summary>
+    public bool IsLoaded => _state is not null;
+
     /// <summary>The node's audit log.</summary>
     public AuditLog Audit { get; }
 

@@ -81,15 +81,18 @@ internal sealed class GatewayActor : UntypedActor
         }
     }
 
-    // Fault injection needs the chaos secret, or else the setting and the role root. It must work without a replica.
+    // Fault injection needs the setting and the role root, or else the chaos secret. The gRPC endpoint has the secret
+    // for its clients, so its user still needs the role. All this must work without a replica.
     private AdminReply? Refusal(IClientMessage order, long id, string? secret)
     {
-        if (_settings.ChaosSecret.Length > 0 && secret is not null && CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(_settings.ChaosSecret)))
-            return null;
-        if (!_settings.Chaos)
-            return new AdminReply(id, false, "fault injection is disabled on this node (recoverkv.chaos = off)");
         var (access, principal) = (NodeAccess.Of(Context.System), IConnection.PrincipalOf(Sender));
+        var hasSecret = _settings.ChaosSecret.Length > 0 && secret is not null
+            && CryptographicOperations.FixedTimeEquals(
+                Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(_settings.ChaosSecret));
+        if (hasSecret && principal.Kind != PrincipalKind.GrpcEndpoint) return null;
+        if (!hasSecret && !_settings.Chaos)
+            return new AdminReply(id, false, "fault injection is disabled on this node (recoverkv.chaos = off)");
+        if (!hasSecret && !access.IsLoaded) return new AdminReply(id, false, OutOfService);
         var denial = new AccessRules(access.State, principal).Check(Requirements.Of(order), ActionText.Of(order));
         if (denial is not null)
             access.Audit.Replied(principal, IConnection.OriginOf(Sender), denial.Error, denial.Text);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using RecoverKV.Actors.Configuration;
@@ -10,9 +11,14 @@ internal static class ClusterSecret
 {
     private static readonly byte[] OfProcess = RandomNumberGenerator.GetBytes(32);
 
+    // The file of a local secret is read once, so that a node and its fronts agree even if it changes.
+    private static readonly ConditionalWeakTable<NodeSettings, Lazy<byte[]>> Known = [];
+
     /// <summary>It is empty where certificates authenticate nodes, and in a single node that accepts no
     /// peers.</summary>
-    public static Lazy<byte[]> Of(NodeSettings settings)
+    public static Lazy<byte[]> Of(NodeSettings settings) => Known.GetValue(settings, Read);
+
+    private static Lazy<byte[]> Read(NodeSettings settings)
     {
         if (settings.Secret.Length > 0 || settings.Tls.On) return new(Encoding.UTF8.GetBytes(settings.Secret));
         if (settings.Members.Count > 1 || settings.Pool.IsJoining)

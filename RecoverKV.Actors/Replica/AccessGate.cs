@@ -47,7 +47,13 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
             return false;
         }
 
-        if (new AccessRules(state, principal).Check(requirement, ActionText.Of(request)) is not { } denial)
+        // A backup has the password hashes, and this replica may have missed that authentication has been enabled.
+        var denial = request is BackupRequest && !hasLease && state is { IsEnabled: false, Users.Count: > 0 }
+            ? new Denial(
+                AccessError.PermissionDenied,
+                "this node is not in sync, so it cannot tell whether a backup needs the role root")
+            : new AccessRules(state, principal).Check(requirement, ActionText.Of(request));
+        if (denial is null)
         {
             if (request is CheckpointNode or BackupRequest { After.IsEmpty: true }) Served(request);
             return true;

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 
 namespace RecoverKV.Client.Contracts;
 
@@ -12,12 +13,15 @@ internal sealed record Delegation(Principal Principal, Lazy<byte[]> Secret)
     /// clients.</summary>
     internal string? Setting { get; init; }
 
-    /// <summary>The login for the connection on which a node has sent this nonce.</summary>
-    internal LoginRequest Request(ReadOnlySpan<byte> nonce) =>
-        new() { ActsAs = Principal, Proof = Proof(Secret.Value, nonce, Principal) };
+    /// <summary>The login for the connection to this "host:port", on which a node has sent this nonce.</summary>
+    internal LoginRequest Request(string address, ReadOnlySpan<byte> nonce) =>
+        new() { ActsAs = Principal, Proof = Proof(Secret.Value, address, nonce, Principal) };
 
-    /// <summary>Proof of the secret that is valid for one principal on one connection.</summary>
-    internal static byte[] Proof(byte[] secret, ReadOnlySpan<byte> nonce, Principal principal) =>
+    /// <summary>Proof of the secret that is valid for one principal on one connection. It covers the address, so that
+    /// a program that has taken the port of a stopped node cannot pass it on to another node.</summary>
+    internal static byte[] Proof(byte[] secret, string address, ReadOnlySpan<byte> nonce, Principal principal) =>
         HMACSHA256.HashData(
-            secret, (byte[])[.. "recoverkv delegates"u8, .. nonce, .. PrincipalCodec.Encode(principal)]);
+            secret,
+            (byte[])[.. Encoding.UTF8.GetBytes($"recoverkv delegates {address}\n"), .. nonce,
+                .. PrincipalCodec.Encode(principal)]);
 }

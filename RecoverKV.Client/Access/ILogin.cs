@@ -33,8 +33,8 @@ internal sealed class DelegatedLogin(Delegation delegation) : ILogin
     public async Task LogInAsync(
         ContactPoint node, ReadOnlyMemory<byte> nonce, Func<LoginRequest, Task<LoginReply>> ask)
     {
-        var reply = await ask(delegation.Request(nonce.Span)).ConfigureAwait(false);
-        // Nodes with neither a secret nor TLS refuse each other, which matters only once authentication is enabled.
+        var reply = await ask(delegation.Request($"{node}", nonce.Span)).ConfigureAwait(false);
+        // After a refusal the connection is anonymous, which is enough while authentication is disabled.
         _failure = reply.Status == LoginStatus.Refused
             ? $"the login of this node at {node} failed: {PasswordLogin.ReasonOf(reply)}"
             : null;

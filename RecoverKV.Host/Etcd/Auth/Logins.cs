@@ -19,9 +19,9 @@ internal sealed class Logins(Backend backend)
     public async Task<string> LoginAsync(string name, string password, Origin origin, CancellationToken cancellation)
     {
         var access = await StartedAsync(cancellation);
-        await access.RefreshAsync();
-        // Clients take this error to mean that they may continue without a token.
-        if (!access.State.IsEnabled) throw EtcdErrors.AuthDisabled;
+        var isCurrent = await access.RefreshAsync();
+        // Clients take the first error to mean that they may continue without a token.
+        if (!access.State.IsEnabled) throw isCurrent ? EtcdErrors.AuthDisabled : EtcdErrors.NoLeader;
         var login = await access.LoginAsync(name, password, origin);
         return login.Status == LoginStatus.Done ? login.Reply.Token : throw ErrorOf(login, EtcdErrors.AuthFailed);
     }

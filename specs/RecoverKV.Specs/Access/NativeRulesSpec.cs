@@ -7,6 +7,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Access;
@@ -120,21 +121,50 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Only_a_proof_of_the_secret_for_this_connection_and_principal_delegates()
+    public async Task Only_a_proof_of_the_secret_for_this_node_connection_and_principal_delegates()
     {
         var credentials = new ClientCredentials(new IPEndPoint(IPAddress.Loopback, 1), false, null);
         var context = ListenerContext.Of(node.Node.System)!;
         var right = new Delegation(Principal.Named("ann"), new(context.Secret));
+        var address = node.Node.Settings.Self.Endpoint;
         async Task<Principal> LoginAsync(LoginRequest request) =>
             (await credentials.LoginAsync(request, context, node.Node.Access)).Principal;
 
-        Assert.Equal(right.Principal, await LoginAsync(right.Request(credentials.Nonce)));
+        Assert.Equal(right.Principal, await LoginAsync(right.Request(address, credentials.Nonce)));
         LoginRequest[] wrong =
         [
-            right.Request(new byte[16]), (right with { Secret = new([]) }).Request(credentials.Nonce),
-            right.Request(credentials.Nonce) with { ActsAs = Principal.Node },
+            right.Request(address, new byte[16]), right.Request("127.0.0.1:1", credentials.Nonce),
+            (right with { Secret = new([]) }).Request(address, credentials.Nonce),
+            right.Request(address, credentials.Nonce) with { ActsAs = Principal.Node },
         ];
         foreach (var request in wrong) Assert.Equal(Principal.Anonymous, await LoginAsync(request));
+    }
+
+    [Fact]
+    public async Task The_chaos_secret_does_not_make_the_user_of_the_gRPC_endpoint_root()
+    {
+        var order = new PartitionNode(1, false, [], false, "of the operator!");
+        var endpoint = new Principal(PrincipalKind.GrpcEndpoint, "ann");
+        Assert.Equal(AccessError.PermissionDenied, ErrorOf(await node.AskAsync(endpoint, order)));
+        Assert.True(((AdminReply)await node.AskAsync(Principal.Anonymous, order)).Done);
+    }
+
+    [Fact]
+    public async Task A_node_that_may_have_missed_the_enabling_serves_no_backup()
+    {
+        await using var nodes = new RunningNodes();
+        var pair = new Neighbours("a", "b");
+        var a = await nodes.StartAsync(pair.Settings("a", nodes.Folder.File("a")));
+        var b = await nodes.StartAsync(pair.Settings("b", nodes.Folder.File("b")));
+        await using (var client = await RecoverKvClient.ConnectAsync([pair["a"].Endpoint]))
+            await client.AddUserAsync("root", password: null);
+        var backup = new BackupRequest(1, -1, default);
+        await Poll.UntilAsync(a.Access.RefreshAsync, isCurrent => isCurrent);
+        Assert.Equal(AccessError.None, ErrorOf(await SecuredNode.AskAsync(a, Principal.Anonymous, backup)));
+
+        await b.LeaveAsync();
+        await Poll.UntilAsync(a.Access.RefreshAsync, isCurrent => !isCurrent);
+        Assert.Equal(AccessError.PermissionDenied, ErrorOf(await SecuredNode.AskAsync(a, Principal.Anonymous, backup)));
     }
 
     private static WriteBatch Write(WriteOperation[] operations, Command? command) =>
@@ -169,7 +199,8 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
         {
             _nodes = new RunningNodes();
             var address = new Neighbours("a");
-            Node = await _nodes.StartAsync(address.Settings("a", _nodes.Folder.File("a"), more: "chaos = on"));
+            Node = await _nodes.StartAsync(address.Settings(
+                "a", _nodes.Folder.File("a"), more: "chaos = on, chaos-secret = \"of the operator!\""));
             await using var client = await RecoverKvClient.ConnectAsync([address["a"].Endpoint]);
             var hash = PasswordHash.Create("secret", PasswordHash.MinIterations);
             Command[] commands =
@@ -185,11 +216,15 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
 
         public async Task DisposeAsync() => await _nodes.DisposeAsync();
 
-        internal async Task<IClientMessage> AskAsync(Principal principal, IClientMessage request)
+        internal Task<IClientMessage> AskAsync(Principal principal, IClientMessage request) =>
+            AskAsync(Node, principal, request);
+
+        internal static async Task<IClientMessage> AskAsync(
+            RecoverKvNode node, Principal principal, IClientMessage request)
         {
             var replies = Channel.CreateUnbounded<IClientMessage>();
-            Node.Connect(principal, reply => replies.Writer.TryWrite(reply), static () => true).Send(request);
-            return await replies.Reader.ReadAsync().AsTask().WaitAsync(BarePeer.Limit);
+            node.Connect(principal, reply => replies.Writer.TryWrite(reply), static () => true).Send(request);
+            return await replies.Reader.ReadAsync().AsTask().WaitAsync(Poll.Limit);
         }
     }
 }
