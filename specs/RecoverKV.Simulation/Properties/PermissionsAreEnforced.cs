@@ -99,7 +99,9 @@ internal sealed class PermissionsAreEnforced(SimulatedCluster cluster) : Propert
         Hold(Between(first, last).Any(access => !access.IsEnabled || access.OwnerOf(who) == owner),
             $"{node.Id} gives {who} the previous values of {Words.Of(executed)}, which is another user's");
         if (!At(answer.Uid - 1).IsEnabled || Between(first, last).Any(access => !access.IsEnabled)) return;
-        foreach (var operation in executed.Operations) Shown(node, who, operation.Key, answer.Uid - 1, answer.Uid - 1);
+        // The user may have logged in again since the write.
+        foreach (var operation in executed.Operations)
+            Shown(node, who with { Login = 0 }, operation.Key, answer.Uid - 1, answer.Uid - 1);
     }
 
     private static IEnumerable<Key> KeysOf(TransactionOutcome? transaction) =>
