@@ -41,6 +41,10 @@ internal sealed class Credentials
     internal const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     private const int MaxBytes = 1024 * 1024;
+
+    // Every connection loads the files again, to follow a rotation. Unchanged ones are not parsed again.
+    private static Loaded? s_last;
+
     private readonly TrustAnchors _authorities;
     private readonly SslStreamCertificateContext? _own;
 
@@ -56,8 +60,13 @@ internal sealed class Credentials
 
     /// <summary>Reads them, and checks that they fit each other.</summary>
     /// <exception cref="BadCredentialsException">One of the files cannot be used.</exception>
-    internal static Credentials Load(string authority, string? certificate, string? key) =>
-        Parse(Texts.Read(authority, certificate, key));
+    internal static Credentials Load(string authority, string? certificate, string? key)
+    {
+        var texts = Texts.Read(authority, certificate, key);
+        if (s_last is var (known, last) && known == texts && (last.Certificate is not { } own || NotNow(own) is null))
+            return last;
+        return (s_last = new Loaded(texts, Parse(texts))).Credentials;
+    }
 
     /// <inheritdoc cref="Load"/>
     internal static Credentials Parse(Texts texts)
@@ -268,6 +277,8 @@ internal sealed class Credentials
 
     /// <summary>A file and what is in it.</summary>
     internal sealed record TextFile(string Path, string Text);
+
+    private sealed record Loaded(Texts Texts, Credentials Credentials);
 
     /// <summary>What the files have. Equal if nothing has changed.</summary>
     internal sealed record Texts(TextFile Authority, TextFile? Certificate, TextFile? Key)
