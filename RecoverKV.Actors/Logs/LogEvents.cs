@@ -48,7 +48,7 @@ internal static class LogEvents
     // Audit
     public static readonly LogEventType AccessDenied = new(2300, nameof(AccessDenied), Warning);
     public static readonly LogEventType LoginFailed = new(2301, nameof(LoginFailed), Warning);
-    public static readonly LogEventType AdministrativeAction = new(2302, nameof(AdministrativeAction), Information);
+    public static readonly LogEventType AdministrativeAction = new(2302, nameof(AdministrativeAction), Warning);
     public static readonly LogEventType RootReset = new(2310, nameof(RootReset), Warning);
     public static readonly LogEventType RootResetDelayed = new(2311, nameof(RootResetDelayed), Warning);
     public static readonly LogEventType RootResetFailed = new(2312, nameof(RootResetFailed), Error);
