@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.NetworkInformation;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Etcd;
@@ -19,10 +18,8 @@ internal sealed class EtcdCluster : IAsyncDisposable
     public static async Task<EtcdCluster> StartAsync(params string[] options)
     {
         var cluster = new EtcdCluster();
-        cluster._up = await RunningUp.StartAsync(Path.Combine(cluster.Folder, "data"), spare =>
+        cluster._up = await RunningUp.StartAsync(Path.Combine(cluster.Folder, "data"), first =>
         {
-            var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(l => l.Port).ToList();
-            var first = Enumerable.Range(spare, 1000).First(port => !Enumerable.Range(port, 3).Any(taken.Contains));
             cluster.Ports = [first, first + 1, first + 2];
             return ["--etcd-port", $"{first}", .. options];
         });

@@ -64,7 +64,7 @@ internal sealed class RunningUp : IAsyncDisposable
     public static Task<RunningUp> StartWithSettingsAsync(string data, params string[] settings) =>
         StartAsync(data, _ => ["--no-grpc", .. settings.SelectMany(s => new[] { "--set", "recoverkv." + s })]);
 
-    /// <summary>The same with these options, which may use the spare port.</summary>
+    /// <summary>The same with these options, which may use three ports from the spare one on.</summary>
     public static Task<RunningUp> StartAsync(string data, Func<int, string[]> options)
     {
         var port = FreePorts();
@@ -149,5 +149,6 @@ internal sealed class RunningUp : IAsyncDisposable
         }
     }
 
-    internal static int FreePorts() => Ports.Next(4);
+    /// <summary>The first of the ports of three nodes, and of three spare ones for one API of each.</summary>
+    internal static int FreePorts() => Ports.Next(6);
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.NetworkInformation;
 using System.Reflection;
 using Microsoft.Playwright;
 using RecoverKV.Client;
@@ -36,8 +35,7 @@ public sealed class ConsoleBrowser : IAsyncLifetime
             new() { ExecutablePath = Chromium, Args = ["--disable-gpu", "--disable-quic"] });
         _up = await RunningUp.StartAsync(Path.Combine(_folder.Path, "data"), spare =>
         {
-            var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(l => l.Port).ToList();
-            _firstPort = Enumerable.Range(spare, 1000).First(port => !Enumerable.Range(port, 3).Any(taken.Contains));
+            _firstPort = spare;
             return ["--chaos", "--http-port", $"{_firstPort}", "--set", "recoverkv.http.console=read-write"];
         });
         Client = await RecoverKvClient.ConnectAsync(
