@@ -20,7 +20,12 @@ internal sealed class AccessState
     private readonly Contents _contents;
     private ConcurrentDictionary<string, Rights>? _rights;
 
+    // Requests come in runs of one principal.
+    private Resolved? _last;
+
     private AccessState(Contents contents) => _contents = contents;
+
+    private sealed record Resolved(Principal? Principal, Rights? Rights);
 
     private readonly record struct Contents(
         AccessSwitch Switch, ImmutableSortedDictionary<string, UserEntry> Users,
@@ -84,7 +89,12 @@ internal sealed class AccessState
     public AccessState Without(RoleEntry role) => new(WithoutRecord(role.Id) with { Roles = Roles.Remove(role.Name) });
 
     /// <summary>What a principal may do while authentication is enabled; null if it is no current user.</summary>
-    public Rights? RightsOf(Principal? principal)
+    public Rights? RightsOf(Principal? principal) =>
+        (_last is { } last && ReferenceEquals(last.Principal, principal)
+            ? last
+            : _last = new Resolved(principal, Resolve(principal))).Rights;
+
+    private Rights? Resolve(Principal? principal)
     {
         if (principal is null or { Kind: PrincipalKind.Anonymous }) return null;
         if (principal.Kind == PrincipalKind.Node) return Rights.OfNode;

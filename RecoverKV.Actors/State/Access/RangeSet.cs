@@ -8,6 +8,9 @@ internal sealed class RangeSet
     // In ascending order. None overlaps or touches the next.
     private readonly KeyRange[] _ranges;
 
+    // Their first keys as plain arrays, which the search compares faster.
+    private readonly byte[][] _starts;
+
     public RangeSet(IEnumerable<KeyRange> ranges)
     {
         var merged = new List<KeyRange>();
@@ -18,6 +21,7 @@ internal sealed class RangeSet
         }
 
         _ranges = [.. merged];
+        _starts = [.. merged.Select(range => range.From.ToArray())];
     }
 
     /// <summary>Its ranges in ascending order.</summary>
@@ -51,7 +55,7 @@ internal sealed class RangeSet
         while (low <= high)
         {
             var middle = (low + high) >>> 1;
-            if (_ranges[middle].IsAtOrAboveFrom(key)) low = middle + 1;
+            if (key.SequenceCompareTo(_starts[middle]) >= 0) low = middle + 1;
             else high = middle - 1;
         }
 
