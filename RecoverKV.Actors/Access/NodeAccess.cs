@@ -16,6 +16,10 @@ namespace RecoverKV.Actors.Access;
 /// password that it used, and each request is checked against the state that answers it.</remarks>
 internal sealed class NodeAccess : IExtension
 {
+    /// <summary>The error for a connection that <see cref="AcceptsPasswords"/> refuses.</summary>
+    public const string PasswordsNeedTls = "this node accepts passwords from other machines only over TLS, unless "
+        + "recoverkv.auth.passwords-without-tls = on";
+
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly Login NotEnabled = Login.Failed(LoginStatus.NotEnabled, "authentication is not enabled");
@@ -145,9 +149,7 @@ internal sealed class NodeAccess : IExtension
 
     private Login NeedsTls(string? user, Origin origin)
     {
-        const string reason = "this node accepts passwords from other machines only over TLS, unless "
-            + "recoverkv.auth.passwords-without-tls = on";
-        Audit.LoginFailed(user, $"{origin}", reason);
-        return Login.Failed(LoginStatus.NeedsTls, reason);
+        Audit.LoginFailed(user, $"{origin}", PasswordsNeedTls);
+        return Login.Failed(LoginStatus.NeedsTls, PasswordsNeedTls);
     }
 }

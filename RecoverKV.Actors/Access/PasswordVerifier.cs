@@ -16,10 +16,13 @@ namespace RecoverKV.Actors.Access;
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle and needs no disposal.")]
 internal sealed class PasswordVerifier(Func<long> clock)
 {
+    /// <summary>How many passwords are hashed at the same time.</summary>
+    public static readonly int MaxHashes = Math.Clamp(Environment.ProcessorCount / 2, 1, 4);
+
     private const int MaxWaiting = 1024;
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
-    private readonly SemaphoreSlim _turns = new(Math.Clamp(Environment.ProcessorCount / 2, 1, 4));
+    private readonly SemaphoreSlim _turns = new(MaxHashes);
     private readonly LoginAttempts _attempts = new(clock);
     private readonly byte[] _key = RandomNumberGenerator.GetBytes(32);
     private readonly ConcurrentDictionary<string, byte[]> _verified = new(StringComparer.Ordinal);

@@ -11,7 +11,7 @@ namespace RecoverKV.Host.Etcd;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
 internal sealed class Logins(Backend backend)
 {
-    private readonly SemaphoreSlim _hashing = new(Math.Clamp(Environment.ProcessorCount / 2, 1, 4));
+    private readonly SemaphoreSlim _hashing = new(PasswordVerifier.MaxHashes);
 
     private NodeAccess Access => backend.Node?.Access ?? throw EtcdErrors.NoLeader;
 
@@ -51,13 +51,7 @@ internal sealed class Logins(Backend backend)
     {
         if (password.Length == 0) return default;
         if (!Access.AcceptsPasswords(origin))
-        {
-            throw EtcdErrors.Other(
-                StatusCode.FailedPrecondition,
-                "this node accepts passwords from other machines only over TLS, unless "
-                + "recoverkv.auth.passwords-without-tls = on");
-        }
-
+            throw EtcdErrors.Other(StatusCode.FailedPrecondition, NodeAccess.PasswordsNeedTls);
         if (Encoding.UTF8.GetByteCount(password) > PasswordHash.MaxPasswordBytes)
         {
             throw EtcdErrors.Other(
