@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.State;
 /// already.</summary>
 internal static class AccessEditor
 {
-    /// <summary>The next state, or the same one and the reason why the change failed.</summary>
+    /// <summary>The next state, or the reason why the change failed.</summary>
     private readonly record struct Outcome(AccessState? State, Denial? Failure)
     {
         public static implicit operator Outcome(AccessState state) => new(state, null);

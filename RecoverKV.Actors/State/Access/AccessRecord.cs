@@ -4,7 +4,7 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R16: an <see cref="AccessEntry"/> as checkpoints store it (message <c>AccessEntry</c> of
+/// <summary>R16: an <see cref="AccessEntry"/> as checkpoints store it (message <c>AccessRecord</c> of
 /// peer.proto).</summary>
 /// <param name="Id">The id of the entry, from 1.</param>
 /// <param name="Bytes">Its contents, which never change.</param>

@@ -3,7 +3,8 @@ using System.ComponentModel;
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of <see cref="WriteRequest"/> (message <c>WriteRequest</c> of recoverkv.proto): made once
-/// by the client, then carried unchanged through appends and journals. Stateless.</summary>
+/// by the client. The sequencer may append the principal, and the bytes then go unchanged through appends and
+/// journals. Stateless.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class WriteRequestCodec
 {

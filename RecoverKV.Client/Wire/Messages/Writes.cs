@@ -3,8 +3,8 @@ using System.ComponentModel;
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>
-/// A write as it is numbered, journalled and applied. <see cref="Encoded"/> is its wire form, which every
-/// node passes on unchanged.
+/// A write as it is numbered, journalled and applied. <see cref="Encoded"/> is its wire form, to which the
+/// sequencer may append the principal. Other nodes pass it on unchanged.
 /// </summary>
 /// <remarks>
 /// <see cref="Session"/> is the uid of the entry that opened the session; 0 opens a new one, and
