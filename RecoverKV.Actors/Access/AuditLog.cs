@@ -40,7 +40,7 @@ internal sealed class AuditLog(Action<LoggedEvent> log, NodeMetrics metrics, Fun
     }
 
     /// <summary>A principal has done something that needs the role root.</summary>
-    /// <param name="principal">Who did it.</param>
+    /// <param name="principal">The principal.</param>
     /// <param name="action">What it did, as a verb phrase in the infinitive.</param>
     public void Administered(Principal principal, string action)
     {

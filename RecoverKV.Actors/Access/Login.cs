@@ -3,7 +3,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Access;
 
 /// <summary>The result of a login.</summary>
-/// <param name="Principal">Who has logged in; anonymous unless the status is <see cref="LoginStatus.Done"/>.</param>
+/// <param name="Principal">The authenticated user; anonymous if the login failed.</param>
 /// <param name="Reply">The status, and the token or the reason.</param>
 internal sealed record Login(Principal Principal, LoginReply Reply)
 {

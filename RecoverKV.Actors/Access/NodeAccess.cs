@@ -103,7 +103,7 @@ internal sealed class NodeAccess : IExtension
 
     /// <summary>Checks a request that a front answers without the gateway. Returns why it is refused, or
     /// null.</summary>
-    /// <param name="principal">Who asks.</param>
+    /// <param name="principal">The caller.</param>
     /// <param name="requirement">Anything but permissions, which only the state machine can check.</param>
     /// <param name="action">What is asked for, as a verb phrase.</param>
     /// <param name="origin">From where.</param>

@@ -6,7 +6,7 @@ namespace RecoverKV.Actors.Gateway;
 /// <summary>A sender of requests whose principal the node has established.</summary>
 internal interface IConnection
 {
-    /// <summary>Who it is.</summary>
+    /// <summary>Its principal.</summary>
     Principal Principal { get; }
 
     /// <summary>Where it is, for the log.</summary>

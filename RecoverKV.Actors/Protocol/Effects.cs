@@ -18,7 +18,7 @@ public interface ICaller
 /// Kept by the core.</summary>
 public sealed class Share
 {
-    /// <summary>R16: who the client is. The host sets it before each of its requests.</summary>
+    /// <summary>R16: the client's principal. The host sets it before each of its requests.</summary>
     internal Principal Principal { get; set; } = Principal.Anonymous;
 
     internal int Writes { get; set; }

@@ -20,7 +20,7 @@ internal enum PrincipalKind
     Node = 3,
 }
 
-/// <summary>Who makes a request, as the node has established it. Whether that user exists, and what it may do, is
+/// <summary>The identity of a caller, as the node established it. Whether that user exists, and what it may do, is
 /// decided at the request's place in the log.</summary>
 /// <param name="Kind">Its kind.</param>
 /// <param name="Name">The name of the user.</param>

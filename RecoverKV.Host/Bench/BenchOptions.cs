@@ -17,7 +17,7 @@ internal sealed record BenchSettings
     /// <summary>How a given cluster is reached; null: without TLS.</summary>
     public required TlsOptions? Tls { get; init; }
 
-    /// <summary>Who the benchmark runs as in a given cluster.</summary>
+    /// <summary>The benchmark's user in a given cluster.</summary>
     public UserLogin Login { get; init; } = new();
 
     /// <summary>Whether the nodes of its own have TLS.</summary>

@@ -35,7 +35,7 @@ internal sealed class BenchSession : IAsyncDisposable
     /// <summary>How the nodes are reached; null: without TLS.</summary>
     public TlsOptions? Tls { get; }
 
-    /// <summary>Who the clients run as.</summary>
+    /// <summary>The user of the clients.</summary>
     public UserLogin Login => _settings.Login;
 
     /// <summary>A client.</summary>

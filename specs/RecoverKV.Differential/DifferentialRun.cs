@@ -24,7 +24,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
     private readonly List<Watch> _watches = [];
 
     /// <param name="Request">What both were asked for.</param>
-    /// <param name="User">Who asked.</param>
+    /// <param name="User">The caller.</param>
     /// <param name="Compacted">Where history began then.</param>
     private sealed record Watch(WatchRequest Request, string? User, long Compacted, IEvents Etcd, IEvents Other);
 

@@ -8,7 +8,7 @@ namespace RecoverKV.Actors.State;
 /// allowed. While authentication is disabled everything is allowed; otherwise only what a rule here allows.
 /// </summary>
 /// <param name="state">The users and roles.</param>
-/// <param name="principal">Who asks; null for an anonymous client.</param>
+/// <param name="principal">The caller; null for an anonymous client.</param>
 /// <param name="leases">The keys of the leases. Without them leases are not checked, which is only enough to refuse a
 /// write early.</param>
 internal readonly struct AccessRules(AccessState state, Principal? principal, LeasedKeys? leases = null)

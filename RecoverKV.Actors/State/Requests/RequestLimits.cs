@@ -38,7 +38,7 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         if (request.Session < 0 || request.Number <= 0) return "the session or request number is out of range";
         if (request.LowWater < 0 || request.LowWater > request.Number)
             return "the low-water mark is negative or greater than the request number";
-        if (request.Principal is not null) return "only the sequencer can say who sent a write";
+        if (request.Principal is not null) return "only the sequencer can set a write's principal";
         if (request.Session == 0)
             return request.Operations.Length == 0 && request.Command is null ? null : "a write requires a session";
         if (request.Encoded.Length > Request) return $"a write must not exceed {Request} bytes";

@@ -55,7 +55,7 @@ public static class WriteRequestCodec
         };
     }
 
-    /// <summary>R16: the same request, with who sent it.</summary>
+    /// <summary>R16: the same request, with its principal.</summary>
     internal static WriteRequest Stamp(WriteRequest request, Principal principal)
     {
         var stamp = PrincipalCodec.Encode(principal);

@@ -32,7 +32,7 @@ public sealed class WriteRequest
     /// <summary>Whether it has what builds before there were commands and counters do not know.</summary>
     internal bool NeedsNewBuild { get; init; }
 
-    /// <summary>R16: who sent it. The sequencer adds this once the cluster has users.</summary>
+    /// <summary>R16: its sender. The sequencer adds this once the cluster has users.</summary>
     internal Principal? Principal { get; init; }
 
     /// <summary>Of how many operations, conditions and the like it consists.</summary>

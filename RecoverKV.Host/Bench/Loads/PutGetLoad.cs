@@ -16,7 +16,7 @@ internal sealed record PutGetJob
     /// <summary>How they are reached; null: without TLS.</summary>
     public TlsOptions? Tls { get; init; }
 
-    /// <summary>Who the client runs as. A worker process gets it on standard input.</summary>
+    /// <summary>The user of the client. A worker process gets it on standard input.</summary>
     public UserLogin Login { get; init; } = new();
 
     /// <summary>How many callers.</summary>

@@ -4,7 +4,7 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary>Who a command runs as. Without a name, it is the user of the client certificate, or nobody.</summary>
+/// <summary>The user of a command. Without a name, it is the user of the client certificate, or nobody.</summary>
 internal sealed record UserLogin(string? Name = null, string? Password = null, bool AllowWithoutTls = false)
 {
     /// <summary>The options of a client that logs in so.</summary>

@@ -1,6 +1,6 @@
 namespace RecoverKV.Host.Etcd;
 
-/// <summary>Who may call a method while authentication is enabled. Whatever the rule, the node also checks each
+/// <summary>What a method requires while authentication is enabled. Whatever the rule, the node also checks each
 /// request that the method makes as its <see cref="Caller"/>. Any other value refuses everybody.</summary>
 internal enum AccessRule
 {

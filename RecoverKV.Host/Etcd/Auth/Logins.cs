@@ -26,7 +26,7 @@ internal sealed class Logins(Backend backend)
         return login.Status == LoginStatus.Done ? login.Reply.Token : throw ErrorOf(login, EtcdErrors.AuthFailed);
     }
 
-    /// <summary>Who the credentials say that a caller is.</summary>
+    /// <summary>The principal that a caller's credentials name.</summary>
     public async ValueTask<Principal> PrincipalAsync(CallerCredentials credentials)
     {
         if (credentials.Token is not { } token) return credentials.Subject;

@@ -9,7 +9,7 @@ namespace RecoverKV.Host.Etcd;
 /// it reads. This executes a read-only transaction. It also completes the response of a committed transaction whose
 /// results did not fit into one native message. Used for one transaction.
 /// </summary>
-/// <param name="caller">Who reads.</param>
+/// <param name="caller">The client of the call.</param>
 /// <param name="reader">Reads this node's history.</param>
 /// <param name="revision">The revision just before the transaction. This node must have it.</param>
 /// <param name="results">Counts the keys in the outcome.</param>

@@ -9,7 +9,7 @@ namespace RecoverKV.Host.Etcd;
 /// <summary>A method of etcd's API. One implementation serves both gRPC and the JSON gateway.</summary>
 /// <param name="Name">Its gRPC service and method.</param>
 /// <param name="Paths">Its paths in the JSON gateway, after <c>/v3/</c>.</param>
-/// <param name="Rule">Who may call it.</param>
+/// <param name="Rule">Its access rule.</param>
 /// <param name="Serve">Reads the requests of a call and writes its responses.</param>
 internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, Func<EtcdCall, Task> Serve)
 {

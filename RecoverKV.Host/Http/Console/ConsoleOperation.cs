@@ -7,7 +7,7 @@ internal enum ConsoleOperation
     /// <summary>The status of all nodes.</summary>
     Cluster,
 
-    /// <summary>Who the caller is.</summary>
+    /// <summary>The caller's identity.</summary>
     Session,
 
     /// <summary>Exchanges a password for a token.</summary>

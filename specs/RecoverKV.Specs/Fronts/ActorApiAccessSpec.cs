@@ -76,7 +76,7 @@ public sealed class ActorApiAccessSpec(NodeWithUsers node) : ActorApiKit
         var end = await FishForMessageAsync<StoreReply>(reply => reply is not WatchEvents);
         Assert.Equal(FailureReason.PermissionDenied, Assert.IsType<NotApplied>(end).Reason);
         await RefusedAsync(store, new Get("actors/k"), FailureReason.PermissionDenied);
-        // The write was applied, so its retry must not be told otherwise.
+        // The write was applied, so its retry must not report a refusal.
         Assert.IsNotType<NotApplied>(await AskAsync<StoreReply>(store, put));
     }
 

@@ -4,7 +4,7 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Simulation.Cluster;
 
 /// <summary>One request of a <see cref="SimulatedUser"/>, on a connection of its own.</summary>
-/// <param name="principal">Who the node takes it for.</param>
+/// <param name="principal">The principal of its connection.</param>
 /// <param name="request">A write, read, scan, watch or request about leases.</param>
 internal sealed class UserCall(Principal principal, object request) : ICaller
 {
