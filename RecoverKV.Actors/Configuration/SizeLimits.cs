@@ -5,7 +5,7 @@ namespace RecoverKV.Actors.Configuration;
 
 /// <summary>
 /// The configured largest key and value, which must be equal on all nodes until the view records them (R15). There are
-/// two sets of defaults: a new cluster accepts what etcd does, and one that 334899b or an earlier release created keeps
+/// two sets of defaults: a new cluster accepts what etcd does, and one that 0.1.1 or an earlier release created keeps
 /// that release's small limits, so that it can be upgraded node by node. The data directory records which set applies.
 /// </summary>
 /// <param name="Key">The largest key, in bytes.</param>

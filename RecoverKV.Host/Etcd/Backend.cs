@@ -76,7 +76,7 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     /// <summary>Larger than any valid request, so that one that is slightly too large gets etcd's own error.</summary>
     public int MaxMessageBytes => Limits.Request + 512 * 1024;
 
-    /// <summary>Whether no node of 334899b can be a member: the cluster has the large default limits, or its membership
+    /// <summary>Whether no node of 0.1.1 can be a member: the cluster has the large default limits, or its membership
     /// has changed.</summary>
     public bool IsNewCluster =>
         View is { MembershipVersion: > 0 } || (Node is not { HasSmallLimits: true } && _limits != _smallLimits);

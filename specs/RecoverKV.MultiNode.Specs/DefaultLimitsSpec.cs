@@ -34,7 +34,7 @@ public sealed class DefaultLimitsSpec : MultiNodeSpec
         var cluster = await StartClusterAsync(3, tls: false);
         await Load.WriteAsync(cluster, "before", 10);
         await Task.WhenAll(cluster.Nodes.Select(node => node.CrashAsync()));
-        // The identity file is all that tells a directory of 334899b from a new one.
+        // The identity file is all that tells a directory of 0.1.1 from a new one.
         foreach (var file in cluster.Nodes.Select(IdentityFile))
             File.WriteAllText(file, File.ReadAllText(file).Replace("recoverkv-data 3", "recoverkv-data 2"));
         await Task.WhenAll(cluster.Nodes.Select(cluster.StartAsync));

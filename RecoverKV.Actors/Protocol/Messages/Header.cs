@@ -13,7 +13,7 @@ public readonly record struct Header(
     /// <summary>The oldest form that is read. Forms before it had no header.</summary>
     public const int OldestVersion = 2;
 
-    /// <summary>The newest version of release 334899b. A public constant is compiled into its users, so it
+    /// <summary>The newest version of release 0.1.1. A public constant is compiled into its users, so it
     /// stays.</summary>
     public const int CurrentVersion = CommandsVersion;
 

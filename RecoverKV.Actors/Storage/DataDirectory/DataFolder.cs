@@ -70,7 +70,7 @@ public sealed class DataFolder : IDisposable
         }
     }
 
-    /// <summary>Whether the cluster keeps the default key and value limits of 334899b. Thread-safe.</summary>
+    /// <summary>Whether the cluster keeps the default key and value limits of 0.1.1. Thread-safe.</summary>
     internal bool HasSmallLimits => _hasSmallLimits;
 
     /// <summary>What was set aside at this start, and why; null if nothing was.</summary>

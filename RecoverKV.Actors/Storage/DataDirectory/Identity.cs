@@ -5,7 +5,7 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>Whose a data folder is: the content of its identity file.</summary>
 /// <param name="Member">The replica.</param>
 /// <param name="Cluster">R12: the store that it belongs to, from its first view on; empty before.</param>
-/// <param name="HasSmallLimits">Whether the cluster keeps the default key and value limits of 334899b.</param>
+/// <param name="HasSmallLimits">Whether the cluster keeps the default key and value limits of 0.1.1.</param>
 internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimits = false)
 {
     // The version of everything in the directory. A later one is refused. Version 1 has no cluster id, and versions 1

@@ -13,7 +13,7 @@ public sealed class CompatibilitySpec
     private static readonly string Large = new('x', 5000);
 
     [Fact]
-    public async Task A_program_for_release_57aae5b_runs_unchanged()
+    public async Task A_program_for_release_0_1_0_runs_unchanged()
     {
         await using var cluster = new FakeCluster();
         await using var client = await RecoverKvClient.ConnectAsync(cluster.ContactPoints);

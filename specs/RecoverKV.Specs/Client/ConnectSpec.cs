@@ -79,7 +79,7 @@ public sealed class ConnectSpec
     }
 
     [Fact]
-    public async Task A_node_of_release_57aae5b_is_recognized()
+    public async Task A_node_of_release_0_1_0_is_recognized()
     {
         // What such a node sends in response to this client's handshake, before it closes the connection.
         var reason = await ReasonAsync(Convert.FromHexString("0400000012020802"), Short);
