@@ -1,9 +1,13 @@
 using RecoverKV.Differential.Etcd;
+using Xunit.Sdk;
 
 namespace RecoverKV.Specs.Differential;
 
-/// <summary>A theory that needs an etcd. Where there is none it is skipped, and says why.</summary>
-internal sealed class EtcdTheoryAttribute : TheoryAttribute
+/// <summary>A theory that needs etcd. Without a usable one it is skipped, or fails with <c>CI=true</c>.</summary>
+[XunitTestCaseDiscoverer(MissingProgramDiscoverer.TypeName, MissingProgramDiscoverer.AssemblyName)]
+internal sealed class EtcdTheoryAttribute : TheoryAttribute, INeedsProgram
 {
-    public EtcdTheoryAttribute() => Skip = EtcdProcess.Missing();
+    public EtcdTheoryAttribute() => Skip = Missing;
+
+    public string? Missing { get; } = EtcdProcess.Missing();
 }

@@ -70,23 +70,3 @@ internal sealed class EtcdCluster : IAsyncDisposable
         _folder.Dispose();
     }
 }
-
-/// <summary>
-/// A fact that needs a program on the path, or a file with an absolute path. Where that is missing it is skipped, and
-/// says why.
-/// </summary>
-internal sealed class ProgramFactAttribute : FactAttribute
-{
-    public ProgramFactAttribute(string program, string remedy)
-    {
-        (Program, Remedy) = (program, remedy);
-        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        Skip = LinuxFactAttribute.Reason
-            ?? (folders.Any(folder => File.Exists(Path.Combine(folder, program))) ? null
-                : $"needs {program}: {remedy}");
-    }
-
-    public string Program { get; }
-
-    public string Remedy { get; }
-}

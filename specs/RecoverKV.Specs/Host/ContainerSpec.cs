@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.Versioning;
 using System.Xml.Linq;
@@ -102,24 +101,17 @@ public sealed class ContainerSpec
         }
     }
 
-    /// <summary>A fact that is skipped where this user cannot create a PID namespace.</summary>
-    private sealed class PidNamespaceFactAttribute : FactAttribute
+    /// <summary>A fact that needs <c>unshare</c>. It is skipped where the kernel refuses the namespaces.</summary>
+    private sealed class PidNamespaceFactAttribute : ProgramFactAttribute
     {
-        public PidNamespaceFactAttribute() =>
-            Skip = LinuxFactAttribute.Reason ?? (CanUnshare() ? null : "needs unshare and user namespaces");
+        public PidNamespaceFactAttribute() : base("unshare", "apt-get install util-linux") =>
+            Skip ??= CanUnshare() ? null : "needs user namespaces";
 
         private static bool CanUnshare()
         {
-            try
-            {
-                using var probe = Process.Start("unshare", [.. NewPidNamespace, "true"]);
-                probe.WaitForExit();
-                return probe.ExitCode == 0;
-            }
-            catch (Win32Exception)
-            {
-                return false;
-            }
+            using var probe = Process.Start("unshare", [.. NewPidNamespace, "true"]);
+            probe.WaitForExit();
+            return probe.ExitCode == 0;
         }
     }
 }

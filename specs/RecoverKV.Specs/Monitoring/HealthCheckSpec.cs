@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using RecoverKV.Specs.Etcd;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Monitoring;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using RecoverKV.Specs.Etcd;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Monitoring;

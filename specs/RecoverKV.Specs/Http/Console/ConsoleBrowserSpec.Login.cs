@@ -1,7 +1,6 @@
 using Microsoft.Playwright;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Specs.Etcd;
 using RecoverKV.Specs.Fronts;
 using static Microsoft.Playwright.Assertions;
 

@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Specs.Etcd;
 using RecoverKV.Specs.Network;
 using static Microsoft.Playwright.Assertions;
 
