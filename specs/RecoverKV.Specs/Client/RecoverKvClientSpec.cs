@@ -74,7 +74,7 @@ public sealed class RecoverKvClientSpec
         await using var cluster = new FakeCluster();
         await using var client = await cluster.ConnectAsync();
         var value = new byte[1024 * 1024];
-        Random.Shared.NextBytes(value);
+        new Random(1).NextBytes(value);
 
         await client.PutAsync("large", value);
         var again = await client.PutAsync("large", value, returnPrevious: true);

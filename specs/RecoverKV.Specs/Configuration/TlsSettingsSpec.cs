@@ -89,7 +89,9 @@ public sealed class TlsSettingsSpec : IDisposable
                 $"{_certificates.Settings("a")}\ntls.{key} = \"{file}\"");
         }
 
-        File.WriteAllBytes(file, RandomNumberGenerator.GetBytes(5000));
+        var noise = new byte[5000];
+        new Random(5).NextBytes(noise);
+        File.WriteAllBytes(file, noise);
         Refused(
             $"recoverkv.tls.{key} is \"{file}\"", "10.0.0.1", $"{_certificates.Settings("a")}\ntls.{key} = \"{file}\"");
     }

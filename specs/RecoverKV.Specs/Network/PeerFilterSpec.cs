@@ -234,7 +234,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
     public void Random_bytes_never_throw() => Gen.Byte.Array[0, 200].Sample(bytes =>
     {
         _filter.LetsPass(bytes);
-    }, threads: 1);
+    });
 
     [Fact]
     public void Damaged_frames_never_throw()
@@ -250,7 +250,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
                 var frame = (byte[])frames[which].Clone();
                 foreach (var (at, to) in changes) frame[at % frame.Length] = to;
                 _filter.LetsPass(frame);
-            }, threads: 1);
+            });
     }
 
     /// <summary>Against Akka's own parser, which joins what stands in a frame twice.</summary>
@@ -279,7 +279,7 @@ public sealed class PeerFilterSpec : IAsyncLifetime
                 else
                     Assert.Equal((AkkaFrames.Selections, "/"), (serializer, path));
             },
-            iter: 20_000, threads: 1);
+            iter: 20_000);
         Assert.All(
             new[] { "Associate", "Message", "Heartbeat" },
             kind => Assert.True(passed.GetValueOrDefault(kind) > 20, kind));

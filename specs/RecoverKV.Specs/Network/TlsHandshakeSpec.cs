@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
 using Akka.Actor;
@@ -104,10 +103,12 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     [Fact]
     public async Task What_is_neither_TLS_nor_a_greeting_is_closed()
     {
+        var (random, noise) = (new Random(5), new byte[100_000]);
         foreach (var first in new byte[] { 0x16, 0x80, 0x15, 0 })
         {
+            random.NextBytes(noise);
             using var peer = await BarePeer.ConnectAsync(_nodes["a"]);
-            await peer.Stream.WriteAsync(new[] { first }.Concat(RandomNumberGenerator.GetBytes(100_000)).ToArray());
+            await peer.Stream.WriteAsync(new[] { first }.Concat(noise).ToArray());
             await AssertClosedAsync(peer.Stream);
         }
 

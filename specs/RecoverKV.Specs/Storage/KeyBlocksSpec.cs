@@ -36,7 +36,7 @@ public sealed class KeyBlocksSpec : IDisposable
         {
             _uid += 77;
             var value = new byte[length()];
-            Random.Shared.NextBytes(value);
+            new Random((int)_uid).NextBytes(value);
             var fields = new RecordFields(_uid, _uid / 3, _uid / 2, _uid % 300, _uid % 3 - 1);
             var record = new KeyRecord(Encoding.ASCII.GetBytes(key), value, fields);
             records.Add(_expected[key] = record);
