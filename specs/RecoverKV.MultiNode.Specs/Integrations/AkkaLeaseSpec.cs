@@ -38,7 +38,8 @@ public sealed class AkkaLeaseSpec : MultiNodeSpec
         Assert.True(await second.Acquire());
         Assert.False(await first.Acquire());
         // A release is not a loss.
-        await ExpectNoMsgAsync(TimeSpan.FromMilliseconds(100));
+        Assert.True(await second.Release());
+        await AssertNoLossSoFarAsync(first, store);
     }
 
     [Fact]
@@ -150,7 +151,7 @@ public sealed class AkkaLeaseSpec : MultiNodeSpec
         await ExpectMsgAsync("lost");
         Assert.False(lease.CheckLease());
         Assert.True(await lease.Acquire());
-        await ExpectNoMsgAsync(TimeSpan.FromMilliseconds(100));
+        await AssertNoLossSoFarAsync(lease, store);
     }
 
     [Fact]
@@ -215,6 +216,14 @@ public sealed class AkkaLeaseSpec : MultiNodeSpec
           {{settings}}
         }
         """;
+
+    /// <summary>Causes a loss, whose report must be the test actor's next message.</summary>
+    private async Task AssertNoLossSoFarAsync(AkkaLease lease, string store)
+    {
+        Assert.True(await lease.Acquire(_ => TestActor.Tell("lost later")));
+        await (await ConnectAsync(store)).DeleteAsync(Key);
+        await ExpectMsgAsync("lost later");
+    }
 
     private AkkaLease LeaseOf(string owner, string endpoint, string settings = "") =>
         LeaseOf(owner, StartSystem(ConfigOf(endpoint, settings)));

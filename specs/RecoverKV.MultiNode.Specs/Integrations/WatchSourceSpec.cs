@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using Akka.TestKit;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Streams;
@@ -42,26 +43,33 @@ public sealed class WatchSourceSpec() : MultiNodeSpec(RecoverKvStore.RemoteConfi
     }
 
     [Fact]
-    public async Task A_batch_is_acknowledged_only_when_the_stream_has_taken_it()
+    public async Task A_batch_is_not_acknowledged_while_the_stream_has_not_taken_all_of_it()
     {
-        var (store, watch) = (CreateTestProbe(), CreateTestProbe());
-        var stream = Pull(RecoverKvSource.Watch(store, KeyRange.All));
-        await store.ExpectMsgAsync<Watch>();
-        watch.Send(store.LastSender, new WatchStarted(1));
-        watch.Send(store.LastSender, new WatchEvents([.. Enumerable.Range(2, 3).Select(Change)]));
+        var watch = CreateTestProbe();
+        var (stream, stage) = await StartWithBatchAsync(watch);
+        await watch.WatchAsync(stage);
 
-        // The sink takes one element ahead.
+        // The sink takes one element ahead, so one of the three is left.
         Assert.Equal(2, (await stream.PullAsync()).Value.Revision);
-        await watch.ExpectNoMsgAsync(TimeSpan.FromMilliseconds(200));
+        watch.Send(stage, new NotApplied(FailureReason.Unavailable, "The watch ended."));
+
+        // An acknowledgement would arrive first.
+        await watch.ExpectTerminatedAsync(stage);
+    }
+
+    [Fact]
+    public async Task A_batch_is_acknowledged_when_the_stream_has_taken_it()
+    {
+        var watch = CreateTestProbe();
+        var (stream, _) = await StartWithBatchAsync(watch);
+
+        Assert.Equal(2, (await stream.PullAsync()).Value.Revision);
         Assert.Equal(3, (await stream.PullAsync()).Value.Revision);
         Assert.Equal(4, (await stream.PullAsync()).Value.Revision);
         await watch.ExpectMsgAsync<WatchAck>();
 
         Sys.Stop(watch);
         await Assert.ThrowsAsync<NotDoneException>(stream.PullAsync);
-
-        static WatchEvent Change(int revision) =>
-            new(WatchEventKind.Put, new("k", default, 2, revision, 1, 0, revision), null, revision, true);
     }
 
     [Fact]
@@ -96,6 +104,20 @@ public sealed class WatchSourceSpec() : MultiNodeSpec(RecoverKvStore.RemoteConfi
             Sys.ActorOf(RecoverKvStore.Props(client)), KeyRange.Only("k"), new() { FromRevision = 1 });
         var failure = await Assert.ThrowsAsync<CompactedException>(Pull(source).PullAsync);
         Assert.Equal(last.Revision, failure.FirstRevision);
+    }
+
+    /// <summary>Starts a stream that a probe serves, and sends it revisions 2 to 4 in one batch.</summary>
+    private async Task<(ISinkQueue<WatchEvent> Stream, IActorRef Stage)> StartWithBatchAsync(TestProbe watch)
+    {
+        var store = CreateTestProbe();
+        var stream = Pull(RecoverKvSource.Watch(store, KeyRange.All));
+        await store.ExpectMsgAsync<Watch>();
+        watch.Send(store.LastSender, new WatchStarted(1));
+        watch.Send(store.LastSender, new WatchEvents([.. Enumerable.Range(2, 3).Select(Change)]));
+        return (stream, store.LastSender);
+
+        static WatchEvent Change(int revision) =>
+            new(WatchEventKind.Put, new("k", default, 2, revision, 1, 0, revision), null, revision, true);
     }
 
     private ISinkQueue<WatchEvent> Pull(Source<WatchEvent, Task<long>> source) => source.RunWith(

@@ -223,7 +223,16 @@ public abstract class StoreActorSpec : ActorApiKit
         // Far more than the actor and its client buffer.
         await Task.WhenAll(Enumerable.Range(0, 600).Select(
             i => AskAsync<Written>(Store, new Put($"w/{i}", new byte[4096]))));
-        await ExpectNoMsgAsync(TimeSpan.FromMilliseconds(100));
+        // Once a later watch has seen the last write, the first must answer without having sent another batch.
+        var later = CreateTestProbe();
+        Store.Tell(
+            new Watch(KeyRange.Prefix("w/")) { Options = new() { FromRevision = started.Revision + 601 } }, later);
+        await later.ExpectMsgAsync<WatchStarted>();
+        await later.ExpectMsgAsync<WatchEvents>();
+        later.Reply(WatchCancel.Instance);
+        watch.Tell(new Identify("watch"), TestActor);
+        await ExpectMsgAsync<ActorIdentity>();
+
         List<long> revisions = [];
         while (revisions.Count < 600)
         {
