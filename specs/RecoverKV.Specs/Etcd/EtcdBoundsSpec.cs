@@ -47,12 +47,18 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     [Fact]
     public async Task Bytes_of_another_protocol_end_only_their_connection()
     {
+        // A call would reconnect unnoticed, but a stream ends with its connection.
+        using var other = _etcd.Stream<WatchResponse>(Watch);
+        Assert.True((await other.AskAsync(new WatchRequest { CreateRequest = new() { Key = B("other") } })).Created);
         using var socket = new TcpClient();
         await socket.ConnectAsync(IPAddress.Loopback, _etcd.Http.BaseAddress!.Port);
         var stream = socket.GetStream();
         byte[] bytes = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Enumerable.Repeat((byte)0xff, 100)];
         await stream.WriteAsync(bytes);
         await stream.CopyToAsync(Stream.Null).WaitAsync(TimeSpan.FromSeconds(30));
+
+        var revision = await _etcd.PutAsync("other");
+        Assert.Equal(revision, (await other.NextAsync()).Events.Single().Kv.ModRevision);
     }
 
     [Fact]
