@@ -28,18 +28,19 @@ internal static partial class NodeConfig
     /// <summary>The text of a file, with settings of the form KEY=VALUE above it.</summary>
     /// <exception cref="UsageException">A setting has another form.</exception>
     /// <exception cref="InvalidSettingsException">Something is wrong in them, and what.</exception>
-    public static NodeSettings Of(string text, IReadOnlyList<string> settings)
+    public static NodeSettings Of(
+        string text, IReadOnlyList<string> settings, Func<string, string?>? environment = null)
     {
-        var config = NodeSettings.Parse(text);
+        var config = NodeSettings.Parse(text, environment);
         MisplacedSettings.Refuse(text, config);
-        foreach (var setting in settings) config = ParseSetting(setting).WithFallback(config);
+        foreach (var setting in settings) config = ParseSetting(setting, environment).WithFallback(config);
         return NodeSettings.Load(config);
     }
 
     /// <summary>Reads KEY=VALUE. A value that does not look like a list, an object or a quoted string is taken as
     /// it stands, except for <c>${NAME}</c> and <c>${?NAME}</c>.</summary>
     /// <exception cref="UsageException">It is something else.</exception>
-    public static Config ParseSetting(string setting)
+    public static Config ParseSetting(string setting, Func<string, string?>? environment = null)
     {
         var equals = setting.IndexOf('=', StringComparison.Ordinal);
         var key = equals < 1 ? "" : setting[..equals].Trim();
@@ -52,7 +53,7 @@ internal static partial class NodeConfig
         if (value is not ['[' or '{' or '"', ..]) value = Quote(value);
         try
         {
-            return NodeSettings.Parse($"{key} = {value}");
+            return NodeSettings.Parse($"{key} = {value}", environment);
         }
         catch (InvalidSettingsException e)
         {

@@ -18,14 +18,18 @@ internal sealed class HoconSubstitutions
     private readonly string _placeholder = Guid.NewGuid().ToString("N");
     private readonly Dictionary<string, string> _variables = [];
     private readonly Func<string, Config> _parse;
+    private readonly Func<string, string?> _environment;
 
-    private HoconSubstitutions(Func<string, Config> parse) => _parse = parse;
+    private HoconSubstitutions(Func<string, Config> parse, Func<string, string?> environment) =>
+        (_parse, _environment) = (parse, environment);
 
     /// <summary>Checks and parses a text, and resolves its substitutions.</summary>
     /// <param name="text">The HOCON text.</param>
     /// <param name="parse">Akka's parser.</param>
+    /// <param name="environment">Gives the value of a variable, or null.</param>
     /// <exception cref="InvalidSettingsException">The text is invalid, or a required variable is not set.</exception>
-    public static Config Parse(string text, Func<string, Config> parse) => new HoconSubstitutions(parse).Resolve(text);
+    public static Config Parse(string text, Func<string, Config> parse, Func<string, string?> environment) =>
+        new HoconSubstitutions(parse, environment).Resolve(text);
 
     private Config Resolve(string text)
     {
@@ -66,7 +70,7 @@ internal sealed class HoconSubstitutions
         for (var i = 0; i < external.Count; i++)
         {
             var first = external[i];
-            if (Environment.GetEnvironmentVariable(first.Target) is { } value)
+            if (_environment(first.Target) is { } value)
             {
                 yield return (first.Range, PlaceholderFor(value));
                 continue;
@@ -80,7 +84,7 @@ internal sealed class HoconSubstitutions
             var end = first.Range.End;
             while (i + 1 < external.Count && external[i + 1] is { IsOptional: true } next
                 && text.AsSpan(end..next.Range.Start).Trim(" \t").IsEmpty
-                && Environment.GetEnvironmentVariable(next.Target) is null)
+                && _environment(next.Target) is null)
                 end = external[++i].Range.End;
             yield return Removal(text, first, end.Value);
         }

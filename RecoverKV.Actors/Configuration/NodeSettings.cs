@@ -126,7 +126,11 @@ public sealed record NodeSettings
 
     /// <summary>Reads HOCON. Substitutions that name no key of the text are read from the environment.</summary>
     /// <exception cref="InvalidSettingsException">It is not valid HOCON, or a variable is not set.</exception>
-    public static Config Parse(string hocon) => HoconSubstitutions.Parse(hocon, ParseWithAkka);
+    public static Config Parse(string hocon) => Parse(hocon, environment: null);
+
+    /// <summary>Reads HOCON with these variables; null means those of the process.</summary>
+    internal static Config Parse(string hocon, Func<string, string?>? environment) =>
+        HoconSubstitutions.Parse(hocon, ParseWithAkka, environment ?? Environment.GetEnvironmentVariable);
 
     private static Config ParseWithAkka(string hocon)
     {

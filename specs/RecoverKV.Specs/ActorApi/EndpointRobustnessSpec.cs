@@ -13,6 +13,7 @@ using Watch = RecoverKV.Client.Akka.Watch;
 namespace RecoverKV.Specs.ActorApi;
 
 /// <summary>Whatever arrives at the port of the actor API, the node and the API keep serving.</summary>
+[Collection(nameof(ProcessWide))]
 public sealed class EndpointRobustnessSpec : ActorApiKit, IAsyncLifetime
 {
     private ServingNode _node = null!;

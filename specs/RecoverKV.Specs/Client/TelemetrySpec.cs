@@ -9,6 +9,7 @@ using RecoverKV.Client.Diagnostics;
 namespace RecoverKV.Specs.Client;
 
 /// <summary>The client's metrics and spans.</summary>
+[Collection(nameof(ProcessWide))]
 public sealed class TelemetrySpec
 {
     private const string Duration = "db.client.operation.duration";

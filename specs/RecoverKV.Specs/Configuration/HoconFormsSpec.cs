@@ -17,12 +17,8 @@ public sealed class HoconFormsSpec
 
     private const string Awkward = "a\"b\\n ${x} # }\n[é";
 
-    static HoconFormsSpec()
-    {
-        Environment.SetEnvironmentVariable("FORMS_SET", "value");
-        Environment.SetEnvironmentVariable("FORMS_PORT", "4052");
-        Environment.SetEnvironmentVariable("FORMS_AWKWARD", Awkward);
-    }
+    private static readonly Dictionary<string, string> Variables =
+        new() { ["FORMS_SET"] = "value", ["FORMS_PORT"] = "4052", ["FORMS_AWKWARD"] = Awkward };
 
     [Theory]
     [InlineData("on ON true True yes YES 1", true)]
@@ -91,7 +87,7 @@ public sealed class HoconFormsSpec
     [InlineData("x\n{\n y = 1\n}\nz = ${x}\nrecoverkv.chaos-secret = ${z.y}", "1")]
     [InlineData("recoverkv { chaos-secret = ${?FORMS_UNSET} }", "earlier")]
     public void Keys_of_the_file_come_before_the_environment(string text, string expected) =>
-        Assert.Equal(expected, NodeConfig.Of($"{Minimal}\n{text}", []).ChaosSecret);
+        Assert.Equal(expected, Load($"{Minimal}\n{text}", []).ChaosSecret);
 
     [Theory]
     [InlineData("[${?FORMS_UNSET}, \"a@127.0.0.1:\"${FORMS_PORT}, ${?FORMS_UNSET}]")]
@@ -115,7 +111,7 @@ public sealed class HoconFormsSpec
     [InlineData("$a${", "$a${")]
     [InlineData("", "")]
     public void The_command_line_takes_variables(string value, string expected) =>
-        Assert.Equal(expected, NodeConfig.Of(Minimal, [$"recoverkv.chaos-secret={value}"]).ChaosSecret);
+        Assert.Equal(expected, Load(Minimal, [$"recoverkv.chaos-secret={value}"]).ChaosSecret);
 
     [Theory]
     [InlineData("tls { mode = on }", "tls.mode", "recoverkv.tls.mode")]
@@ -126,7 +122,7 @@ public sealed class HoconFormsSpec
     [InlineData("tls { key = k, mode = on }\nrecoverkv.tls.key = ${tls.key}", "tls.mode", "recoverkv.tls.mode")]
     public void A_setting_outside_the_block_is_refused(string text, string found, string right)
     {
-        var message = Assert.Throws<InvalidSettingsException>(() => NodeConfig.Of($"{Minimal}\n{text}", [])).Message;
+        var message = Assert.Throws<InvalidSettingsException>(() => Load($"{Minimal}\n{text}", [])).Message;
         Assert.StartsWith($"{found} is outside the recoverkv block", message, StringComparison.Ordinal);
         Assert.Contains($"as {right},", message, StringComparison.Ordinal);
     }
@@ -136,7 +132,7 @@ public sealed class HoconFormsSpec
     [InlineData("batch { requests = 5 }\nrecoverkv { durability = os, batch = ${batch} }")]
     [InlineData("log.file = x\nother { data = y }\nakka.loglevel = INFO\nrecoverkv.durability = os")]
     public void Other_keys_and_sources_of_substitutions_may_be_outside(string text) =>
-        Assert.Equal(Durability.Os, NodeConfig.Of($"{Minimal}\n{text}", []).Durability);
+        Assert.Equal(Durability.Os, Load($"{Minimal}\n{text}", []).Durability);
 
     [Fact]
     public void A_program_that_embeds_a_node_may_have_keys_with_the_same_names() =>
@@ -155,5 +151,8 @@ public sealed class HoconFormsSpec
         Assert.Equal(Path.GetFullPath("~kv/~"), With("data = ~kv/~").Data);
     }
 
-    private static NodeSettings With(string line) => NodeConfig.Of($"{Minimal}\nrecoverkv {{\n{line}\n}}", []);
+    private static NodeSettings Load(string text, string[] settings) =>
+        NodeConfig.Of(text, settings, Variables.GetValueOrDefault);
+
+    private static NodeSettings With(string line) => Load($"{Minimal}\nrecoverkv {{\n{line}\n}}", []);
 }

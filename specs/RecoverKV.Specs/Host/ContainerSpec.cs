@@ -9,6 +9,7 @@ using RecoverKV.Specs.Storage;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>What differs in a container: the node is PID 1, and it runs as another user.</summary>
+[Collection(nameof(ProcessWide))]
 public sealed class ContainerSpec
 {
     private static readonly string[] NewPidNamespace =

@@ -4,6 +4,7 @@ using RecoverKV.Specs.Client;
 namespace RecoverKV.Specs.Host;
 
 /// <summary>The commands of coordination, as they are typed: what they print, and their exit codes.</summary>
+[Collection(nameof(ProcessWide))]
 public sealed class CoordinationCommandsSpec : IAsyncDisposable
 {
     private readonly FakeCluster _cluster = new();

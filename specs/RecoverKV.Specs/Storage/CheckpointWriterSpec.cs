@@ -12,6 +12,7 @@ using static RecoverKV.Specs.Protocol.Given;
 namespace RecoverKV.Specs.Storage;
 
 /// <summary>R10: what a checkpoint's writer does when its file fails it.</summary>
+[Collection(nameof(ProcessWide))]
 public sealed partial class CheckpointWriterSpec : TestKit
 {
     private const int PageSize = 8192;

@@ -12,6 +12,7 @@ using static RecoverKV.Specs.Protocol.Given;
 namespace RecoverKV.Specs.Storage;
 
 /// <summary>An operation fails if any one of its syncs fails, even if all later syncs succeed.</summary>
+[Collection(nameof(ProcessWide))]
 public sealed class SyncFailureSpec : CheckpointFileFixture
 {
     private const int Interrupted = 4, NoSpace = 28;
