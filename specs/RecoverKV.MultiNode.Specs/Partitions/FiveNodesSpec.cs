@@ -4,7 +4,7 @@ using RecoverKV.Specs;
 namespace RecoverKV.MultiNode.Specs.Partitions;
 
 /// <summary>The shapes of partition of five nodes, up to which of the followers they hit.</summary>
-[Trait(Tier.Name, Tier.Slow)]
+[Trait(Tier.Name, Tier.Full)]
 public sealed class FiveNodesSpec(FiveNodesSpec.Fixture fixture)
     : PartitionSpec(fixture), IClassFixture<FiveNodesSpec.Fixture>
 {
