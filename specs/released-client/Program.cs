@@ -2,6 +2,7 @@
 // never repeats a call. The first failed call or wrong result ends it with an unhandled exception.
 //
 // Arguments: the addresses of the nodes. It answers each line of input when every worker has made progress since.
+// With a client library that has users, it logs in as "app".
 
 using System.Text;
 using RecoverKV.Client;
@@ -9,7 +10,11 @@ using RecoverKV.Client.Contracts;
 
 const int Workers = 4, RoundsOfProgress = 20;
 
+#if LOGIN
+await using var client = await RecoverKvClient.ConnectAsync(args, new() { User = "app", Password = "app-password" });
+#else
 await using var client = await RecoverKvClient.ConnectAsync(args);
+#endif
 await using var lease = await client.GrantLeaseAsync(TimeSpan.FromSeconds(10));
 var start = await client.PutAsync("leased", "here", new PutOptions { Lease = lease.Id });
 using var stop = new CancellationTokenSource();

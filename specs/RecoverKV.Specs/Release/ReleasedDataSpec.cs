@@ -1,19 +1,26 @@
 using RecoverKV.Client;
-using RecoverKV.Host;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Release;
 
 /// <summary>
-/// Data written by a release opens whole. The files in 334899b/ never change. That release wrote them with
-/// <c>up --nodes 1</c>: the changes of <see cref="History"/> up to revision 10, a backup and a checkpoint, three more
-/// changes that only the journal holds, and kill -9. Lease 12 and the key session/a have a TTL of one hour.
+/// Data written by a release opens whole. The files in the directories named after releases never change. Each release
+/// wrote them with one node: the changes of <see cref="History"/> up to revision 10, a backup and a checkpoint, three
+/// more changes that only the journal holds, and kill -9. Lease 12 and the key session/a have a TTL of one hour.
 /// </summary>
+/// <remarks>
+/// In 0.2.0, node0 created the cluster, raised the value limit from 1MiB to 1280KiB, added node1 and was removed.
+/// Authentication is enabled, with the users root and app. The role app may read config/. Its permission to write
+/// service/ is only in the journal.
+/// </remarks>
 public sealed class ReleasedDataSpec : IDisposable
 {
     private const long Lease = 12;
 
-    private static readonly string Sample = Path.Combine(Repository.Root, "specs/RecoverKV.Specs/Release/334899b");
+    private static readonly RecoverKvClientOptions Root = new() { User = "root", Password = "root-password" };
+    private static readonly Permission ReadConfig = new(PermissionType.Read, KeyRange.Prefix("config/"));
+    private static readonly Permission WriteServices = new(PermissionType.ReadWrite, KeyRange.Prefix("service/"));
 
     // Revision, key and value; a deletion has no value.
     private static readonly (long Revision, string Key, string? Value)[] History =
@@ -29,38 +36,99 @@ public sealed class ReleasedDataSpec : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_data_directory_of_334899b_opens_with_its_keys_history_and_leases()
+    public async Task A_data_directory_of_0_1_1_opens_with_its_keys_history_and_leases()
     {
-        var data = Directory.CreateDirectory(_folder.File("data", "node1")).FullName;
-        foreach (var file in Directory.GetFiles(Path.Combine(Sample, "data")))
-            File.Copy(file, Path.Combine(data, Path.GetFileName(file)));
+        await using var up = await OpenAsync("0.1.1");
+        await using var client = await ConnectAsync(up, new());
 
-        await AssertOpensAsync(revision: 13, leased: ["service/web1", "service/web2"]);
-
-        Assert.Empty(Directory.GetDirectories(data));
-        Assert.Equal(
-            await File.ReadAllTextAsync(Path.Combine(Sample, "data", "identity")),
-            await File.ReadAllTextAsync(Path.Combine(data, "identity")));
+        await AssertContentsAsync(up, client, revision: 13, leased: ["service/web1", "service/web2"]);
+        AssertKeptItsData("0.1.1");
     }
 
     [Fact]
-    public async Task A_backup_of_334899b_restores_with_its_keys_history_and_leases()
+    public async Task A_backup_of_0_1_1_restores_with_its_keys_history_and_leases()
     {
-        var backup = _folder.File("backup.rkv");
-        File.Copy(Path.Combine(Sample, "backup.rkv"), backup);
-        using var terminal = new TestTerminal();
-        Assert.Equal(0, await Cli.RunAsync(["verify", backup], terminal.Terminal));
-        Assert.Contains("e0aad15b579c976b", terminal.Output, StringComparison.Ordinal);
-        Assert.Equal(
-            0, await Cli.RunAsync(["restore", backup, _folder.File("data"), "--nodes", "node1"], terminal.Terminal));
+        await using var up = await RestoreAsync("0.1.1", digest: "e0aad15b579c976b");
+        await using var client = await ConnectAsync(up, new());
 
-        await AssertOpensAsync(revision: 10, leased: ["service/web1"]);
+        await AssertContentsAsync(up, client, revision: 10, leased: ["service/web1"]);
     }
 
-    private async Task AssertOpensAsync(long revision, string[] leased)
+    [Fact]
+    public async Task A_data_directory_of_0_2_0_also_opens_with_its_users_and_changed_membership()
     {
-        await using var up = await RunningUp.StartAsync(_folder.File("data"), _ => ["--no-grpc", "--nodes", "1"]);
-        await using var client = await RecoverKvClient.ConnectAsync([up.Contact.Split(',')[0]]);
+        await using var up = await OpenAsync("0.2.0");
+        await using var client = await ConnectAsync(up, Root);
+
+        await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
+        var membership = await client.ListMembersAsync();
+        Assert.Equal("node1", Assert.Single(membership.Members).Name);
+        Assert.Equal((3L, 1280 * 1024), (membership.Version, membership.Limits.MaxValueBytes));
+        await AssertContentsAsync(up, client, revision: 13, leased: ["service/web1", "service/web2"]);
+        AssertKeptItsData("0.2.0");
+    }
+
+    [Fact]
+    public async Task A_backup_of_0_2_0_also_restores_with_its_users()
+    {
+        await using var up = await RestoreAsync("0.2.0", digest: "de2aaa2df03168fb");
+        await using var client = await ConnectAsync(up, Root);
+
+        await AssertAccessAsync(up, client, [ReadConfig]);
+        await AssertContentsAsync(up, client, revision: 10, leased: ["service/web1"]);
+    }
+
+    private static string Sample(string release, string name) =>
+        Path.Combine(Repository.Root, "specs/RecoverKV.Specs/Release", release, name);
+
+    private Task<RunningUp> OpenAsync(string release)
+    {
+        var data = Directory.CreateDirectory(_folder.File("data", "node1")).FullName;
+        foreach (var file in Directory.GetFiles(Sample(release, "data")))
+            File.Copy(file, Path.Combine(data, Path.GetFileName(file)));
+        return StartAsync();
+    }
+
+    private async Task<RunningUp> RestoreAsync(string release, string digest)
+    {
+        var backup = _folder.File("backup.rkv");
+        File.Copy(Sample(release, "backup.rkv"), backup);
+        var verified = await CommandRun.OfAsync(["verify", backup]);
+        Assert.Equal(0, verified.Code);
+        Assert.Contains(digest, verified.Output, StringComparison.Ordinal);
+        Assert.Equal(0, (await CommandRun.OfAsync(["restore", backup, _folder.File("data"), "--nodes", "node1"])).Code);
+        return await StartAsync();
+    }
+
+    private Task<RunningUp> StartAsync() =>
+        RunningUp.StartAsync(_folder.File("data"), _ => ["--no-grpc", "--nodes", "1"]);
+
+    private static Task<RecoverKvClient> ConnectAsync(RunningUp up, RecoverKvClientOptions options) =>
+        RecoverKvClient.ConnectAsync([up.Contact.Split(',')[0]], options);
+
+    // A node that discards its data quarantines it in a subdirectory, and gets a new incarnation.
+    private void AssertKeptItsData(string release)
+    {
+        Assert.Empty(Directory.GetDirectories(_folder.File("data", "node1")));
+        Assert.Equal(
+            File.ReadAllText(Sample(release, "data/identity")),
+            File.ReadAllText(_folder.File("data", "node1", "identity")));
+    }
+
+    private static async Task AssertAccessAsync(RunningUp up, RecoverKvClient root, Permission[] permissions)
+    {
+        Assert.Equal(["app", "root"], await root.ListUsersAsync());
+        Assert.Equal(permissions, (await root.GetRoleAsync("app")).Permissions);
+
+        await using var app = await ConnectAsync(up, new() { User = "app", Password = "app-password" });
+        Assert.True((await app.GetAsync("config/colour")).Exists);
+        await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("config/colour", "black"));
+        await Assert.ThrowsAsync<AuthenticationFailedException>(
+            () => ConnectAsync(up, new() { User = "app", Password = "wrong" }));
+    }
+
+    private static async Task AssertContentsAsync(RunningUp up, RecoverKvClient client, long revision, string[] leased)
+    {
         var history = History.Where(change => change.Revision <= revision).ToList();
 
         var events = new List<(long, string, string?)>();
@@ -76,11 +144,20 @@ public sealed class ReleasedDataSpec : IDisposable
             Assert.Equal(StateAt(at), await ScanAsync(client, at));
         Assert.Equal(StateAt(revision), await ScanAsync(client, 0));
 
-        Assert.Equal("12 ttl 3600", (await up.RunAsync(["lease", "list"])).Output.Split(" left")[0]);
-        Assert.DoesNotContain("lease 0", (await up.RunAsync(["get", "session/a", "--with-revisions"])).Output);
+        Assert.Equal("12 ttl 3600", (await RunAsync(up, "lease", "list")).Split(" left")[0]);
+        Assert.DoesNotContain("lease 0", await RunAsync(up, "get", "session/a", "--with-revisions"));
         await client.RevokeLeaseAsync(Lease);
         Assert.Equal(StateAt(revision).Where(item => !leased.Contains(item.Key)), await ScanAsync(client, 0));
         Assert.Equal(revision + 2, (await client.PutAsync("new", "value")).Revision);
+    }
+
+    // A cluster without authentication accepts any credentials.
+    private static async Task<string> RunAsync(RunningUp up, params string[] arguments)
+    {
+        var (code, output, error) =
+            await up.RunAsync([.. arguments, "--user", "root", "--password-file", "-"], "root-password\n");
+        Assert.True(code == 0, error);
+        return output;
     }
 
     private static IEnumerable<(string Key, string? Value)> StateAt(long revision) => History

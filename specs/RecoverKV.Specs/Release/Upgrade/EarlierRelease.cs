@@ -4,39 +4,32 @@ using RecoverKV.Chaos;
 
 namespace RecoverKV.Specs.Release;
 
-/// <summary>The release that clusters are upgraded from, built from this clone's history.</summary>
+/// <summary>A release that clusters are upgraded from, built from this clone's history.</summary>
+/// <param name="Version">Its version.</param>
 /// <param name="Program">The path of its <c>recoverkv.dll</c>.</param>
 /// <param name="Application">The path of <c>specs/released-client</c>, built against its client library.</param>
-internal sealed record EarlierRelease(string Program, string Application)
+internal sealed record EarlierRelease(string Version, string Program, string Application)
 {
-    public const string Commit = "334899b";
+    private static readonly Dictionary<string, string> Commits = new() { ["0.1.1"] = "334899b", ["0.2.0"] = "ea9dd90" };
 
-    /// <summary>Whether git is installed and the clone has the commit.</summary>
-    public static bool IsAvailable()
-    {
-        try
-        {
-            using var git = Process.Start(Commands.Of(Git("cat-file", "-e", $"{Commit}^{{commit}}")))!;
-            git.WaitForExit();
-            return git.ExitCode == 0;
-        }
-        catch (Win32Exception)
-        {
-            return false;
-        }
-    }
+    public bool HasEtcdApi => Version != "0.1.1";
+
+    /// <summary>Whether git is installed and the clone has the commits of all releases.</summary>
+    public static bool AreAvailable() => Commits.Values.All(HasCommit);
 
     /// <summary>Builds the application in a folder, and the release unless the user's cache has it.</summary>
-    public static async Task<EarlierRelease> BuildAsync(TemporaryFolder folder)
+    public static async Task<EarlierRelease> BuildAsync(string version, TemporaryFolder folder)
     {
+        var commit = Commits[version];
+        Assert.True(HasCommit(commit), $"{version} needs git and commit {commit}; try `git fetch --unshallow`.");
         var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } set
             ? set
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache");
-        var release = Path.Combine(cache, "recoverkv", $"release-{Commit}");
+        var release = Path.Combine(cache, "recoverkv", $"release-{version}");
         if (!Directory.Exists(release))
         {
             var (archive, source) = (folder.File("source.tar"), Directory.CreateDirectory(folder.File("source")));
-            await Commands.RunAsync(Git("archive", "--output", archive, Commit));
+            await Commands.RunAsync(Git("archive", "--output", archive, commit));
             await Commands.RunAsync("tar", "-xf", archive, "-C", source.FullName);
             // Only a complete build gets the name.
             var unfinished = $"{release}.{Environment.ProcessId}";
@@ -46,8 +39,23 @@ internal sealed record EarlierRelease(string Program, string Application)
 
         await BuildAsync(
             Path.Combine(Repository.Root, "specs", "released-client"), folder.File("application"),
-            $"-p:ReleaseDirectory={release}", "--artifacts-path", folder.File("artifacts"));
-        return new(Path.Combine(release, "recoverkv.dll"), folder.File("application", "released-client.dll"));
+            $"-p:ReleaseDirectory={release}", $"-p:ReleaseName={version}",
+            "--artifacts-path", folder.File("artifacts"));
+        return new(version, Path.Combine(release, "recoverkv.dll"), folder.File("application", "released-client.dll"));
+    }
+
+    private static bool HasCommit(string commit)
+    {
+        try
+        {
+            using var git = Process.Start(Commands.Of(Git("cat-file", "-e", $"{commit}^{{commit}}")))!;
+            git.WaitForExit();
+            return git.ExitCode == 0;
+        }
+        catch (Win32Exception)
+        {
+            return false;
+        }
     }
 
     private static string[] Git(params string[] arguments) => ["git", "-C", Repository.Root, .. arguments];
@@ -63,10 +71,12 @@ internal sealed record EarlierRelease(string Program, string Application)
     }
 }
 
-/// <summary>A fact that is skipped where the <see cref="EarlierRelease"/> cannot be built.</summary>
+/// <summary>A fact that is skipped where an <see cref="EarlierRelease"/> cannot be built. With <c>CI=true</c>, a
+/// missing commit fails it instead.</summary>
 internal sealed class EarlierReleaseFactAttribute : FactAttribute
 {
-    public EarlierReleaseFactAttribute() => Skip = LinuxFactAttribute.Reason ?? (EarlierRelease.IsAvailable()
-        ? null
-        : $"needs git and a clone with commit {EarlierRelease.Commit}; try `git fetch --unshallow`");
+    public EarlierReleaseFactAttribute() => Skip = LinuxFactAttribute.Reason
+        ?? (Ci.IsSet || EarlierRelease.AreAvailable()
+            ? null
+            : "needs git and a clone with the commits of the earlier releases; try `git fetch --unshallow`");
 }

@@ -3,6 +3,7 @@ using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Etcd;
+using RecoverKV.Specs.Etcd.Auth;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Network;
@@ -21,38 +22,26 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     private List<UpgradedNode> _members = [];
     private EarlierRelease _release = null!;
     private ReleasedApplication _application = null!;
+    private EtcdApplication? _etcdApplication;
     private RecoverKvClient _client = null!;
+    private string[] _login = [];
 
-    private UpgradedNode Newcomer => _nodes[3];
+    private UpgradedNode Newcomer => _nodes.First(node => !Directory.Exists(node.Data));
 
-    public async Task InitializeAsync()
-    {
-        _release = await EarlierRelease.BuildAsync(_folder);
-        var ports = Ports.Take(8);
-        _nodes = [.. ports[..4].Select((p, i) => new UpgradedNode($"n{i + 1}", p, ports[4 + i], _folder, output))];
-        _members = [.. _nodes[..3]];
-        foreach (var node in _members)
-        {
-            node.Configure(_members);
-            node.StartEarlier(_release);
-        }
-
-        _client = await RunningNodes.ConnectAsync(ports[..3]);
-    }
+    public Task InitializeAsync() => Task.CompletedTask;
 
     [EarlierReleaseFact]
-    public async Task A_cluster_is_upgraded_rolled_back_and_reshaped_under_load_without_a_failed_call()
+    public async Task A_cluster_of_0_1_1_is_upgraded_rolled_back_and_reshaped_under_load_without_a_failed_call()
     {
-        await UntilAliveAsync();
-        await WriteManyKeysAsync();
-        _application = new ReleasedApplication(_release, _members.Select(node => node.Address));
-        await _application.ProgressAsync();
+        await StartClusterAsync("0.1.1");
+        await StartApplicationAsync();
         var last = await SequencerAsync();
         var others = _members.Except([last]).ToList();
 
         await RestartAsync(others[0], upgrade: true);
         await AssertRefusesNewFeaturesAsync(others[0]);
-        await RollsBackInPlaceBeforeItsFirstCheckpointAsync(others[0]);
+        // Before its first checkpoint, a node is rolled back with its data.
+        await RestartAsync(others[0], upgrade: false);
 
         foreach (var node in others) await RestartAsync(node, upgrade: true);
         // The node that still runs the earlier release hands over when it stops.
@@ -66,10 +55,53 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await RestartAsync(last, upgrade: true);
         Assert.True((await CompareManyKeysAsync(last)).Succeeded);
         await SucceedsAsync("limits raise --max-value 1536KiB");
-        await ReplacesAnOriginalNodeAsync(await SequencerAsync());
+        await ReplaceAsync(await SequencerAsync(), upgrade: true);
+        await FinishAsync();
+    }
 
-        output.WriteLine($"The application read back {await _application.FinishAsync()} keys.");
-        await Poll.UntilAsync(StatusAsync, nodes => nodes.DistinctBy(n => (n.AppliedUid, n.Digest)).Count() == 1);
+    [EarlierReleaseFact]
+    public async Task A_cluster_of_0_2_0_with_users_and_changed_members_is_upgraded_under_load_without_a_failed_call()
+    {
+        await StartClusterAsync("0.2.0");
+        await EnableAuthAsync();
+        await StartApplicationAsync();
+        await ReplaceAsync(_members[0], upgrade: false);
+        var (first, last, joined) = (_members[0], _members[1], _members[2]);
+        using var etcd = new EtcdClient(last.EtcdPort);
+        _etcdApplication = new EtcdApplication(etcd.With(await etcd.LoginAsync("app", "app-password")), "etcd/key");
+
+        // An old sequencer with one new follower, which is rolled back, and then copies the state from old nodes.
+        await MoveSequencerAsync(last);
+        await RestartAsync(first, upgrade: true);
+        await RestartAsync(first, upgrade: false);
+        await RestartWithoutDataAsync(first, upgrade: true);
+        Assert.Equal(last, await SequencerAsync());
+
+        // A new sequencer with two old followers.
+        await MoveSequencerAsync(first);
+        await AssertSharesAccessAsync(first);
+
+        // An old sequencer with two new followers.
+        await RestartAsync(joined, upgrade: true);
+        await MoveSequencerAsync(last);
+        await AssertSharesAccessAsync(last);
+
+        // A new sequencer with one old follower, which copies the state from new nodes.
+        await MoveSequencerAsync(joined);
+        await _etcdApplication.FinishAsync();
+        _etcdApplication = null;
+        await RestartWithoutDataAsync(last, upgrade: false);
+
+        // An old and a new node elect a sequencer, and are the only quorum.
+        await joined.KillAsync();
+        await _application.ProgressAsync();
+        joined.StartCurrent();
+        await SettleAsync();
+
+        await RestartAsync(last, upgrade: true);
+        await AssertSharesAccessAsync(last);
+        await ReplaceAsync(first, upgrade: true);
+        await FinishAsync();
     }
 
     public async Task DisposeAsync()
@@ -81,12 +113,76 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     public void Dispose() => _folder.Dispose();
 
-    private async Task RollsBackInPlaceBeforeItsFirstCheckpointAsync(UpgradedNode node)
+    private async Task StartClusterAsync(string version)
     {
-        // A node that discards its data gets a new incarnation.
-        var identity = File.ReadAllText(Path.Combine(node.Data, "identity"));
-        await RestartAsync(node, upgrade: false);
-        Assert.Equal(identity, File.ReadAllText(Path.Combine(node.Data, "identity")));
+        _release = await EarlierRelease.BuildAsync(version, _folder);
+        var ports = Ports.Take(10);
+        _nodes = [.. ports[..5].Select((p, i) => new UpgradedNode($"n{i + 1}", p, ports[5 + i], _folder, output))];
+        _members = [.. _nodes[..3]];
+        foreach (var node in _members)
+        {
+            node.Configure(_members);
+            Start(node, upgrade: false);
+        }
+
+        _client = await RunningNodes.ConnectAsync(ports[..3]);
+        await UntilAliveAsync();
+        await WriteManyKeysAsync();
+    }
+
+    private async Task StartApplicationAsync()
+    {
+        _application = new ReleasedApplication(_release, _members.Select(node => node.Address));
+        await _application.ProgressAsync();
+    }
+
+    private async Task FinishAsync()
+    {
+        output.WriteLine($"The application read back {await _application.FinishAsync()} keys.");
+        await Poll.UntilAsync(StatusAsync, nodes => nodes.DistinctBy(n => (n.AppliedUid, n.Digest)).Count() == 1);
+    }
+
+    private async Task EnableAuthAsync()
+    {
+        await _client.AddUserAsync("root", "root-password");
+        await _client.GrantRoleAsync("root", "root");
+        await _client.AddUserAsync("app", "app-password");
+        await _client.AddRoleAsync("app");
+        await _client.GrantRoleAsync("app", "app");
+        foreach (var prefix in new[] { "leased", "load/", "count/", "etcd/" })
+            await _client.GrantPermissionAsync("app", PermissionType.ReadWrite, KeyRange.Prefix(prefix));
+        await _client.EnableAuthAsync();
+
+        await _client.DisposeAsync();
+        _client = await RecoverKvClient.ConnectAsync(
+            _members.Select(node => node.Address),
+            new() { User = "root", Password = "root-password", Deadline = Poll.Limit, ConnectTimeout = Poll.Limit });
+        await File.WriteAllTextAsync(_folder.File("password"), "root-password");
+        _login = ["--user", "root", "--password-file", _folder.File("password")];
+        // From here on, users reach a node without data by a state transfer too.
+        foreach (var node in _members) await _client.CheckpointAsync(node.Name);
+    }
+
+    // Every node accepts the token that one has issued, and enforces the permissions of its user.
+    private async Task AssertSharesAccessAsync(UpgradedNode issuer)
+    {
+        using var login = new EtcdClient(issuer.EtcdPort);
+        var token = await login.LoginAsync("app", "app-password");
+        foreach (var node in _members)
+        {
+            using var etcd = new EtcdClient(node.EtcdPort);
+            await etcd.With(token).PutAsync("etcd/allowed");
+            await SecuredEtcdNode.AssertDeniedAsync(() => etcd.With(token).PutAsync("many/0"));
+            await SecuredEtcdNode.AssertDeniedAsync(
+                () => etcd.With(token).RangeAsync(new() { Key = EtcdClient.B("many/0") }));
+        }
+    }
+
+    private async Task MoveSequencerAsync(UpgradedNode node)
+    {
+        await SucceedsAsync($"sequencer move {node.Name}");
+        await SettleAsync();
+        Assert.Equal(node, await SequencerAsync());
     }
 
     private async Task RollsBackFromItsPeersAfterACheckpointAsync(UpgradedNode node)
@@ -101,10 +197,12 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await SettleAsync();
     }
 
-    private async Task ReplacesAnOriginalNodeAsync(UpgradedNode original)
+    private async Task ReplaceAsync(UpgradedNode original, bool upgrade)
     {
-        Newcomer.Join(original);
-        _members.Add(Newcomer);
+        var newcomer = Newcomer;
+        newcomer.ConfigureToJoin(original);
+        Start(newcomer, upgrade);
+        _members.Add(newcomer);
         await SettleAsync();
 
         await SucceedsAsync($"member remove {original.Name}");
@@ -136,7 +234,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await SettleAsync();
     }
 
-    // One more than the earlier release lets a transaction compare.
+    // One more than 0.1.1 lets a transaction compare.
     private async Task WriteManyKeysAsync()
     {
         foreach (var keys in Enumerable.Range(0, 100_001).Chunk(1000))
@@ -163,17 +261,35 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task RestartAsync(UpgradedNode node, bool upgrade)
     {
-        output.WriteLine($"Restarting {node.Name} with {(upgrade ? "this release" : EarlierRelease.Commit)}.");
+        // A node that discards its data gets a new incarnation.
+        var identity = File.ReadAllText(Path.Combine(node.Data, "identity"));
         await node.StopAsync();
+        Start(node, upgrade);
+        await SettleAsync();
+        Assert.Equal(identity, File.ReadAllText(Path.Combine(node.Data, "identity")));
+    }
+
+    private async Task RestartWithoutDataAsync(UpgradedNode node, bool upgrade)
+    {
+        await node.StopAsync();
+        Directory.Delete(node.Data, recursive: true);
+        Start(node, upgrade);
+        await SettleAsync();
+        Assert.True(node.HasCopiedState, $"{node.Name} caught up without a state transfer.");
+    }
+
+    private void Start(UpgradedNode node, bool upgrade)
+    {
+        output.WriteLine($"Starting {node.Name} with {(upgrade ? "this release" : _release.Version)}.");
         if (upgrade) node.StartCurrent();
         else node.StartEarlier(_release);
-        await SettleAsync();
     }
 
     private async Task SettleAsync()
     {
         await UntilAliveAsync();
         await _application.ProgressAsync();
+        if (_etcdApplication is not null) await _etcdApplication.ProgressAsync();
     }
 
     private Task<IReadOnlyList<NodeStatus>> UntilAliveAsync() => Poll.UntilAsync(
@@ -193,7 +309,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task<CommandRun> RunAsync(string command)
     {
-        var run = await CommandRun.OfAsync([.. command.Split(' '), "--contact", _members[0].Address]);
+        var run = await CommandRun.OfAsync([.. command.Split(' '), .. _login, "--contact", _members[0].Address]);
         output.WriteLine($"$ {command}: {run}");
         return run;
     }

@@ -8,13 +8,18 @@ namespace RecoverKV.Specs.Release;
 /// <summary>A node that runs either release on the same data directory.</summary>
 /// <param name="name">Its id.</param>
 /// <param name="port">Its port on loopback.</param>
-/// <param name="etcdPort">Its port for etcd's API, which only this release serves.</param>
+/// <param name="etcdPort">Its port for etcd's API.</param>
 /// <param name="folder">Gets its data directory.</param>
 /// <param name="output">Gets its log.</param>
 internal sealed class UpgradedNode(
     string name, int port, int etcdPort, TemporaryFolder folder, ITestOutputHelper output) : IAsyncDisposable
 {
+    // The journal keeps little for peers, so that a node without data needs a state transfer, which is logged at INFO.
+    private static readonly string[] Settings =
+        ["--set", "recoverkv.log-memory=256KiB", "--set", "recoverkv.log.keep=0B", "--set", "recoverkv.log-level=INFO"];
+
     private Process? _process;
+    private string[] _options = [];
 
     public string Name => name;
 
@@ -26,31 +31,45 @@ internal sealed class UpgradedNode(
 
     public int ProcessId => _process!.Id;
 
-    private string Config => folder.File($"{name}.conf");
+    /// <summary>Whether it has logged the start of a state transfer since it was started.</summary>
+    public bool HasCopiedState { get; private set; }
+
+    private string[] EtcdOptions => ["--set", "recoverkv.etcd.enabled=on", "--set", $"recoverkv.etcd.port={etcdPort}"];
 
     /// <summary>Writes the file that both releases start from.</summary>
-    public void Configure(IEnumerable<UpgradedNode> members) => File.WriteAllText(Config, $$"""
-        recoverkv {
-          node = {{name}}
-          members = [{{string.Join(", ", members.Select(member => $"\"{member.Name}@{member.Address}\""))}}]
-          data = "{{Data}}"
-        }
-        """);
+    public void Configure(IEnumerable<UpgradedNode> members)
+    {
+        var file = folder.File($"{name}.conf");
+        File.WriteAllText(file, $$"""
+            recoverkv {
+              node = {{name}}
+              members = [{{string.Join(", ", members.Select(member => $"\"{member.Name}@{member.Address}\""))}}]
+              data = "{{Data}}"
+            }
+            """);
+        _options = ["--config", file];
+    }
 
-    public void StartEarlier(EarlierRelease release) => Start(["dotnet", release.Program, "node", "--config", Config]);
+    /// <summary>Makes the node join a running cluster when it starts.</summary>
+    public void ConfigureToJoin(UpgradedNode member) =>
+        _options = ["--name", name, "--address", Address, "--join", member.Address, "--data", Data];
 
-    public void StartCurrent() => Start(Commands.Program(
-        "recoverkv", "node", "--config", Config,
-        "--set", "recoverkv.etcd.enabled=on", "--set", $"recoverkv.etcd.port={etcdPort}"));
+    public void StartEarlier(EarlierRelease release) =>
+        Start(["dotnet", release.Program, "node", .. _options, .. release.HasEtcdApi ? EtcdOptions : []]);
 
-    public void Join(UpgradedNode member) => Start(Commands.Program(
-        "recoverkv", "node", "--name", name, "--address", Address, "--join", member.Address, "--data", Data));
+    public void StartCurrent() => Start(Commands.Program("recoverkv", ["node", .. _options, .. EtcdOptions]));
 
     /// <summary>Stops the node gracefully.</summary>
     public async Task StopAsync()
     {
         _process!.StandardInput.Close();
         Assert.Equal(0, await ExitCodeAsync());
+    }
+
+    public async Task KillAsync()
+    {
+        _process!.Kill();
+        await ExitCodeAsync();
     }
 
     public async Task<int> ExitCodeAsync()
@@ -70,7 +89,8 @@ internal sealed class UpgradedNode(
     private void Start(string[] command)
     {
         _process?.Dispose();
-        _process = Process.Start(Commands.Of([.. command, "--stop-with-stdin"]))!;
+        HasCopiedState = false;
+        _process = Process.Start(Commands.Of([.. command, .. Settings, "--stop-with-stdin"]))!;
         _process.OutputDataReceived += Log;
         _process.ErrorDataReceived += Log;
         _process.BeginOutputReadLine();
@@ -79,6 +99,8 @@ internal sealed class UpgradedNode(
 
     private void Log(object sender, DataReceivedEventArgs line)
     {
-        if (line.Data is not null) output.WriteLine($"{name}: {line.Data}");
+        if (line.Data is null) return;
+        output.WriteLine($"{name}: {line.Data}");
+        if (line.Data.Contains("StateTransferStarted", StringComparison.Ordinal)) HasCopiedState = true;
     }
 }
