@@ -9,7 +9,9 @@ internal sealed partial class Nemesis
     /// <summary>A node journals an event. A promise or a view during a change is a step of that change.</summary>
     public void OnFact(SimulatedNode node, Fact fact)
     {
-        if (!_cluster.Scenario.ChangesMembers || _stopped || fact is not (Promised or ViewAccepted)) return;
+        if (fact is not (Promised or ViewAccepted)) return;
+        OnStepOfViewChange(node, fact);
+        if (!_cluster.Scenario.ChangesMembers || _stopped) return;
         var view = node.Core!.View;
         if (!(_operator.IsBusy || view.IsJoint || view.Learners.Any())) return;
         if (!_random.Chance(_cluster.Scenario.FaultsPerStep)) return;

@@ -20,29 +20,38 @@ internal sealed partial class Nemesis
         (_cluster, _random) = (cluster, random);
         _disks = new DiskFaults(cluster, random.Fork());
         _operator = new MembershipOperator(cluster, new Prng(cluster.Scenario.Seed ^ 0x09E2));
+        _lasting = new LastingFaults(cluster, new Prng(cluster.Scenario.Seed ^ 0x1A57), Heal);
         _kinds = [.. Enum.GetValues<Faults>().Where(f => f != Faults.None && cluster.Scenario.Faults.HasFlag(f))];
     }
 
     public void Start()
     {
         if (_kinds.Length > 0) _cluster.Scheduler.After(_cluster.Scenario.FaultsBegin, Act);
+        PlanLasting();
     }
 
     /// <summary>All faults end; nothing is lost any more.</summary>
     public void Stop()
     {
+        _cluster.Trace.Add(_cluster.Scheduler.Now, "peace", "");
+        EndPassingFaults();
+        foreach (var node in _cluster.Nodes) Heal(node);
+    }
+
+    private void EndPassingFaults()
+    {
         _stopped = true;
         _operator.Stop();
-        _cluster.Trace.Add(_cluster.Scheduler.Now, "peace", "");
         _cluster.Network.MendAll();
         _cluster.Network.Loss = 0;
-        foreach (var node in _cluster.Nodes)
-        {
-            node.Resume();
-            node.FillDisk(false);
-            if (node.IsForeign || node.Settings.Length > 0) Restore(node);
-            node.Start();
-        }
+    }
+
+    private static void Heal(SimulatedNode node)
+    {
+        node.Resume();
+        node.FillDisk(false);
+        if (node.IsForeign || node.Settings.Length > 0) Restore(node);
+        node.Start();
     }
 
     private void Act()

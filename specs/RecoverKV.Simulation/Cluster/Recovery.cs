@@ -11,20 +11,27 @@ internal static class Recovery
 
     public static void Await(SimulatedCluster cluster)
     {
-        // A member may have lost its disk at the end: it takes a peer's state, and fetches what came since.
-        var transfer = cluster.Nodes.Max(n => n.Disk.Saved.MaxParts) * cluster.Scenario.PartTime;
-        var limit = cluster.Scheduler.Now + cluster.Scenario.Recovery
-            + cluster.Scenario.FetchTime(cluster.Committed.Top) + transfer;
+        var limit = Deadline(cluster);
         while (true)
         {
-            var until = cluster.Scheduler.Now + Slice;
-            while (cluster.Scheduler.Now < until) cluster.Scheduler.Step();
+            cluster.RunUntil(cluster.Scheduler.Now + Slice);
             var missing = Missing(cluster);
             if (missing is null) return;
-            if (cluster.Scheduler.Now > limit + transfer * cluster.Nodes.Max(n => n.LateLostTransfers))
-                throw new ViolationException("Liveness", missing);
+            if (cluster.Scheduler.Now > limit + LostTime(cluster)) throw new ViolationException("Liveness", missing);
         }
     }
+
+    /// <summary>When the cluster must have recovered. A member may have to copy a peer's state, and to fetch the
+    /// entries after it.</summary>
+    public static TimeSpan Deadline(SimulatedCluster cluster) => cluster.Scheduler.Now + cluster.Scenario.Recovery
+        + cluster.Scenario.FetchTime(cluster.Committed.Top) + TransferTime(cluster);
+
+    /// <summary>The time for the state transfers that were lost to a crash at their end.</summary>
+    public static TimeSpan LostTime(SimulatedCluster cluster) =>
+        TransferTime(cluster) * cluster.Nodes.Max(n => n.LateLostTransfers);
+
+    private static TimeSpan TransferTime(SimulatedCluster cluster) =>
+        cluster.Nodes.Max(n => n.Disk.Saved.MaxParts) * cluster.Scenario.PartTime;
 
     private static string? Unfinished(SimulatedCluster cluster)
     {

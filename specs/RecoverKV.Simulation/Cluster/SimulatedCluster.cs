@@ -72,7 +72,8 @@ internal sealed class SimulatedCluster
         foreach (var client in Clients) client.Start();
         _nemesis.Start();
         if (Scenario.HasUsers) StartUsers();
-        while (Scheduler.Now < Scenario.FaultsEnd) Scheduler.Step();
+        RunUntil(Scenario.FaultsEnd);
+        _nemesis.AwaitMajority();
         _nemesis.Stop();
         foreach (var client in Clients) client.Finish();
         Recovery.Await(this);
@@ -81,6 +82,11 @@ internal sealed class SimulatedCluster
         Statistics.Views = Properties.OfType<OneViewPerEpoch>().Single().Count;
         Statistics.Committed = Committed.Top;
         Statistics.MessagesLost = Network.Lost;
+    }
+
+    public void RunUntil(TimeSpan time)
+    {
+        while (Scheduler.Now < time) Scheduler.Step();
     }
 
     public SimulatedNode? Find(NodeId node) => Array.Find(Nodes, other => other.Id == node);

@@ -59,6 +59,12 @@ internal sealed class SimulatedNode
     /// <summary>R12: the store of its folder; empty while that does not know.</summary>
     public Guid Store => _store;
 
+    /// <summary>The replica and the disk that it has when its data directory is not exchanged.</summary>
+    public MemberId OwnMember => _own?.Member ?? Member;
+
+    /// <inheritdoc cref="OwnMember"/>
+    public SimulatedDisk OwnDisk => _own?.Disk ?? Disk;
+
     /// <summary>Its folder is another store's.</summary>
     public bool IsForeign => _own is not null;
 

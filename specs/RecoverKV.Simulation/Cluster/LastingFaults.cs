@@ -1,0 +1,147 @@
+using RecoverKV.Actors.Protocol;
+
+namespace RecoverKV.Simulation.Cluster;
+
+/// <summary>
+/// Progress with any majority: only a majority of the members is healed, and it must serve within a bound. The other
+/// nodes stay dead, cut off, half connected or flapping.
+/// </summary>
+internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Action<SimulatedNode> heal)
+{
+    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(20);
+
+    private readonly HashSet<SimulatedNode> _healed = [];
+    private readonly Dictionary<SimulatedNode, List<(int From, int To)>> _cuts = [];
+
+    // The views that any node has accepted, from the active one on.
+    private readonly List<View> _views = [];
+    private bool _hasEnded;
+
+    public bool HasBegun { get; private set; }
+
+    /// <summary>A node accepts a view, which may never become active.</summary>
+    public void OnAccepted(View view)
+    {
+        _views.RemoveAll(other => other.Epoch < cluster.ActiveView.Epoch || other.Epoch == view.Epoch);
+        _views.Add(view);
+    }
+
+    /// <summary>Picks the majority, mostly without the sequencer of the latest view, and breaks the rest.</summary>
+    /// <param name="witness">A node that should be part of the majority, if any.</param>
+    public void Begin(SimulatedNode? witness)
+    {
+        HasBegun = true;
+        var avoided = random.Chance(0.7) ? _views.LastOrDefault()?.Sequencer : null;
+        var order = random.Sample(cluster.Nodes, cluster.Nodes.Length)
+            .OrderBy(node => node.Id == avoided ? 2 : node == witness ? 0 : 1);
+        _healed.UnionWith(cluster.Nodes);
+        foreach (var node in order.Reverse())
+        {
+            _healed.Remove(node);
+            if (!HasMajority()) _healed.Add(node);
+        }
+
+        cluster.Trace.Add(cluster.Scheduler.Now, "majority", "", "", Names());
+        foreach (var node in cluster.Nodes)
+        {
+            heal(node);
+            if (!_healed.Contains(node)) Break(node);
+        }
+    }
+
+    /// <summary>Runs until the majority has served twice, a lease time apart.</summary>
+    public void Await()
+    {
+        var probe = new ProgressProbe(cluster, random.Fork());
+        var limit = Recovery.Deadline(cluster);
+        while (probe.Successes < 2)
+        {
+            if (!HasMajority())
+            {
+                // The members have changed. With too many damaged disks, nothing is promised.
+                if (cluster.Nodes.FirstOrDefault(node => !_healed.Contains(node)) is not { } next) break;
+                Mend(next);
+                _healed.Add(next);
+                heal(next);
+                limit = Recovery.Deadline(cluster);
+            }
+
+            if (cluster.Scheduler.Now > limit + Recovery.LostTime(cluster))
+                throw new ViolationException("Any majority serves", $"{Names()} do not serve");
+            probe.Try([.. cluster.Nodes.Where(_healed.Contains)]);
+            cluster.RunUntil(cluster.Scheduler.Now + Slice);
+        }
+
+        _hasEnded = true;
+    }
+
+    // A view that changes the members needs both majorities, and so do the elections after it.
+    private bool HasMajority() => cluster.ActiveView.Epoch > Epoch.Zero
+        && _views.Where(view => view.Epoch >= cluster.ActiveView.Epoch).Append(cluster.ActiveView).All(
+            view => View.IsMajority(view.Members, IsHealed) && View.IsMajority(view.Roster?.Previous ?? [], IsHealed));
+
+    private bool IsHealed(MemberId member) =>
+        cluster.Find(member.Node) is { } node && _healed.Contains(node)
+        && node.OwnMember == member && !node.OwnDisk.LostFacts;
+
+    private string Names() => string.Join(' ', cluster.Nodes.Where(_healed.Contains).Select(node => node.Id));
+
+    private void Break(SimulatedNode node)
+    {
+        switch (random.Below(7))
+        {
+            case 0 or 1:
+                node.Crash();
+                Cut(node, sends: true, receives: true);
+                break;
+            case 2:
+                Cut(node, sends: true, receives: true);
+                break;
+            case 3:
+                var sends = random.Chance(0.5);
+                Cut(node, sends, receives: !sends);
+                break;
+            case 4:
+                Cut(node, sends: true, receives: true, share: 0.5);
+                break;
+            default:
+                Flap(node, random.OneOf(0.2, 1, 3) * cluster.Scenario.Options.Lease, crashes: random.Chance(0.3));
+                break;
+        }
+    }
+
+    private void Flap(SimulatedNode node, TimeSpan longest, bool crashes)
+    {
+        if (_hasEnded || _healed.Contains(node)) return;
+        if (Mend(node)) node.Start();
+        else
+        {
+            if (crashes) node.Crash();
+            Cut(node, sends: true, receives: true);
+        }
+
+        cluster.Scheduler.After(random.Between(TimeSpan.Zero, longest), () => Flap(node, longest, crashes));
+    }
+
+    private void Cut(SimulatedNode node, bool sends, bool receives, double share = 1)
+    {
+        var links = _cuts[node] = [];
+        foreach (var other in cluster.Nodes.Where(other => other != node))
+        {
+            if (sends && random.Chance(share)) links.Add((node.Index, other.Index));
+            if (receives && random.Chance(share)) links.Add((other.Index, node.Index));
+        }
+
+        cluster.Trace.Add(
+            cluster.Scheduler.Now, "cut", "", "", string.Join(' ', links.Select(l => $"n{l.From + 1}>n{l.To + 1}")));
+        foreach (var (from, to) in links) cluster.Network.Cut(from, to);
+    }
+
+    private bool Mend(SimulatedNode node)
+    {
+        if (!_cuts.Remove(node, out var links)) return false;
+        cluster.Trace.Add(cluster.Scheduler.Now, "mend", node.Id.Name);
+        foreach (var (from, to) in links) cluster.Network.Mend(from, to);
+        return true;
+    }
+}
