@@ -338,6 +338,7 @@ public sealed record NodeSettings
             Lease = read.Duration("lease"),
             HeartbeatInterval = read.Duration("heartbeat-interval"),
             SilenceLimit = read.Duration("silence-limit"),
+            ToleratedDelay = read.Duration("tolerated-delay"),
             ElectionRankDelay = read.Duration("election-rank-delay"),
             ElectionJitter = read.Duration("election-jitter"),
             CampaignTimeout = read.Duration("campaign-timeout"),

@@ -65,7 +65,7 @@ internal enum InjectedBugs : long
     /// <summary>R7: the history of views is cut at what is committed, whoever lacks it.</summary>
     HistoryTrimmedTooFar = 1 << 18,
 
-    /// <summary>R8: a member that is slow but not silent stays in-sync, and a slow sequencer leads on.</summary>
+    /// <summary>R8: a member that is slow but not silent stays in-sync.</summary>
     SlowMemberKept = 1 << 19,
 
     /// <summary>R11: what counts the facts beside the journal is not looked at.</summary>
@@ -192,4 +192,16 @@ internal enum InjectedBugs : long
 
     /// <summary>R16: a linearizable read does not wait for a revocation that may be committed elsewhere.</summary>
     RevocationNotAwaited = 1L << 58,
+
+    /// <summary>R2: only a member that is in-sync in its own view is a candidate.</summary>
+    InSyncCandidatesOnly = 1L << 59,
+
+    /// <summary>R5: a replica outside the in-sync set answers a read before it has applied the read index.</summary>
+    ReadIndexNotAwaited = 1L << 60,
+
+    /// <summary>R5: a read uses a read index that was requested before the read arrived.</summary>
+    EarlierReadIndexUsed = 1L << 61,
+
+    /// <summary>R8: a slow sequencer does not hand over.</summary>
+    SlowSequencerKept = 1L << 62,
 }

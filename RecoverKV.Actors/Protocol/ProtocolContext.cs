@@ -38,7 +38,7 @@ internal sealed class ProtocolContext(ProtocolOptions options)
 
     /// <summary>Takes the nodes and the limits from the view that is accepted or led.</summary>
     public void Follow(View view) => (Nodes, Limits) = view.Roster is { } roster
-        ? ([.. roster.Nodes.Where(node => !node.IsUnnamed).Select(node => node.Node)], roster.Limits(Options))
+        ? ([.. roster.Named], roster.Limits(Options))
         : (Options.Nodes, Options.RequestLimits);
 
     /// <summary>Whether a replica counts towards a majority of the members of a view.</summary>

@@ -57,6 +57,12 @@ public sealed record ProtocolOptions
     /// <summary>A member that was not heard for this long is dropped from the in-sync set (R8).</summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromMilliseconds(1000);
 
+    /// <summary>R8: by how much a member may delay a write beyond a majority, on average, and stay in-sync.</summary>
+    internal TimeSpan ToleratedDelay { get; init; } = TimeSpan.FromMilliseconds(30);
+
+    /// <summary>R8: the time over which delays are averaged, and the unit of the pauses between view changes.</summary>
+    internal TimeSpan Window => Times.Max(SilenceLimit, 10 * HeartbeatInterval);
+
     /// <summary>How much longer than a candidate of the rank before it each candidate waits.</summary>
     public TimeSpan ElectionRankDelay { get; init; } = TimeSpan.FromMilliseconds(80);
 

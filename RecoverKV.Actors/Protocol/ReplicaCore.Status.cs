@@ -36,11 +36,17 @@ public sealed partial class ReplicaCore
     /// <summary>The uid of the last write in the state.</summary>
     public Uid Applied => State.Applied;
 
-    /// <inheritdoc cref="ReplicaLog.ExpectedAccessChange"/>
-    internal Uid ExpectedAccessChange => _parts.Log.ExpectedAccessChange;
+    /// <inheritdoc cref="ReadLease.ServesAt"/>
+    internal bool Serves(TimeSpan now) => _parts.Lease.ServesAt(now);
 
-    /// <inheritdoc cref="ReadLease.IsValidAt"/>
-    internal bool HasReadLease(TimeSpan now) => _parts.Lease.IsValidAt(now);
+    /// <summary>Whether the state has everything that a request waits for.</summary>
+    internal bool HasReached(ReadPoint point) => point.IsReached(Applied);
+
+    /// <summary>R8: why the sequencer keeps this member out of the in-sync set.</summary>
+    internal Exclusion Exclusion => _parts.Log.IsInSync ? Exclusion.None : _parts.Follower.Exclusion;
+
+    /// <summary>R15: whether this node is an observer in the accepted view.</summary>
+    internal bool IsObserver => View.HasObserver(_context.Self.Node);
 
     /// <summary>How many uids up to the committed one are missing.</summary>
     public long Gap => _parts.Log.Entries.Held.CountMissing(new UidRange(Applied.Next, Committed));
@@ -131,7 +137,7 @@ public sealed partial class ReplicaCore
     /// lease must not be shorter.</summary>
     internal bool IsSettled(TimeSpan now) =>
         Mode(now) == NodeMode.Alive && now - _parts.ElectionTimer.LastHeartbeat <= 2 * Options.HeartbeatInterval
-        && _parts.Log.LeaseTime >= Options.Lease
+        && _parts.Log.LeaseTime >= Options.Lease && !_parts.Survey.IsRunning
         && Applied == _parts.Log.Entries.Held.Highest && !IsDiskFull && !_parts.Service.IsLeaving
         && !_machine.Watches.HasLate && State.History.IsSwept && !(IsSequencer && State.Leases.Count > 0);
 
@@ -154,7 +160,9 @@ public sealed partial class ReplicaCore
             ?? (KnownSequencer(now) is null ? diagnostics.WhyNoSequencer(now, _parts.Voter.RefusesFirstView) : null)
             ?? _parts.Transfer.Describe(now)
             ?? (_parts.Log.HasView ? SpaceReason() : FirstStartReason())
-            ?? (Standing == NodeStanding.Learner ? "this learner becomes a member when it has caught up" : null);
+            ?? (Standing == NodeStanding.Learner && !IsObserver
+                ? "this learner becomes a member when it has caught up"
+                : null);
     }
 
     private string? SpaceReason() => IsSequencer

@@ -110,7 +110,6 @@ public sealed partial class ReplicaCore
         _context.Now = now;
         _parts.Log.Entries.IsReplaying = false;
         _parts.Log.ExpectDurable();
-        _parts.Ticks.Start();
         _parts.Isolation.Reached();
         _parts.Diagnostics.Start();
         _parts.Transfer.Start();
@@ -136,7 +135,7 @@ public sealed partial class ReplicaCore
             return;
         }
 
-        _parts.Ticks.Tick();
+        _parts.Survey.Tick();
         if (Options.StepsOnTick) _parts.Applier.Step();
         _parts.Quota.Tick();
         _parts.Leadership.ReportStatus();
@@ -146,18 +145,11 @@ public sealed partial class ReplicaCore
         _parts.Election.Tick();
         _parts.Relay.Tick();
         _parts.Departure.Tick();
-        _parts.Reads.RefuseWaitingWithoutLease();
+        _parts.Reads.Tick();
         _parts.Watches.Tick();
         _parts.Transfer.Tick();
         _parts.Gaps.Continue();
         Settle();
-    }
-
-    /// <summary>The host has left out ticks up to now because the replica <see cref="IsSettled"/>, so the next one is
-    /// not late.</summary>
-    internal void SkippedTicks(TimeSpan now)
-    {
-        if (Begin(now)) _parts.Ticks.Skipped();
     }
 
     /// <summary>All journal events up to this number are on disk.</summary>
@@ -232,6 +224,17 @@ public sealed partial class ReplicaCore
     public void Scan(TimeSpan now, ICaller caller, ScanRequest request)
     {
         if (Begin(now)) _parts.Reads.Scan(caller, request);
+    }
+
+    /// <summary>R16: what a request must wait for that the host serves from the users and roles. The host calls it
+    /// again with the result until <see cref="HasReached"/> holds.</summary>
+    /// <returns>Null if this replica may not answer linearizable reads.</returns>
+    internal ReadPoint? AwaitAccessChanges(TimeSpan now, ReadPoint? point)
+    {
+        if (!Begin(now) || !_parts.Lease.Serves) return null;
+        return point is { } earlier
+            ? _parts.ReadIndex.Resolve(earlier)
+            : _parts.ReadIndex.PointFor(_parts.Log.ExpectedAccessChange);
     }
 
     /// <summary>R13: a keep-alive, or another request about client leases.</summary>

@@ -22,7 +22,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Quota = new Quota(context, machine);
         Checkpoints = new Checkpoints(context, Service, Journal, Log, machine, Quota);
         Identity = new PeerIdentity(context, Service, Log);
-        Ticks = new TickMonitor(context);
+        Survey = new LeadSurvey(context, Journal, Log);
         var timer = ElectionTimer = new ElectionTimer(context, Log);
         Isolation = new Isolation(context, Log);
         Diagnostics = new Diagnostics(context, Log, timer);
@@ -31,9 +31,10 @@ internal sealed class ReplicaParts : IReplicaControl
         var blocked = new BlockedReads(context.Options);
         var integrity = new IntegrityCheck(machine);
         Lease = new ReadLease(context, Service, Log, machine);
-        Watches = new WatchService(context, Log, machine, Lease, blocked);
-        Reads = new ReadService(context, Log, machine, Lease, Isolation, blocked, Watches);
-        Leadership = new Leadership(Service, Log, machine, Quota, Ticks, Identity, Lease, tellSequencer);
+        ReadIndex = new ReadIndex(context, Log, Lease);
+        Watches = new WatchService(context, Log, machine, Lease, ReadIndex, blocked);
+        Reads = new ReadService(context, Log, machine, Lease, ReadIndex, Isolation, blocked, Watches);
+        Leadership = new Leadership(Service, Log, machine, Quota, Identity, Lease, tellSequencer);
         ClientLeases = new LeaseService(context, Log, machine, Lease, Leadership);
         Upkeep = new Upkeep(context, Service, Log, machine, Quota, Leadership, ClientLeases);
         Applier = new Applier(context, Log, machine, Lease, Reads, ClientLeases, integrity, Leadership);
@@ -56,7 +57,7 @@ internal sealed class ReplicaParts : IReplicaControl
         Membership = new MembershipService(context, Service, Log, Lease, Leadership, Upkeep, Election);
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
-            context, Service, Journal, Log, Quota, Ticks, timer, Isolation, Lease, integrity, Leadership, Applier,
+            context, Service, Journal, Log, Quota, Survey, timer, Isolation, Lease, integrity, Leadership, Applier,
             Acknowledger, Gaps, Recovery, Election);
     }
 
@@ -66,11 +67,13 @@ internal sealed class ReplicaParts : IReplicaControl
     public Quota Quota { get; }
     public Checkpoints Checkpoints { get; }
     public PeerIdentity Identity { get; }
-    public TickMonitor Ticks { get; }
+    public LeadSurvey Survey { get; }
     public ElectionTimer ElectionTimer { get; }
     public Isolation Isolation { get; }
     public Diagnostics Diagnostics { get; }
     public ReadLease Lease { get; }
+    public ReadIndex ReadIndex { get; }
+
     public WatchService Watches { get; }
     public ReadService Reads { get; }
     public Leadership Leadership { get; }

@@ -85,6 +85,9 @@ public sealed record View
     /// <summary>R15: whether the node belongs to the cluster in any role.</summary>
     internal bool Lists(NodeId node) => Roster is { } roster ? roster.Find(node) is not null : HasMember(node);
 
+    /// <summary>R15: whether the node is a learner that serves clients and is not promoted.</summary>
+    internal bool HasObserver(NodeId node) => Roster?.Find(node) is { IsObserver: true };
+
     /// <summary>Whether these replicas include a majority of the members; true if there are none.</summary>
     internal static bool IsMajority(MemberId[] members, Func<MemberId, bool> replicas) =>
         members.Length == 0 || members.Count(replicas) > members.Length / 2;

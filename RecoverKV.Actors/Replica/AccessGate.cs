@@ -20,26 +20,27 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>A request that has waited, and the uid that it waits for.</summary>
-    public sealed record Deferred(IClientMessage Request, Uid WaitsFor);
+    /// <summary>A request that has waited, and what it waits for.</summary>
+    public sealed record Deferred(IClientMessage Request, ReadPoint WaitsFor);
 
     /// <summary>Returns whether the host may serve the request of the current sender now. Otherwise the request has
     /// been answered here, or comes again as a <see cref="Deferred"/>.</summary>
-    public bool Admits(TimeSpan now, IClientMessage request, Uid? waitsFor)
+    public bool Admits(TimeSpan now, IClientMessage request, ReadPoint? waitsFor)
     {
         var requirement = Requirements.Of(request);
         if (request is not AccessRequest && requirement is Requirement.Nothing or Requirement.Permissions) return true;
-        var (sender, hasLease) = (context.Sender, core.HasReadLease(now));
-        if (hasLease && (waitsFor ?? core.ExpectedAccessChange) is var uid && uid > core.Applied)
+        var (sender, point) = (context.Sender, core.AwaitAccessChanges(now, waitsFor));
+        var serves = point is not null;
+        if (point is { } open && !core.HasReached(open))
         {
-            context.System.Scheduler.ScheduleTellOnce(Pause, context.Self, new Deferred(request, uid), sender);
+            context.System.Scheduler.ScheduleTellOnce(Pause, context.Self, new Deferred(request, open), sender);
             return false;
         }
 
         var (state, principal) = (core.State.Access, IConnection.PrincipalOf(sender));
         if (request is AccessRequest query)
         {
-            var reply = hasLease
+            var reply = serves
                 ? AccessQueries.Answer(state, principal, query)
                 : new AccessReply(query.Id, ReadStatus.NotAlive) { View = view() };
             audit.Replied(principal, IConnection.OriginOf(sender), reply.Error, reply.Text);
@@ -48,7 +49,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
         }
 
         // A backup has the password hashes, and this replica may have missed that authentication has been enabled.
-        var denial = request is BackupRequest && !hasLease && state is { IsEnabled: false, Users.Count: > 0 }
+        var denial = request is BackupRequest && !serves && state is { IsEnabled: false, Users.Count: > 0 }
             ? new Denial(
                 AccessError.PermissionDenied,
                 "this node is not in sync, so it cannot tell whether a backup needs the role root")

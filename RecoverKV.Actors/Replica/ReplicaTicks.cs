@@ -16,9 +16,6 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
 {
     private readonly Ticker _ticker = new(timers, IdleInterval(core.Options), startedAt);
 
-    // Whether the replica was idle at any time since its last tick.
-    private bool _wasIdle;
-
     /// <inheritdoc cref="Ticker.IsIdle"/>
     public bool IsIdle => _ticker.IsIdle;
 
@@ -45,10 +42,8 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
     /// <param name="isHostSettled">Whether the host has nothing that waits for a tick.</param>
     public void Tick(TimeSpan now, bool isHostSettled)
     {
-        if (_wasIdle) core.SkippedTicks(now);
         core.Tick(now);
         _ticker.Review(now, isHostSettled && core.IsSettled(now));
-        _wasIdle = IsIdle;
     }
 
     // A settled replica has heard a heartbeat within two intervals, so this leaves one more until its lease ends.

@@ -21,6 +21,10 @@ public static class PeerCodec
         Commit => "C",
         Heartbeat => "H",
         HeartbeatAck => "h",
+        ReadIndexRequest => "R",
+        ReadIndexReply => "r",
+        Probe => "P",
+        ProbeReply => "p",
         Fetch => "F",
         Entries => "f",
         Compacted => "K",
@@ -62,6 +66,9 @@ public static class PeerCodec
                 writer.Int(9, m.Agreed.Round);
                 writer.Int(10, (long)m.Agreed.Slice);
                 if (m.Slice is { } slice) StateCodec.Write(writer, 11, slice);
+                writer.Int(12, m.Version);
+                writer.Bool(13, m.WantsSurvey);
+                writer.Int(14, (long)m.Exclusion);
                 break;
             case HeartbeatAck m:
                 writer.Int(2, m.Epoch.Value);
@@ -78,6 +85,26 @@ public static class PeerCodec
                 writer.Int(13, m.Mark.Round);
                 writer.Int(14, (long)m.Mark.Slice);
                 writer.Int(15, m.Version);
+                writer.Int(16, m.LeadCost.Ticks);
+                break;
+            case ReadIndexRequest m:
+                writer.Int(2, m.Epoch.Value);
+                writer.Int(3, m.Run);
+                writer.Int(4, m.Number);
+                break;
+            case ReadIndexReply m:
+                writer.Int(2, m.Epoch.Value);
+                writer.Int(3, m.Run);
+                writer.Int(4, m.Number);
+                writer.Int(5, m.Index.Value);
+                break;
+            case Probe m:
+                writer.Int(2, m.Epoch.Value);
+                writer.Int(3, m.Number);
+                break;
+            case ProbeReply m:
+                writer.Int(2, m.Epoch.Value);
+                writer.Int(3, m.Number);
                 break;
             case Fetch m:
                 writer.Int(2, m.Epoch.Value);
@@ -159,6 +186,7 @@ public static class PeerCodec
                 case 13: f.Thirteenth = reader.Int(); break;
                 case 14: f.Fourteenth = reader.Int(); break;
                 case 15: f.Fifteenth = reader.Int32(); break;
+                case 16: f.LeadCost = new TimeSpan(reader.Int()); break;
                 default: reader.Skip(); break;
             }
         }
@@ -176,11 +204,23 @@ public static class PeerCodec
         "a" => new Appended(f.Epoch, new Uid(f.Third), new Uid(f.Fourth)),
         "C" => new Commit(f.Epoch, new Uid(f.Third)),
         "H" => new Heartbeat(f.Epoch, f.Third, new Uid(f.Fourth), f.Fifth, new TimeSpan(f.Sixth),
-            new DataMark(new Uid(f.Seventh), (ulong)f.Eighth, f.Ninth, (ulong)f.Tenth), f.Slice),
+            new DataMark(new Uid(f.Seventh), (ulong)f.Eighth, f.Ninth, (ulong)f.Tenth), f.Slice)
+        {
+            Version = (int)f.Twelfth,
+            WantsSurvey = f.Thirteenth != 0,
+            Exclusion = (Exclusion)f.Fourteenth,
+        },
         "h" => new HeartbeatAck(
             f.Epoch, f.Third, f.Fourth, new TimeSpan(f.Fifth), new Uid(f.Sixth), new Uid(f.Seventh), f.Eighth != 0,
             (int)f.Ninth, (Lack)f.Tenth & (Lack.Memory | Lack.Disk),
-            new DataMark(new Uid(f.Eleventh), (ulong)f.Twelfth, f.Thirteenth, (ulong)f.Fourteenth), f.Fifteenth),
+            new DataMark(new Uid(f.Eleventh), (ulong)f.Twelfth, f.Thirteenth, (ulong)f.Fourteenth), f.Fifteenth)
+        {
+            LeadCost = f.LeadCost,
+        },
+        "R" => new ReadIndexRequest(f.Epoch, f.Third, f.Fourth),
+        "r" => new ReadIndexReply(f.Epoch, f.Third, f.Fourth, new Uid(f.Fifth)),
+        "P" => new Probe(f.Epoch, f.Third),
+        "p" => new ProbeReply(f.Epoch, f.Third),
         "F" => new Fetch(f.Epoch, f.Third, new UidRange(new Uid(f.Fourth), new Uid(f.Fifth))),
         "f" => new Entries(f.Epoch, f.Third, f.Batches?.ToArray() ?? []),
         "K" => new Compacted(f.Epoch, f.Third, new Uid(f.Fourth)),
@@ -200,6 +240,7 @@ public static class PeerCodec
         public long Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh, Twelfth, Thirteenth,
             Fourteenth;
         public int Fifteenth;
+        public TimeSpan LeadCost;
         public List<Batch>? Batches;
         public List<Setting>? Settings;
         public PeerMessage? Control;

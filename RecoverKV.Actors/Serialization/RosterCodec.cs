@@ -18,6 +18,7 @@ internal static class RosterCodec
             writer.String(2, node.Address);
             writer.String(3, node.Replaces?.Name);
             writer.Int(4, node.ReservedId);
+            writer.Bool(5, node.IsObserver);
             writer.End(inner);
         }
 
@@ -64,6 +65,7 @@ internal static class RosterCodec
         string name = "", address = "";
         NodeId? replaces = null;
         long reservedId = 0;
+        var isObserver = false;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
@@ -73,10 +75,11 @@ internal static class RosterCodec
                 case 2: address = reader.String(); break;
                 case 3: replaces = new NodeId(reader.String()); break;
                 case 4: reservedId = reader.Int(); break;
+                case 5: isObserver = reader.Bool(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new RosterNode(new NodeId(name), address, replaces, reservedId);
+        return new RosterNode(new NodeId(name), address, replaces, reservedId, isObserver);
     }
 }

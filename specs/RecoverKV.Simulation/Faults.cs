@@ -45,7 +45,7 @@ public enum Faults
     /// <summary>Whoever leads is cut off with batches under way, and comes back when the next one is cut off.</summary>
     Succession = 4096,
 
-    /// <summary>A process, or its disk, works only a fifth of the time, for a long while.</summary>
+    /// <summary>For a long while, a node is far away or loses messages, or its process or disk keeps pausing.</summary>
     SlowNode = 8192,
 
     /// <summary>A journal loses its tail, promises and views among it, and what counts its facts tells of it.</summary>

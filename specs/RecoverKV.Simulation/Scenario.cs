@@ -22,6 +22,10 @@ public sealed record Scenario
     public bool HasLastingFaults =>
         Machines > 1 && Faults is not (Faults.None or Faults.SlowNode) && new Prng(Seed ^ 0x1A58).Chance(0.5);
 
+    /// <summary>Whether the ordinary delays are small enough to tell a slow node from the others.</summary>
+    public bool IsQuiet => Loss == 0 && Stragglers == 0 && Options.ToleratedDelay > MaxDelay + MaxDiskDelay
+        && MaxDiskDelay <= TimeSpan.FromMilliseconds(5) && MaxDelay <= TimeSpan.FromMilliseconds(10);
+
     /// <summary>Those nodes, and the ones that wait to be added.</summary>
     public int Machines => ChangesMembers ? Math.Max(Nodes + 2, 5) : Nodes;
 
@@ -167,7 +171,7 @@ public sealed record Scenario
             < 7 => 20 * lease,
             _ => TimeSpan.Zero,
         };
-        return new Scenario
+        var scenario = new Scenario
         {
             Seed = seed,
             Nodes = random.OneOf(1, 3, 3, 3, 3, 3, 5, 5, 5),
@@ -240,6 +244,29 @@ public sealed record Scenario
                 // A key of these scenarios takes some 70 bytes.
                 MemoryQuota = room.Chance(0.2) && !small ? room.Between(0, 400) : long.MaxValue,
             },
+        };
+        return WithDelays(scenario, isLengthGiven: faultTime is not null);
+    }
+
+    // With the smallest tolerance, the ordinary delays move members out of the in-sync set and back.
+    private static Scenario WithDelays(Scenario scenario, bool isLengthGiven)
+    {
+        var ordinary = TimeSpan.FromMilliseconds(10) + scenario.MaxDelay + scenario.MaxDiskDelay;
+        var options = scenario.Options with
+        {
+            ToleratedDelay = ordinary * new Prng(scenario.Seed ^ 0x701E).OneOf(0.05, 1, 1, 1, 1, 2),
+        };
+        if (scenario.Faults != Faults.SlowNode || isLengthGiven) return scenario with { Options = options };
+
+        // The fault has to outlast the time in which a slow node must leave.
+        var end = scenario.FaultsBegin + (Properties.SlowMembersLeave.Windows + 3) * options.Window;
+        var isQuiet = scenario.Seed % 3 != 0;
+        return scenario with
+        {
+            Options = options,
+            FaultsEnd = end,
+            Loss = isQuiet ? 0 : scenario.Loss,
+            Stragglers = isQuiet ? 0 : scenario.Stragglers,
         };
     }
 }

@@ -8,14 +8,18 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Change">R15: the change of the membership that the view should make, if any.</param>
 internal sealed record ElectionPurpose(
     NodeId[]? Wanted = null, Epoch Handover = default, double JoinDelay = 0, NodeId? SlowPredecessor = null,
-    MembershipChange? Change = null);
+    MembershipChange? Change = null)
+{
+    /// <summary>The nodes that were wanted in the first attempt. Later attempts leave out those that failed.</summary>
+    public NodeId[] FirstWanted { get; } = Wanted ?? [];
+}
 
 /// <summary>
 /// R2: one attempt to create a view, from the request for promises until the view is active. It has three phases:
 /// collecting promises, bringing a majority to exactly the donor's log, and installing the view. Not thread-safe.
 /// </summary>
 internal sealed class Campaign(
-    ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose)
+    ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose, NodeId[] nodes)
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;
@@ -130,8 +134,8 @@ internal sealed class Campaign(
             return;
         }
 
-        // A node that the view removes receives it too, as long as the accepted view still lists that node.
-        foreach (var node in context.Nodes.Except(Responsive))
+        // A node that the view removes receives it too.
+        foreach (var node in context.Nodes.Union(nodes).Except(Responsive))
             context.Send(node, _view is null ? new RequestPromise(Epoch, Purpose.Handover) : new InstallView(_view));
     }
 

@@ -18,6 +18,9 @@ internal sealed class Election(
     // The highest epoch that any replica is known to have promised.
     private Epoch _highestSeen;
 
+    // R15: a view that this replica has been shown, but cannot accept because it has promised a higher epoch.
+    private View _shown = View.None;
+
     private sealed record Canvassing(Epoch Epoch, ElectionPurpose Purpose, TimeSpan StartedAt)
     {
         public HashSet<MemberId> Responded { get; } = [];
@@ -31,6 +34,16 @@ internal sealed class Election(
     public TimeSpan ElectedAt { get; private set; }
 
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
+
+    // Whether and where to canvass follows from this view. A campaign goes by the views in its promises.
+    private View Newest => _shown.Epoch > log.View.Epoch ? _shown : log.View;
+
+    private NodeId[] Nodes =>
+        _shown.Epoch > log.View.Epoch ? [.. context.Nodes.Union(_shown.Roster!.Named)] : context.Nodes;
+
+    // The members that are in-sync in the newest view may not have accepted it, so any member is a candidate.
+    private bool IsCandidate =>
+        context.HasBug(InjectedBugs.InSyncCandidatesOnly) ? log.IsInSync : Newest.HasMember(context.Self);
 
     /// <summary>Time has passed.</summary>
     public void Tick()
@@ -48,8 +61,7 @@ internal sealed class Election(
         _campaign?.Tick();
         ReviewCampaign();
         if (!timer.IsDue || leadership.IsLeading) return;
-        // Only an in-sync member is a candidate, so that a sequencer always runs beside a complete replica.
-        if (log.HasView ? log.IsInSync && !timer.IsBound : !voter.RefusesFirstView) Canvass(new ElectionPurpose());
+        if (log.HasView ? IsCandidate && !timer.IsBound : !voter.RefusesFirstView) Canvass(new ElectionPurpose());
     }
 
     /// <summary>Asks all nodes whether they would promise a new epoch, unless an election is in progress or the node is
@@ -60,8 +72,17 @@ internal sealed class Election(
         if (_canvass?.Purpose.Change is not null && purpose.Change is null) _canvass = null;
         if (_canvass is not null || _campaign is not null || service.IsLeaving) return;
         _canvass = new Canvassing(NextEpoch, purpose, context.Now);
-        var question = new Canvass(_canvass.Epoch, purpose.Handover, log.View.Epoch);
-        foreach (var node in context.Nodes) context.Send(node, question);
+        var question = new Canvass(_canvass.Epoch, purpose.Handover, Newest.Epoch);
+        foreach (var node in Nodes) context.Send(node, question);
+    }
+
+    /// <summary>R15: a peer has sent a view below this replica's promise. It may be the only way to learn that this
+    /// replica is a member, or who the others are.</summary>
+    public void OnOutdatedView(View view)
+    {
+        if (view.Roster is null || !log.HasView || view.Epoch <= Newest.Epoch || log.Contradicts(view)) return;
+        _shown = view;
+        context.Emit(new Effect.UseAddresses(view.Roster));
     }
 
     /// <summary>The sequencer of another node is alive, so no election is needed unless it has handed over.</summary>
@@ -92,7 +113,7 @@ internal sealed class Election(
     public void OnHandover(MemberId from, Handover message)
     {
         var view = log.View;
-        if (message.Epoch != view.Epoch || from.Node != view.Sequencer || !log.IsInSync || leadership.IsLeading) return;
+        if (message.Epoch != view.Epoch || from.Node != view.Sequencer || !IsCandidate || leadership.IsLeading) return;
         Canvass(new ElectionPurpose(
             [.. view.InSync.Where(node => node != from.Node)], message.Epoch,
             SlowPredecessor: message.Slow ? from.Node : null));
@@ -157,7 +178,7 @@ internal sealed class Election(
     {
         if (!voters.Contains(context.Self)) return false;
         if (!log.HasView) return voters.DistinctBy(member => member.Node).Count() == _options.Nodes.Length;
-        var view = log.View;
+        var view = Newest;
         // R15: writes are not held up for a change that its own members cannot carry.
         if (!View.IsMajority(purpose.Change?.Members ?? [], voters.Contains)) return false;
         if (!leadership.WasActive(view, purpose) && !context.HasPreviousMajority(view, voters.Contains)) return false;
@@ -167,13 +188,13 @@ internal sealed class Election(
 
     private void BeginCampaign(Epoch epoch, ElectionPurpose purpose)
     {
-        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose);
+        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes);
         var request = new RequestPromise(epoch, purpose.Handover);
         // Its own promise comes first. The old view can then commit only what this replica has already acknowledged.
         voter.OnRequestPromise(context.Self, log.Cluster, request);
         leadership.Suspend();
-        if (log.Promised.Epoch == epoch) context.SendToOthers(request);
-        else Abandon(campaign, "it cannot promise the epoch to itself yet");
+        if (log.Promised.Epoch != epoch) Abandon(campaign, "it cannot promise the epoch to itself yet");
+        else foreach (var node in Nodes.Where(node => node != context.Self.Node)) context.Send(node, request);
     }
 
     private void ReviewCampaign()

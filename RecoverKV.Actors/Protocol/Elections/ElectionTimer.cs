@@ -32,7 +32,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
     public void HeartbeatAcknowledged() => LastHeartbeat = context.Now;
 
     /// <summary>Starts the wait again. The nodes that follow the sequencer in the list of members go first, so that
-    /// candidates rarely collide.</summary>
+    /// candidates rarely collide. Members outside the in-sync set go last, because they may have to catch up.</summary>
     public void Reset()
     {
         var nodes = log.View.Roster is null ? _options.Nodes : [.. log.View.Members.Select(member => member.Node)];
@@ -44,6 +44,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
             : TimeSpan.Zero;
         RetryWithin(_options.ElectionJitter);
         _dueAt += wait + rank * _options.ElectionRankDelay;
+        if (log.HasView && !log.IsInSync) _dueAt += nodes.Length * _options.ElectionRankDelay + _options.ResendInterval;
     }
 
     /// <summary>Becomes due after a pause and a random part of this time.</summary>

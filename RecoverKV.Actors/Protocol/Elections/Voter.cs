@@ -67,6 +67,8 @@ internal sealed class Voter(
             return;
         }
 
+        // Catching up may take long, and a campaign of its own would only interrupt it.
+        timer.Reset();
         if (synchronization.Goal is null)
         {
             gaps.ForgetFetches();

@@ -50,11 +50,14 @@ internal sealed class MembershipService(
         }
 
         if (change is null) return refusal!.Value;
-        if (view.Roster is null && OlderNode(request) is { } older)
+        var needed = change.Roster.PeerVersion;
+        if (needed > (view.Roster?.PeerVersion ?? 0) && OlderNode(request, needed) is { } older)
         {
+            var lack = needed > Header.MembershipVersion
+                ? "does not support observers"
+                : "cannot change members or limits";
             return new(
-                MembershipStatus.NeedsUpgrade,
-                $"{older} runs an older release that cannot change members or limits; upgrade all nodes first");
+                MembershipStatus.NeedsUpgrade, $"{older} runs an older release that {lack}; upgrade all nodes first");
         }
 
         if (!change.Members.Contains(context.Self))
@@ -82,14 +85,14 @@ internal sealed class MembershipService(
 
     // A node that has not been heard from does not prevent a change, or a dead one could never be replaced. If it
     // returns with an older release, it rejects the newer messages and logs that it needs an upgrade.
-    private NodeId? OlderNode(MembershipRequest request)
+    private NodeId? OlderNode(MembershipRequest request, int needed)
     {
         var leaves = request.Action == MembershipAction.Remove ? request.Node : request.Replaces;
         foreach (var node in context.Nodes)
         {
-            var version = upkeep.VersionOf(node);
+            var version = upkeep.ReportedVersion(node);
             var matters = log.View.InSync.Contains(node) || (version > 0 && node.Name != leaves);
-            if (matters && version < Header.MembershipVersion) return node;
+            if (matters && version < needed) return node;
         }
 
         return null;

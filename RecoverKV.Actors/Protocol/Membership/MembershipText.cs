@@ -33,7 +33,9 @@ internal static class MembershipText
     private static string Describe(View view, Roster roster)
     {
         var members = roster.Nodes.Where(node => view.HasMember(node.Node));
-        return $"the members {List(members)}{(view.Learners.Any() ? $", the learners {List(view.Learners)}" : "")}, "
+        var others = view.Learners.GroupBy(node => node.IsObserver ? "observers" : "learners")
+            .Select(nodes => $", the {nodes.Key} {List(nodes)}");
+        return $"the members {List(members)}{string.Concat(others)}, "
             + $"and limits of {roster.MaxKeyBytes} bytes for keys and {roster.MaxValueBytes} bytes for values";
 
         static string List(IEnumerable<RosterNode> nodes) =>

@@ -8,7 +8,9 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="Address">Where it is reached, as "host:port".</param>
 /// <param name="Replaces">The member that is removed once this node is in-sync; null if there is none.</param>
 /// <param name="ReservedId">See <see cref="NodeAddress.ReservedId"/>.</param>
-internal sealed record RosterNode(NodeId Node, string Address, NodeId? Replaces = null, long ReservedId = 0)
+/// <param name="IsObserver">Whether it is a learner that serves clients and is not promoted.</param>
+internal sealed record RosterNode(
+    NodeId Node, string Address, NodeId? Replaces = null, long ReservedId = 0, bool IsObserver = false)
 {
     /// <summary>Whether this is a reserved address from which no node has joined yet.</summary>
     public bool IsUnnamed => ReservedId != 0 && Node.Name == NodeAddress.PlaceholderName(ReservedId);
@@ -42,6 +44,13 @@ internal sealed record Roster
 
     /// <summary>The longest value, in bytes.</summary>
     public required int MaxValueBytes { get; init; }
+
+    /// <summary>The nodes, without the reserved addresses from which no node has joined.</summary>
+    public IEnumerable<NodeId> Named => Nodes.Where(node => !node.IsUnnamed).Select(node => node.Node);
+
+    /// <summary>R12: the peer protocol version that a node needs to read it.</summary>
+    public int PeerVersion =>
+        Array.Exists(Nodes, node => node.IsObserver) ? Header.ReadIndexVersion : Header.MembershipVersion;
 
     /// <summary>What the configuration says, for a cluster whose view has no roster yet.</summary>
     public static Roster Configured(ProtocolOptions options) => new()

@@ -25,6 +25,8 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
         {
             MembershipAction.Add when node == NodeId.None => Reserve(request.Address),
             MembershipAction.Add => Add(node, request.Address),
+            MembershipAction.AddObserver => AddObserver(node, request.Address),
+            MembershipAction.Promote => Promote(node),
             MembershipAction.Replace => Replace(new NodeId(request.Replaces), node, request.Address),
             MembershipAction.Remove => Remove(node),
             MembershipAction.Update => Update(node, request.Address),
@@ -47,7 +49,7 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
         return Grow(roster.With(new RosterNode(new NodeId(NodeAddress.PlaceholderName(id)), address, null, id)));
     }
 
-    private Edit Add(NodeId node, string address, NodeId? replaces = null)
+    private Edit Add(NodeId node, string address, NodeId? replaces = null, bool isObserver = false)
     {
         if (roster.Find(node) is { } known)
         {
@@ -59,15 +61,31 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
                     + "address");
             }
 
-            if (replaces is not null) return Grow(roster.With(known with { Replaces = replaces }, known));
+            if (replaces is not null)
+                return Grow(roster.With(known with { Replaces = replaces, IsObserver = false }, known));
             // A member that lost its data and joins again needs the addresses of the others.
             return view.Roster is null ? Change(roster) : default;
         }
 
         var there = At(address);
         if (there is { IsUnnamed: false }) return AddressInUse(there);
-        return Grow(roster.With(new RosterNode(node, address, replaces, there?.ReservedId ?? 0), there));
+        return Grow(roster.With(new RosterNode(node, address, replaces, there?.ReservedId ?? 0, isObserver), there));
     }
+
+    private Edit AddObserver(NodeId node, string address) => roster.Find(node) is { IsObserver: false }
+        ? Refuse(
+            MembershipStatus.InUse,
+            $"{node} is already a {(view.HasMember(node) ? "member" : "learner")}; remove it first to make it an "
+            + "observer")
+        : Add(node, address, isObserver: true);
+
+    // The sequencer then promotes it like any learner.
+    private Edit Promote(NodeId node) => roster.Find(node) switch
+    {
+        null => new Edit(Refusal: Unknown(node, roster)),
+        { IsObserver: true } known => Change(roster.With(known with { IsObserver = false }, known)),
+        _ => default,
+    };
 
     private Edit Replace(NodeId old, NodeId node, string address)
     {
@@ -84,7 +102,7 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
             return default;
         if (roster.Find(old) is null) return new Edit(Refusal: Unknown(old, roster));
         if (!view.HasMember(old))
-            return Refuse(MembershipStatus.Invalid, $"{old} is a learner; remove it, and add the new node");
+            return Refuse(MembershipStatus.Invalid, $"{old} is not a member; remove it, and add the new node");
         if (Array.Find(roster.Nodes, other => other.Replaces == old) is { } successor)
         {
             return Refuse(

@@ -19,7 +19,7 @@ public readonly record struct Header(
 
     /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
     /// that older builds can read it whenever possible.</summary>
-    internal const int NewestVersion = AccessVersion;
+    internal const int NewestVersion = ReadIndexVersion;
 
     /// <summary>The version that adds commands, counters, and states with key history.</summary>
     internal const int CommandsVersion = 3;
@@ -36,6 +36,9 @@ public readonly record struct Header(
     /// <summary>The version that adds users and roles.</summary>
     internal const int AccessVersion = 7;
 
+    /// <summary>The version that adds the read index, probes and observers.</summary>
+    internal const int ReadIndexVersion = 8;
+
     /// <summary>The version of the form that a message needs.</summary>
     public static int VersionOf(PeerMessage message) => message switch
     {
@@ -43,8 +46,10 @@ public readonly record struct Header(
         Entries { Batches.Length: > 0 } m => m.Batches.Max(batch => batch.Version),
         StatePage { Chunk.Totals.Access: > 0 } => AccessVersion,
         StatePage { Chunk: { } chunk } => chunk.Totals.LeaseClock > 0 ? LeaseClockVersion : CommandsVersion,
-        InstallView { View.Roster: not null } or Promise { View.Roster: not null }
-            or Synchronize { Base.Roster: not null } => MembershipVersion,
+        InstallView { View.Roster: { } roster } => roster.PeerVersion,
+        Promise { View.Roster: { } roster } => roster.PeerVersion,
+        Synchronize { Base.Roster: { } roster } => roster.PeerVersion,
+        ReadIndexRequest or ReadIndexReply or Probe or ProbeReply => ReadIndexVersion,
         _ => OldestVersion,
     };
 

@@ -56,13 +56,15 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
 
     private void Dispatch(MemberId from, Guid cluster, PeerMessage message)
     {
-        // These pass whatever their epoch. Canvasses and refusals change no log, and what fills a gap is checked entry
-        // by entry, or by the uid of the checkpoint.
+        // These pass whatever their epoch. Canvasses, refusals and probes change no log, and what fills a gap is
+        // checked entry by entry, or by the uid of the checkpoint.
         switch (message)
         {
             case Canvass m: parts.Voter.OnCanvass(from, cluster, m); return;
             case CanvassReply m: parts.Election.OnCanvassReply(from, m); return;
             case Refuse m: parts.Election.OnRefuse(from, m); return;
+            case Probe m: parts.Survey.OnProbe(from.Node, m); return;
+            case ProbeReply m: parts.Survey.OnReply(from.Node, m.Number); return;
             case Fetch m: parts.Source.OnFetch(from, m); return;
             case FetchState m: parts.Source.OnFetchState(from, m); return;
             case Entries m: parts.Gaps.OnEntries(from.Node, m); return;
@@ -73,6 +75,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
 
         if (message.Epoch < _log.Promised.Epoch && !context.HasBug(InjectedBugs.NoEpochGate))
         {
+            if (message is InstallView outdated) parts.Election.OnOutdatedView(outdated.View);
             if (message is RequestPromise or Synchronize or InstallView or Append or Heartbeat)
                 context.Send(from.Node, new Refuse(message.Epoch, _log.Promised.Epoch));
             return;
@@ -84,6 +87,8 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Append m when IsFromSequencer(from, m): parts.Follower.OnAppend(m); break;
             case Commit m when IsFromSequencer(from, m): parts.Follower.LearnCommitted(m.Committed); break;
             case Heartbeat m when IsFromSequencer(from, m): parts.Follower.OnHeartbeat(m); break;
+            case ReadIndexRequest m: parts.ReadIndex.OnRequest(from.Node, m); break;
+            case ReadIndexReply m: parts.Reads.OnReadIndex(m); break;
             case RequestPromise m: parts.Voter.OnRequestPromise(from, cluster, m); break;
             case Synchronize m: parts.Voter.OnSynchronize(from, m); break;
             case InstallView m: parts.Voter.OnInstallView(from, m.View); break;

@@ -40,7 +40,9 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
         Appended m => Is(m.Contiguous) && Is(m.Highest),
         Commit m => Is(m.Committed),
         Heartbeat m => Is(m.Round) && Is(m.Committed) && Is(m.LeaseFrom) && Is(m.Agreed),
-        HeartbeatAck m => Is(m.Round) && Is(m.Clock) && Is(m.Contiguous) && Is(m.Highest) && Is(m.Mark),
+        HeartbeatAck m => Is(m.Round) && Is(m.Clock) && Is(m.Contiguous) && Is(m.Highest) && Is(m.Mark)
+            && Is(m.LeadCost),
+        ReadIndexReply m => Is(m.Index),
         Fetch m => Is(m.Range),
         Compacted m => Is(m.Checkpoint),
         FetchState m => Is(m.At) && m.After is null or { Answers: >= 0 },

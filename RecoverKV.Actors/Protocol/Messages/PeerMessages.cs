@@ -46,8 +46,7 @@ public sealed record Promise(Epoch Epoch, View View, Uid Contiguous, Uid Committ
 /// <summary>A message of <paramref name="Epoch"/> met a replica that has promised a higher one.</summary>
 public sealed record Refuse(Epoch Epoch, Epoch Promised) : PeerMessage(Epoch);
 
-/// <summary>R8: the sequencer of this epoch is stopping, slow or being moved, and asks an in-sync member to
-/// lead.</summary>
+/// <summary>R8: the sequencer of this epoch is stopping, slow or being moved, and asks a member to lead.</summary>
 /// <param name="Epoch">The epoch of the sequencer's view.</param>
 /// <param name="Slow">It stays, but is slow: the set should not have it back at once.</param>
 public sealed record Handover(Epoch Epoch, bool Slow = false) : PeerMessage(Epoch);
@@ -107,7 +106,30 @@ public sealed record Commit(Epoch Epoch, Uid Committed) : PeerMessage(Epoch);
 public sealed record Heartbeat(
     Epoch Epoch, long Round, Uid Committed, long LeaseRun, TimeSpan LeaseFrom, DataMark Agreed = default,
     StateSlice? Slice = null)
-    : PeerMessage(Epoch);
+    : PeerMessage(Epoch)
+{
+    /// <summary>R12: the newest peer protocol version that the sequencer reads; 0 if it does not say.</summary>
+    internal int Version { get; init; }
+
+    /// <summary>R8: whether the members should measure what a write would cost if they led.</summary>
+    internal bool WantsSurvey { get; init; }
+
+    /// <summary>R8: why the receiver is kept out of the in-sync set, for its status.</summary>
+    internal Exclusion Exclusion { get; init; }
+}
+
+/// <summary>R8: why a member that has caught up is kept out of the in-sync set.</summary>
+internal enum Exclusion
+{
+    /// <summary>It is not.</summary>
+    None = 0,
+
+    /// <summary>It would delay writes, or has done so within the last seconds.</summary>
+    Slow = 1,
+
+    /// <summary>It has left the set too often.</summary>
+    Flapping = 2,
+}
 
 /// <summary>R5: the acknowledgement of a heartbeat; with it the sender promises no other epoch for a lease
 /// time.</summary>
@@ -118,7 +140,7 @@ public sealed record Heartbeat(
 /// <param name="Contiguous">As in <see cref="Appended"/>.</param>
 /// <param name="Highest">As in <see cref="Appended"/>.</param>
 /// <param name="CutOff">The sender lacks entries and may ask nobody for them (a test's partition).</param>
-/// <param name="TicksLate">R8: in how many percent of the last window the sender's ticks came late.</param>
+/// <param name="TicksLate">Zero, and ignored. Releases up to 0.2.0 report the share of their late ticks.</param>
 /// <param name="Lacks">What the sender has no room in for more data.</param>
 /// <param name="Mark">The sender's data at the committed uid of a heartbeat.</param>
 /// <param name="Version">R12: the newest form of messages that the sender reads; 0 from builds that did not
@@ -126,7 +148,26 @@ public sealed record Heartbeat(
 public sealed record HeartbeatAck(
     Epoch Epoch, long Round, long Run, TimeSpan Clock, Uid Contiguous, Uid Highest, bool CutOff = false,
     int TicksLate = 0, Lack Lacks = Lack.None, DataMark Mark = default, int Version = Header.CurrentVersion)
-    : PeerMessage(Epoch);
+    : PeerMessage(Epoch)
+{
+    /// <summary>R8: how long a write would take if the sender led; zero unless a survey has measured it.</summary>
+    internal TimeSpan LeadCost { get; init; }
+}
+
+/// <summary>R5: asks the sequencer's node up to which uid a linearizable read must wait now.</summary>
+/// <param name="Epoch">The epoch of the sender's view.</param>
+/// <param name="Run">The sender's process run, so that a later one does not take the reply for its own.</param>
+/// <param name="Number">Counts the requests of that run.</param>
+internal sealed record ReadIndexRequest(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch);
+
+/// <summary>R5: nothing above <paramref name="Index"/> was committed when the request arrived.</summary>
+internal sealed record ReadIndexReply(Epoch Epoch, long Run, long Number, Uid Index) : PeerMessage(Epoch);
+
+/// <summary>R8: stands for a write in a <see cref="LeadSurvey"/>.</summary>
+internal sealed record Probe(Epoch Epoch, long Number) : PeerMessage(Epoch);
+
+/// <summary>R8: everything that the sender had journaled when the probe arrived is on its disk.</summary>
+internal sealed record ProbeReply(Epoch Epoch, long Number) : PeerMessage(Epoch);
 
 /// <summary>R6: send me the entries of this range.</summary>
 /// <param name="Epoch">The epoch that the asking replica has promised.</param>

@@ -16,23 +16,26 @@ internal readonly record struct BlockedRead(
 internal sealed class BlockedReads(ProtocolOptions options)
 {
     private readonly PriorityQueue<BlockedRead, Uid> _waiting = new();
+
+    // Those that do not know their uid yet, in the order of their read index requests.
+    private readonly Queue<(BlockedRead Read, ReadPoint Point)> _unindexed = new();
     private long _bytes;
 
     /// <summary>Whether none waits.</summary>
-    public bool IsEmpty => _waiting.Count == 0;
+    public bool IsEmpty => _waiting.Count == 0 && _unindexed.Count == 0;
 
     /// <summary>The read waits for a uid; false if there is no room for it.</summary>
-    public bool TryAdd(ICaller caller, Read read, Uid waitFor) =>
+    public bool TryAdd(ICaller caller, Read read, ReadPoint waitFor) =>
         WaitingQuestion.Bytes(read) is var bytes && HasRoom(caller, bytes)
         && Add(new BlockedRead(caller, bytes, WaitingQuestion.Detach(read)), waitFor);
 
     /// <summary>The same, of a scan.</summary>
-    public bool TryAdd(ICaller caller, ScanRequest scan, Uid waitFor) =>
+    public bool TryAdd(ICaller caller, ScanRequest scan, ReadPoint waitFor) =>
         WaitingQuestion.Bytes(scan) is var bytes && HasRoom(caller, bytes)
         && Add(new BlockedRead(caller, bytes, Scan: WaitingQuestion.Detach(scan)), waitFor);
 
     /// <summary>The same, of a watch: the copy that waits; null if there is no room for it.</summary>
-    public WatchRequest? TryAdd(ICaller caller, WatchRequest watch, Uid waitFor)
+    public WatchRequest? TryAdd(ICaller caller, WatchRequest watch, ReadPoint waitFor)
     {
         var bytes = WaitingQuestion.Bytes(watch);
         if (!HasRoom(caller, bytes)) return null;
@@ -44,22 +47,30 @@ internal sealed class BlockedReads(ProtocolOptions options)
     /// <summary>Whether one waits for no more than this uid.</summary>
     public bool AnyUpTo(Uid applied) => _waiting.TryPeek(out _, out var waitFor) && waitFor <= applied;
 
-    /// <summary>Takes out the one that waits for the lowest uid; there must be one.</summary>
+    /// <summary>Those whose read index has arrived now wait for it.</summary>
+    public void Resolve(ReadIndex index)
+    {
+        while (_unindexed.TryPeek(out var next) && index.Resolve(next.Point) is { Request: 0, Uid: var uid })
+            _waiting.Enqueue(_unindexed.Dequeue().Read, uid);
+    }
+
+    /// <summary>Takes out the one that waits for the lowest uid, or else for a read index; there must be one.</summary>
     public BlockedRead Take()
     {
-        var blocked = _waiting.Dequeue();
+        var blocked = _waiting.Count > 0 ? _waiting.Dequeue() : _unindexed.Dequeue().Read;
         Count(blocked, -1);
         return blocked;
     }
 
     private bool HasRoom(ICaller caller, long bytes) =>
-        _waiting.Count < options.WaitingReads && _bytes + bytes <= options.WaitingReadBytes
+        _waiting.Count + _unindexed.Count < options.WaitingReads && _bytes + bytes <= options.WaitingReadBytes
         && caller.Share.Reads < Share.Of(options.WaitingReads)
         && caller.Share.ReadBytes + bytes <= Share.Of(options.WaitingReadBytes);
 
-    private bool Add(BlockedRead blocked, Uid waitFor)
+    private bool Add(BlockedRead blocked, ReadPoint waitFor)
     {
-        _waiting.Enqueue(blocked, waitFor);
+        if (waitFor.Request > 0) _unindexed.Enqueue((blocked, waitFor));
+        else _waiting.Enqueue(blocked, waitFor.Uid);
         Count(blocked, 1);
         return true;
     }

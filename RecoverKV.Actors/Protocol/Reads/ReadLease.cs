@@ -10,20 +10,38 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
     // The share of the lease time that may be used. The rest covers clocks that run at different rates.
     private const double UsablePart = 0.9;
 
+    // Outside the in-sync set, a replica serves while its state is at most this many lease times old.
+    private const int MaxAge = 2;
+
     private TimeSpan? _until;
+
+    // The latest view whose sequencer is known to answer read index requests.
+    private Epoch? _indexedView;
 
     // The applied state has everything that was committed at _freshAt. The other field is the next such time, which
     // holds once its uid is applied.
     private TimeSpan? _freshAt;
     private (TimeSpan At, Uid Committed)? _freshWhenApplied;
 
-    /// <summary>Whether this replica may answer linearizable reads at the time of the current input.</summary>
+    /// <summary>Whether the lease is valid at the time of the current input.</summary>
     public bool IsValid => IsValidAt(context.Now);
+
+    /// <summary>Whether this replica may answer linearizable reads at the time of the current input.</summary>
+    public bool Serves => ServesAt(context.Now);
 
     /// <summary>An upper bound on the age of the state, in milliseconds; -1 if none is known.</summary>
     public long Age => _freshAt is { } at ? (long)Math.Ceiling((context.Now - at).TotalMilliseconds) : -1;
 
-    /// <summary>Whether this replica may answer linearizable reads at this time.</summary>
+    /// <summary>Whether this replica may answer linearizable reads at this time: under its lease, or with the
+    /// <see cref="ReadIndex"/> as an observer or a member outside the in-sync set. In that case the age only turns
+    /// away the reads that would wait long; safety does not depend on it.</summary>
+    public bool ServesAt(TimeSpan now) => log.IsInSync
+        ? IsValidAt(now)
+        : log.IsViewCurrent && _indexedView == log.View.Epoch && now - _freshAt < MaxAge * log.LeaseTime
+            && (log.View.HasMember(context.Self) || log.View.HasObserver(context.Self.Node))
+            && service is { IsLeaving: false, IsHalted: false, DataLoss: null };
+
+    /// <summary>Whether this replica may answer linearizable reads by itself at this time.</summary>
     public bool IsValidAt(TimeSpan now) =>
         log.IsViewCurrent && log.IsInSync && log.Applicable == log.Committed
         && service is { IsLeaving: false, IsHalted: false }
@@ -33,6 +51,7 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
     /// nothing above the heartbeat's committed uid was committed. An older echo never shortens the lease.</summary>
     public void TakeEcho(Heartbeat heartbeat)
     {
+        if (heartbeat.Version >= Header.ReadIndexVersion) _indexedView = heartbeat.Epoch;
         if (heartbeat.LeaseRun != context.Options.Run) return;
         // Until a new sequencer has committed its predecessor's last uids, it does not know which of them were.
         if (heartbeat.Committed >= log.View.FirstUid.Previous)

@@ -4,26 +4,27 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R5: answers reads and scans from memory. A linearizable read needs the read lease, and waits for any write
-/// to its keys that may already be committed elsewhere. Not thread-safe.</summary>
+/// to its keys that may already be committed elsewhere. Outside the in-sync set it waits for the
+/// <see cref="ReadIndex"/> instead. Not thread-safe.</summary>
 internal sealed class ReadService(
-    ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, Isolation isolation,
-    BlockedReads waiting, WatchService watches)
+    ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, ReadIndex index,
+    Isolation isolation, BlockedReads waiting, WatchService watches)
 {
     private readonly Queries _queries = machine.Queries;
 
     /// <summary>Whether reads of consistency <see cref="ReadConsistency.Available"/> are answered from whatever this
     /// replica has applied.</summary>
     public bool AnswersAlone(TimeSpan now) =>
-        context.Options.ServesAlone && !lease.IsValidAt(now) && isolation.IsIsolated(now);
+        context.Options.ServesAlone && !lease.ServesAt(now) && isolation.IsIsolated(now);
 
     /// <summary>Handles reads that arrived together, each as if it had arrived alone.</summary>
     public void Read(ICaller caller, ReadConsistency consistency, ReadOnlySpan<Read> reads)
     {
-        var hasLease = lease.IsValid;
+        var serves = lease.Serves;
         for (var i = 0; i < reads.Length; i++)
         {
             if (i % Queries.Prefetched == 0) _queries.Prefetch(reads[i..]);
-            if (TryAnswer(caller, consistency, reads[i], hasLease) is { } answer) Answer(caller, answer);
+            if (TryAnswer(caller, consistency, reads[i], serves) is { } answer) Answer(caller, answer);
         }
     }
 
@@ -32,16 +33,16 @@ internal sealed class ReadService(
     {
         if (_queries.Check(scan) is { } invalid) Refuse(caller, scan, ReadStatus.Invalid, invalid);
         else if (scan.Consistency == ReadConsistency.Stale) Answer(caller, scan);
-        else if (!lease.IsValid) Refuse(caller, scan, ReadStatus.NotAlive);
-        else if (log.Contiguous <= machine.Applied) Answer(caller, scan);
-        else if (!waiting.TryAdd(caller, scan, log.Contiguous)) Refuse(caller, scan, ReadStatus.Busy);
+        else if (!lease.Serves) Refuse(caller, scan, ReadStatus.NotAlive);
+        else if (index.PointFor(log.Contiguous) is var point && point.IsReached(machine.Applied)) Answer(caller, scan);
+        else if (!waiting.TryAdd(caller, scan, point)) Refuse(caller, scan, ReadStatus.Busy);
     }
 
     /// <summary>Answers the requests whose writes have been applied.</summary>
     public void ServeWaiting()
     {
         if (!waiting.AnyUpTo(machine.Applied)) return;
-        RefuseWaitingWithoutLease();
+        if (!lease.Serves) RefuseWaiting();
         while (waiting.AnyUpTo(machine.Applied))
         {
             var request = waiting.Take();
@@ -51,10 +52,20 @@ internal sealed class ReadService(
         }
     }
 
-    /// <summary>Sends the waiting requests to another replica if this one has no lease.</summary>
-    public void RefuseWaitingWithoutLease()
+    /// <summary>The sequencer's node has sent a read index.</summary>
+    public void OnReadIndex(ReadIndexReply reply)
     {
-        if (!waiting.IsEmpty && !lease.IsValid) RefuseWaiting();
+        index.OnReply(reply);
+        waiting.Resolve(index);
+        ServeWaiting();
+        index.Send();
+    }
+
+    /// <summary>Time has passed. Sends the waiting requests to another replica if this one no longer serves.</summary>
+    public void Tick()
+    {
+        if (!waiting.IsEmpty && !lease.Serves) RefuseWaiting();
+        index.Send();
     }
 
     /// <summary>Gives up the read lease, and sends the waiting requests to another replica.</summary>
@@ -65,11 +76,11 @@ internal sealed class ReadService(
     }
 
     // Null if the read waits.
-    private ReadAnswer? TryAnswer(ICaller caller, ReadConsistency consistency, Read read, bool hasLease)
+    private ReadAnswer? TryAnswer(ICaller caller, ReadConsistency consistency, Read read, bool serves)
     {
         if (_queries.Check(read) is { } invalid) return new ReadAnswer(read.Id, ReadStatus.Invalid, [], 0, invalid);
         if (consistency == ReadConsistency.Stale) return AnswerOf(caller, read, lease.Age);
-        if (!hasLease)
+        if (!serves)
         {
             // An age of zero would mean linearizable.
             return consistency == ReadConsistency.Available && AnswersAlone(context.Now)
@@ -77,8 +88,8 @@ internal sealed class ReadService(
                 : new ReadAnswer(read.Id, ReadStatus.NotAlive, []);
         }
 
-        var waitFor = Uid.Max(_queries.WaitsFor(read), log.UnexpectedTo);
-        if (waitFor <= machine.Applied || context.HasBug(InjectedBugs.PendingReadsServed))
+        var waitFor = index.PointFor(Uid.Max(_queries.WaitsFor(read), log.UnexpectedTo));
+        if (waitFor.IsReached(machine.Applied) || context.HasBug(InjectedBugs.PendingReadsServed))
             return AnswerOf(caller, read, age: 0);
         return waiting.TryAdd(caller, read, waitFor) ? null : new ReadAnswer(read.Id, ReadStatus.Busy, []);
     }

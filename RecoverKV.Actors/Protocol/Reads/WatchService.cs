@@ -4,9 +4,10 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R14: begins and ends watches. A watch sees every write that is acknowledged after it began. Watches on a
-/// replica that has lost its read lease are soon sent elsewhere. Not thread-safe.</summary>
+/// replica that no longer serves are soon sent elsewhere. Not thread-safe.</summary>
 internal sealed class WatchService(
-    ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, BlockedReads blocked)
+    ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, ReadIndex index,
+    BlockedReads blocked)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
@@ -24,10 +25,11 @@ internal sealed class WatchService(
         // A watch from a given revision misses no write, but it too depends on the permissions.
         var waitFor = request.From > 0 ? log.ExpectedAccessChange : log.Contiguous;
         if (machine.Queries.Check(request) is { } invalid) Refuse(caller, request, WatchStatus.Invalid, invalid);
-        else if (!lease.IsValid) Refuse(caller, request, WatchStatus.NotAlive);
-        else if (waitFor <= machine.Applied || context.HasBug(InjectedBugs.WatchWithoutWait))
+        else if (!lease.Serves) Refuse(caller, request, WatchStatus.NotAlive);
+        else if (index.PointFor(waitFor) is var point
+            && (point.IsReached(machine.Applied) || context.HasBug(InjectedBugs.WatchWithoutWait)))
             _watches.Begin(caller, request);
-        else if (blocked.TryAdd(caller, request, waitFor) is { } copy) _waiting[(caller, request.Id)] = copy;
+        else if (blocked.TryAdd(caller, request, point) is { } copy) _waiting[(caller, request.Id)] = copy;
         else Refuse(caller, request, WatchStatus.Busy);
     }
 
@@ -64,7 +66,7 @@ internal sealed class WatchService(
     /// <summary>Time has passed.</summary>
     public void Tick()
     {
-        if (lease.IsValid) _aliveAt = context.Now;
+        if (lease.Serves) _aliveAt = context.Now;
         if (_watches.Count == 0) return;
         // Watches outlast an ordinary election, which takes a little longer than the read leases.
         if (context.Now - _aliveAt > log.LeaseTime / 2 && !context.HasBug(InjectedBugs.WatchesLeftBehind))

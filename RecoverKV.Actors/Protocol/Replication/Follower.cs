@@ -3,7 +3,7 @@ namespace RecoverKV.Actors.Protocol;
 /// <summary>R3, R4, R5: a replica's handling of batches, commits and heartbeats of its accepted view. The sequencer may
 /// be on another node or on this one. Not thread-safe.</summary>
 internal sealed class Follower(
-    ProtocolContext context, ServiceState service, Journal journal, ReplicaLog log, Quota quota, TickMonitor ticks,
+    ProtocolContext context, ServiceState service, Journal journal, ReplicaLog log, Quota quota, LeadSurvey survey,
     ElectionTimer timer, Isolation isolation, ReadLease lease, IntegrityCheck integrity, Leadership leadership,
     Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election)
 {
@@ -13,6 +13,9 @@ internal sealed class Follower(
 
     /// <summary>Whether this process has acknowledged a heartbeat, which proves that a view has been active.</summary>
     public bool HasBeenLed { get; private set; }
+
+    /// <summary>R8: why the sequencer keeps this replica out of the in-sync set.</summary>
+    public Exclusion Exclusion { get; private set; }
 
     /// <summary>A batch from another node.</summary>
     public void OnAppend(Append message)
@@ -36,12 +39,8 @@ internal sealed class Follower(
         CheckDigest(message.Agreed);
         if (service.DataLoss is not null) return;
         election.SequencerHeard();
-        var acknowledgement = Take(message) with
-        {
-            CutOff = isolation.IsCutOff,
-            TicksLate = ticks.Lateness.Percent,
-            Lacks = quota.Report.Lacks,
-        };
+        Exclusion = message.Exclusion;
+        var acknowledgement = Take(message) with { CutOff = isolation.IsCutOff, Lacks = quota.Report.Lacks };
         context.Send(log.View.Sequencer, acknowledgement);
         gaps.Continue();
     }
@@ -80,10 +79,14 @@ internal sealed class Follower(
         timer.HeartbeatAcknowledged();
         lease.TakeEcho(message);
         integrity.Request(message);
+        if (message.WantsSurvey) survey.Continue();
         LearnCommitted(message.Committed);
         return new HeartbeatAck(
             message.Epoch, message.Round, context.Options.Run, context.Now, log.Acknowledgeable,
-            log.Entries.Durable.Highest, Mark: integrity.Latest(message.Epoch), Version: Header.NewestVersion);
+            log.Entries.Durable.Highest, Mark: integrity.Latest(message.Epoch), Version: Header.NewestVersion)
+        {
+            LeadCost = survey.LeadCost,
+        };
     }
 
     // A replica that is far behind, or whose disk is, ignores new batches and catches up in order. An in-sync member

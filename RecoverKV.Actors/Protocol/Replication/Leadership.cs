@@ -10,7 +10,7 @@ namespace RecoverKV.Actors.Protocol;
 /// <remarks>A tenure goes through <see cref="Lead"/>, then any number of <see cref="Suspend"/> and <see cref="Lead"/>,
 /// and ends with <see cref="Resign"/>.</remarks>
 internal sealed class Leadership(
-    ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota, TickMonitor ticks, PeerIdentity identity,
+    ServiceState service, ReplicaLog log, IStateMachine machine, Quota quota, PeerIdentity identity,
     ReadLease lease, Action<SequencerInput> tell)
 {
     // The epoch of the tenure's first view; null outside a tenure.
@@ -59,7 +59,7 @@ internal sealed class Leadership(
             Inherited = inherited,
             InheritedSpace = [.. inherited.Select(machine.SpaceFor)],
             Promised = [.. campaign.Promises.Keys],
-            Wanted = campaign.Purpose.Wanted ?? [],
+            Wanted = campaign.Purpose.FirstWanted,
             SlowPredecessor = campaign.Purpose.SlowPredecessor,
             Slice = NextSlice(),
             Status = TakeStatus(),
@@ -140,7 +140,7 @@ internal sealed class Leadership(
 
     private ReplicaStatus TakeStatus() => _reported = new ReplicaStatus(
         quota.Report, log.Entries.Compacted, service.DiskTrouble, machine.Compaction.LacksPast, service.IsLeaving,
-        ticks.Lateness.IsSlow, machine.Access);
+        machine.Access);
 
     // R16: a write is refused without a log entry only if a linearizable read would see the same users and roles.
     private WriteAnswer? AnswerTo(WriteRequest request) => machine.AnswerTo(request)

@@ -17,10 +17,12 @@ internal sealed class BatchPipeline(
 
     // Invariant: these are consecutive, end at Last, and cover every uid of this view above Committed.
     private readonly Queue<(Batch Batch, long Bytes)> _inFlight = new();
-    private long _bytesInFlight;
 
     /// <summary>The last uid that has been assigned, in this view or before it.</summary>
     public Uid Last { get; private set; } = view.FirstUid.Previous;
+
+    /// <summary>The size of the batches that are not committed yet.</summary>
+    public long BytesInFlight { get; private set; }
 
     /// <summary>The commit point.</summary>
     public Uid Committed { get; private set; } = committed;
@@ -34,7 +36,7 @@ internal sealed class BatchPipeline(
             var batch = new Batch(view.Epoch, Last.Next, requests);
             var append = new Append(view.Epoch, batch, Committed);
             _inFlight.Enqueue((batch, bytes));
-            _bytesInFlight += bytes;
+            BytesInFlight += bytes;
             // This node's disk is given the batch first, because it has no network to hide its latency behind.
             context.Replicate(followers.Own.Member.Node, append);
             foreach (var follower in followers.All)
@@ -55,7 +57,7 @@ internal sealed class BatchPipeline(
         if (!queue.TryPeek(out var first) || _inFlight.Count >= _options.BatchesInFlight) return false;
         if (_inFlight.Count == 0) return true;
         var bytes = Math.Max(first.Encoded.Length, Math.Min(queue.Bytes, _options.BatchBytes));
-        if (_bytesInFlight + bytes > (long)_options.BatchBytes * _options.BatchesInFlight) return false;
+        if (BytesInFlight + bytes > (long)_options.BatchBytes * _options.BatchesInFlight) return false;
         return 2L * queue.Count >= Last - Committed
             || queue.Count >= _options.BatchRequests || queue.Bytes >= _options.BatchBytes;
     }
@@ -67,7 +69,7 @@ internal sealed class BatchPipeline(
         if (committed <= Committed) return;
         Committed = committed;
         while (_inFlight.TryPeek(out var oldest) && oldest.Batch.Last <= committed)
-            _bytesInFlight -= _inFlight.Dequeue().Bytes;
+            BytesInFlight -= _inFlight.Dequeue().Bytes;
 
         // This node's replica produces the responses, so it is always notified at once. The others learn the commit
         // point from the next batch if there will be one.
@@ -101,7 +103,7 @@ internal sealed class BatchPipeline(
     private bool IsOverdue(FollowerProgress follower)
     {
         if (follower.Contiguous >= Last) return false;
-        var inTransit = TimeSpan.FromMilliseconds((_bytesInFlight << follower.Resends) / MinLinkRate);
+        var inTransit = TimeSpan.FromMilliseconds((BytesInFlight << follower.Resends) / MinLinkRate);
         var timeout = _options.ResendInterval + inTransit;
         var hasGap = follower.Highest > follower.Contiguous;
         return context.Now - follower.ResentAt >= timeout

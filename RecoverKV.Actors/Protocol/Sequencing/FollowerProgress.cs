@@ -13,9 +13,8 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     private const int MaxReadings = 256;
     private readonly Queue<(long Run, TimeSpan Clock, TimeSpan ReceivedAt)> _readings = new();
 
-    // Process runs that were replaced by the current one during this view, and the latest round that it acknowledged.
+    // Process runs that were replaced by the current one during this view.
     private readonly HashSet<long> _earlierRuns = [];
-    private long _round;
 
     /// <summary>The replica.</summary>
     public MemberId Member { get; } = member;
@@ -50,8 +49,8 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <summary>R6: whether it lacks entries and may not fetch them.</summary>
     public bool IsCutOff { get; private set; }
 
-    /// <summary>R8: the share of its last window in which its ticks were late, in percent.</summary>
-    public int TicksLate { get; private set; }
+    /// <summary>The latest heartbeat round that it has acknowledged.</summary>
+    public long Round { get; private set; }
 
     /// <summary>What it has no space in.</summary>
     public Lack Lacks { get; private set; }
@@ -59,8 +58,8 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// <summary>R12: the newest peer protocol version that it reads; 0 until it has reported one.</summary>
     public int Version { get; private set; }
 
-    /// <summary>R8: how well it keeps up with a majority.</summary>
-    public Pace Pace { get; } = new();
+    /// <inheritdoc cref="HeartbeatAck.LeadCost"/>
+    public TimeSpan LeadCost { get; private set; }
 
     /// <summary>R5: the clock reading that heartbeats echo to it, with the run that took it.</summary>
     public (long Run, TimeSpan Clock) Echo { get; private set; }
@@ -98,13 +97,13 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     {
         if (ack.Run != Run)
         {
-            if (!believesAnyRun && (ack.Round <= _round || _earlierRuns.Contains(ack.Run))) return false;
+            if (!believesAnyRun && (ack.Round <= Round || _earlierRuns.Contains(ack.Run))) return false;
             if (Run != 0) _earlierRuns.Add(Run);
             (Run, HasLeft) = (ack.Run, false);
         }
 
-        _round = Math.Max(_round, ack.Round);
-        (IsCutOff, TicksLate, Lacks, Version) = (ack.CutOff, ack.TicksLate, ack.Lacks, ack.Version);
+        Round = Math.Max(Round, ack.Round);
+        (IsCutOff, LeadCost, Lacks, Version) = (ack.CutOff, ack.LeadCost, ack.Lacks, ack.Version);
         return true;
     }
 

@@ -67,6 +67,9 @@ internal sealed class FollowerSet
     /// <summary>R12: whether any replica has reported a version below this one.</summary>
     public bool HasOlder(int version) => _all.Exists(follower => follower.Version > 0 && follower.Version < version);
 
+    /// <summary>R12: whether every replica that is known has reported at least this version.</summary>
+    public bool AllSupport(int version) => _all.TrueForAll(follower => follower.Version >= version);
+
     /// <summary>The progress of a replica; null if it is not known.</summary>
     public FollowerProgress? Find(MemberId member)
     {

@@ -1,91 +1,106 @@
+using RecoverKV.Actors.Logs;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R8: decides which members should be in-sync in the next view, and whether another node should lead it.
 /// These are proposals; safety rests on the election that follows. Not thread-safe.</summary>
 /// <param name="context">The sequencer's context.</param>
-/// <param name="slow">Knows which members are slow.</param>
-internal sealed class InSyncPolicy(ProtocolContext context, SlowFollowerDetector slow)
+/// <param name="pace">Knows which members are slow.</param>
+/// <param name="returns">Knows which members may return.</param>
+internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, ReturnPolicy returns)
 {
     // A disk counts as stalled after this many times the silence limit without progress.
     private const int StallFactor = 5;
-    private static readonly TimeSpan FirstJoinPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxJoinPause = TimeSpan.FromSeconds(30);
+
+    // The least number of windows between two handovers from one slow sequencer to the next.
+    private const int HandoverPause = 30;
 
     private readonly ProtocolOptions _options = context.Options;
+    private TimeSpan _nextHandoverAt = Times.Never;
+    private TimeSpan _handoverEndsAt = Times.Never;
 
-    // Replicas that failed to join the view that was meant to admit them. Each attempt interrupts service.
-    private readonly Dictionary<NodeId, (TimeSpan RetryAt, TimeSpan Pause)> _failedJoins = [];
-
-    /// <summary>A view has become active that was meant to have these nodes in-sync.</summary>
-    public void NoteJoins(NodeId[] wanted, View view)
-    {
-        foreach (var node in wanted)
-        {
-            var hadFailed = _failedJoins.Remove(node, out var join);
-            if (view.InSync.Contains(node)) continue;
-            var pause = hadFailed ? Times.Min(2 * join.Pause, MaxJoinPause) : FirstJoinPause;
-            _failedJoins[node] = (context.Now + pause, pause);
-        }
-    }
+    /// <summary>This node has taken over from a slow sequencer.</summary>
+    public void NoteSlowPredecessor() => _nextHandoverAt = context.Now + HandoverPause * _options.Window;
 
     /// <summary>Asks for a new view if the in-sync set should change, and returns whether it did. The next set is the
-    /// current one without silent and slow members, plus the replicas that have caught up. Slow members are kept or
-    /// added if a majority needs them.</summary>
+    /// current one without silent and slow members, plus the replicas that have caught up and may return. Others are
+    /// kept or added if a majority needs them.</summary>
     public bool TryChangeView(LedView view, ReplicaStatus replica)
     {
-        if (!view.IsOpen || replica.IsLeaving) return false;
+        // A view change would compete with the campaign of the successor.
+        if (!view.IsOpen || replica.IsLeaving || context.Now < _handoverEndsAt) return false;
         var wanted = new HashSet<NodeId>();
         var reserve = new List<FollowerProgress>();
         var changes = false;
         foreach (var follower in view.Followers.All)
         {
-            if (!view.View.HasMember(follower.Member.Node)) continue;
-            var isFit = follower.IsInSync ? !IsSilent(view, follower) : HasCaughtUp(view, follower, replica);
+            var node = follower.Member.Node;
+            if (!view.View.HasMember(node)) continue;
+            var isFit = IsFit(view, follower, replica);
             if (isFit && follower != view.Followers.Own
-                && (follower.IsInSync ? slow.IsSlow(follower) : slow.IsOnProbation(follower)))
+                && (follower.IsInSync ? pace.IsSlow(node) : returns.ExclusionOf(follower) != Exclusion.None))
             {
                 reserve.Add(follower);
                 continue;
             }
 
-            if (isFit) wanted.Add(follower.Member.Node);
+            if (isFit) wanted.Add(node);
             changes |= isFit != follower.IsInSync;
         }
 
-        foreach (var follower in reserve.OrderBy(f => f.Pace.Lateness.Percent))
+        foreach (var follower in reserve.OrderBy(f => !f.IsInSync).ThenBy(f => pace.DelayOf(f.Member.Node)))
         {
             var isNeeded = wanted.Count < view.View.Majority && wanted.Add(follower.Member.Node);
             changes |= isNeeded != follower.IsInSync;
         }
 
         if (!changes || !IsMajority(view, wanted.Count)) return false;
-        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(JoinDelay)));
+        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay)));
         return true;
     }
 
-    /// <summary>How many extra resend intervals a campaign should wait for a node. The wait grows with the pause
-    /// between attempts, so the share of time without service does not.</summary>
-    public double JoinDelay(NodeId node) => _failedJoins.GetValueOrDefault(node).Pause / FirstJoinPause;
-
-    /// <summary>Whether a replica that is not in-sync has caught up and keeps pace.</summary>
+    /// <summary>Whether a replica that is not in-sync has caught up and may return.</summary>
     public bool MayJoin(LedView view, FollowerProgress follower, ReplicaStatus replica) =>
-        HasCaughtUp(view, follower, replica) && !slow.IsOnProbation(follower);
+        HasCaughtUp(view, follower, replica) && returns.ExclusionOf(follower) == Exclusion.None;
 
     /// <summary>Asks the most advanced in-sync member to lead, and returns whether there is one. A view that is not
     /// open is not handed over, because only this sequencer knows which read leases it waits for.</summary>
     /// <param name="view">The active view.</param>
-    /// <param name="isSlow">Whether this node is slow, so that only a healthy member would be better.</param>
     /// <param name="to">The only node that may be asked; null for any.</param>
-    public bool TryHandOver(LedView view, bool isSlow, NodeId? to = null)
+    public bool TryHandOver(LedView view, NodeId? to = null)
     {
         var successor = view.Followers.InSync
-            .Where(f => f != view.Followers.Own && !IsSilent(view, f) && (!isSlow || SlowFollowerDetector.IsHealthy(f)))
-            .Where(f => to is null || f.Member.Node == to)
+            .Where(f => f != view.Followers.Own && !IsSilent(view, f) && (to is null || f.Member.Node == to))
             .MaxBy(f => f.Contiguous);
         if (successor is null || !view.IsOpen) return false;
-        context.Send(successor.Member.Node, new Handover(view.Epoch, isSlow));
+        context.Send(successor.Member.Node, new Handover(view.Epoch));
         return true;
     }
+
+    /// <summary>Asks another member to lead if writes would be noticeably faster then, and returns whether it
+    /// did.</summary>
+    public bool TryHandOverToFaster(LedView view, ReplicaStatus replica)
+    {
+        var own = view.Followers.Own;
+        if (own.LeadCost == TimeSpan.Zero || !view.IsOpen || context.Now < _nextHandoverAt) return false;
+        var successor = view.Followers.All.ToArray()
+            .Where(f => view.View.HasMember(f.Member) && pace.WouldLeadFaster(f, own) && IsFit(view, f, replica))
+            .OrderBy(f => !f.IsInSync).ThenBy(f => f.LeadCost).FirstOrDefault();
+        if (successor is null) return false;
+        context.Log(
+            LogEvents.SlowSequencerHandover,
+            $"{context.Self} is handing the sequencer role to {successor.Member.Node}, where a write would take "
+            + $"{successor.LeadCost.TotalMilliseconds:0} ms instead of {own.LeadCost.TotalMilliseconds:0} ms");
+        context.Send(successor.Member.Node, new Handover(view.Epoch, Slow: true));
+        _handoverEndsAt = context.Now + _options.CampaignTimeout / 2;
+        _nextHandoverAt = context.Now + _options.CampaignTimeout + _options.Window;
+        return true;
+    }
+
+    /// <summary>Whether heartbeats should be left out now. A sequencer with disk trouble keeps its role without a
+    /// majority. If the others can hear it all the same, they need its silence to elect another one.</summary>
+    public bool ShouldKeepSilent(LedView view) =>
+        (long)((context.Now - view.Grants.QuorumAt) / view.LeaseTime) % 6 >= 3;
 
     /// <summary>Why the sequencer should step down; null if it should not.</summary>
     public string? ReasonToResign(LedView view, ReplicaStatus replica)
@@ -120,6 +135,9 @@ internal sealed class InSyncPolicy(ProtocolContext context, SlowFollowerDetector
         return stalled.Length == 0 ? null : $"the disks of {string.Join(", ", stalled)} are not accepting writes";
     }
 
+    private bool IsFit(LedView view, FollowerProgress follower, ReplicaStatus replica) =>
+        follower.IsInSync ? !IsSilent(view, follower) : HasCaughtUp(view, follower, replica);
+
     private bool IsSilent(LedView view, FollowerProgress follower) =>
         follower != view.Followers.Own
         && (follower.HasLeft || context.Now - follower.HeardAt > _options.SilenceLimit || IsStalled(view, follower));
@@ -136,8 +154,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, SlowFollowerDetector
         && context.Now - view.ActiveAt > _options.HeartbeatInterval
         && follower.Contiguous + ((long)_options.BatchRequests * _options.BatchesInFlight) >= view.Batches.Committed
         && follower.Contiguous >= replica.Truncated
-        && follower is { HasLeft: false, IsCutOff: false }
-        && (!_failedJoins.TryGetValue(follower.Member.Node, out var join) || context.Now >= join.RetryAt);
+        && follower is { HasLeft: false, IsCutOff: false };
 
     private bool IsMajority(LedView view, int count) =>
         count >= view.View.Majority || (context.HasBug(InjectedBugs.ShrinkWithoutMajority) && count > 0);

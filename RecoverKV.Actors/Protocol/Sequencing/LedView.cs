@@ -70,15 +70,22 @@ internal sealed class LedView
     }
 
     /// <summary>R5: begins a heartbeat round.</summary>
-    public void SendHeartbeats()
+    public void SendHeartbeats(PaceMonitor pace, ReturnPolicy returns)
     {
         var round = Grants.BeginRound();
+        pace.BeginRound(this, round);
+        var wantsSurvey = pace.WantsSurvey && Followers.AllSupport(Header.ReadIndexVersion);
         CommittedAtLastRound = Batches.Committed;
         var slice = Digests.BeginRound(round, Batches.Committed);
         foreach (var node in _context.Nodes)
         {
             var (run, clock) = Grants.EchoFor(node);
-            var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice);
+            var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice)
+            {
+                Version = Header.NewestVersion,
+                WantsSurvey = wantsSurvey,
+                Exclusion = Followers.Latest(node) is { } follower ? returns.ExclusionOf(follower) : Exclusion.None,
+            };
             _context.Replicate(node, heartbeat);
         }
     }

@@ -5,7 +5,8 @@ namespace RecoverKV.Actors.Protocol;
 /// that follows. Not thread-safe.</summary>
 /// <param name="context">The sequencer's context.</param>
 /// <param name="inSync">Knows which replicas are fit.</param>
-internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSync)
+/// <param name="returns">Knows which replicas have failed to join.</param>
+internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSync, ReturnPolicy returns)
 {
     /// <summary>Asks for the next step of a change, if one is due, and returns whether it did.</summary>
     public bool TryAdvance(LedView led, ReplicaStatus replica)
@@ -21,6 +22,7 @@ internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSy
         var isReplaced = false;
         foreach (var node in roster.Nodes)
         {
+            if (node.IsObserver) continue;
             var isMember = view.HasMember(node.Node);
             if ((isMember && node.Replaces is null) || led.Followers.Latest(node.Node) is not { } follower) continue;
             if (!(isMember ? follower.IsInSync : IsReady(led, follower, replica))) continue;
@@ -30,7 +32,7 @@ internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSy
             else if (TryChange(view, roster, follower.Member, replacesSelf ? null : node.Replaces)) return true;
         }
 
-        return isReplaced && inSync.TryHandOver(led, isSlow: false, view.InSync.First(n => n != context.Self.Node));
+        return isReplaced && inSync.TryHandOver(led, view.InSync.First(n => n != context.Self.Node));
     }
 
     // A learner without space would make the whole cluster refuse writes.
@@ -46,7 +48,7 @@ internal sealed class PromotionPolicy(ProtocolContext context, InSyncPolicy inSy
         // A request to cancel the replacement that is still on its way must not remove the new member as well.
         if (leaves is not null) roster = roster with { Version = roster.Version + 1 };
         context.TellReplica(new SequencerOutput.ChangeView(
-            view.Epoch, wanted, inSync.JoinDelay(joins.Node), new MembershipChange(view.Epoch, roster, members)));
+            view.Epoch, wanted, returns.JoinDelay(joins.Node), new MembershipChange(view.Epoch, roster, members)));
         return true;
     }
 }

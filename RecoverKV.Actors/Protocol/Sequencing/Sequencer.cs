@@ -22,7 +22,8 @@ internal sealed class Sequencer
     private readonly Admission _admission;
     private readonly InSyncPolicy _policy;
     private readonly PromotionPolicy _promotions;
-    private readonly SlowFollowerDetector _slow;
+    private readonly PaceMonitor _pace;
+    private readonly ReturnPolicy _returns;
 
     // The latest view, and the same one unless the sequencer is suspended or has resigned.
     private LedView? _latest;
@@ -37,9 +38,10 @@ internal sealed class Sequencer
         _context = new ProtocolContext(options) { Bugs = bugs };
         _queue = new WriteQueue(_context);
         _admission = new Admission(_context, _queue);
-        _slow = new SlowFollowerDetector(_context);
-        _policy = new InSyncPolicy(_context, _slow);
-        _promotions = new PromotionPolicy(_context, _policy);
+        _pace = new PaceMonitor(_context);
+        _returns = new ReturnPolicy(_context, _pace);
+        _policy = new InSyncPolicy(_context, _pace, _returns);
+        _promotions = new PromotionPolicy(_context, _policy, _returns);
     }
 
     /// <summary>What the host must carry out, in order, and then clear: messages to other nodes and to this node's
@@ -61,8 +63,7 @@ internal sealed class Sequencer
     public bool IsSettled =>
         _active is { IsOpen: true } view && view.Followers.InSync.Length == view.View.Members.Length
         && view.Followers.All.Length == view.Followers.InSync.Length && !view.View.IsJoint
-        && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_slow.HasProbations
-        && !_replica.IsLeaving;
+        && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_replica.IsLeaving;
 
     private Admission.Conditions Conditions => new(_latest!.Epoch, _active, _replica, Blocked);
 
@@ -127,7 +128,7 @@ internal sealed class Sequencer
                 view.Batches.Send();
                 break;
             case SequencerInput.HandOver handOver when _active is { } view:
-                _policy.TryHandOver(view, isSlow: false, handOver.To);
+                _policy.TryHandOver(view, handOver.To);
                 break;
         }
     }
@@ -139,7 +140,6 @@ internal sealed class Sequencer
     public void Tick(TimeSpan now, bool isHeartbeatDue = false)
     {
         _context.Now = now;
-        _slow.Measure(_active);
         if (_active is not { } view) return;
         if (_policy.ReasonToResign(view, _replica) is { } reason)
         {
@@ -149,13 +149,13 @@ internal sealed class Sequencer
             return;
         }
 
-        if (isHeartbeatDue || view.Grants.IsRoundDue) view.SendHeartbeats();
+        if ((isHeartbeatDue || view.Grants.IsRoundDue) && !_policy.ShouldKeepSilent(view))
+            view.SendHeartbeats(_pace, _returns);
         view.AdvanceCommitted();
         RefuseIfBlocked(view);
         view.Batches.Resend();
-        if (_replica.IsLeaving || _policy.TryChangeView(view, _replica)) return;
-        if (_promotions.TryAdvance(view, _replica)) return;
-        if (_slow.ShouldHandOver(view, _replica) && _policy.TryHandOver(view, isSlow: true)) _slow.HandedOver();
+        if (_replica.IsLeaving || _policy.TryHandOverToFaster(view, _replica)) return;
+        if (!_policy.TryChangeView(view, _replica)) _promotions.TryAdvance(view, _replica);
     }
 
     private void Lead(SequencerInput.Lead lead)
@@ -167,14 +167,14 @@ internal sealed class Sequencer
         var view = _active = _latest = new LedView(_context, _queue, lead, committed, opensAt);
         (_header, _replica) = (lead.Header, lead.Status);
         ReportStatus(view);
-        _policy.NoteJoins(lead.Wanted, lead.View);
-        if (lead.SlowPredecessor is { } slow) _slow.NoteSlowPredecessor(slow);
-        if (previous is not null) _slow.NoteDropped(previous, lead.View);
+        if (lead.SlowPredecessor is not null) _policy.NoteSlowPredecessor();
+        _returns.BeginView(previous, lead);
+        _pace.BeginView(previous?.View, lead.View);
         _context.Log(LogEvents.SequencerElected, $"{_context.Self} is the sequencer of {lead.View}");
         _admission.Inherit(lead.Inherited);
         _queue.Requeue(lead.Inherited, lead.InheritedSpace);
         view.AdvanceCommitted();
-        view.SendHeartbeats();
+        view.SendHeartbeats(_pace, _returns);
         view.Batches.Send();
     }
 
@@ -185,7 +185,7 @@ internal sealed class Sequencer
         switch (message)
         {
             case Appended appended:
-                view.Acknowledged(from, appended.Contiguous, appended.Highest);
+                _pace.Acknowledged(view.Acknowledged(from, appended.Contiguous, appended.Highest));
                 break;
             case HeartbeatAck ack:
                 OnHeartbeatAck(view, from, ack);
@@ -208,6 +208,7 @@ internal sealed class Sequencer
 
         var before = (follower.Lacks, follower.Version);
         if (!follower.TryUpdate(ack, _context.HasBug(InjectedBugs.OlderRunBelieved))) return;
+        _pace.Acknowledged(follower);
         if ((follower.Lacks, follower.Version) != before) ReportStatus(view);
         view.Digests.Compare(from, ack.Mark);
         if (!follower.HasLeft) view.Grants.Acknowledged(follower, ack);

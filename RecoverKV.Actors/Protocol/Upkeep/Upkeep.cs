@@ -23,10 +23,11 @@ internal sealed class Upkeep(
     /// commands.</summary>
     public int CommonVersion => context.Nodes.Min(VersionOf);
 
-    /// <summary>R12: the peer protocol version that a node is known to support; 0 if none is known. No node can take
-    /// part in a cluster that has a roster without knowing rosters.</summary>
-    public int VersionOf(NodeId node) =>
-        Math.Max(_versions.GetValueOrDefault(node), log.View.Roster is null ? 0 : Header.MembershipVersion);
+    /// <summary>R12: the peer protocol version that a node has reported; 0 if it has not.</summary>
+    public int ReportedVersion(NodeId node) => _versions.GetValueOrDefault(node);
+
+    // No node can take part in a cluster whose roster it cannot read.
+    private int VersionOf(NodeId node) => Math.Max(ReportedVersion(node), log.View.Roster?.PeerVersion ?? 0);
 
     private bool IsCaughtUp => machine.Applied >= log.View.FirstUid.Previous;
 

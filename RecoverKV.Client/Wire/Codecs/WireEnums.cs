@@ -37,7 +37,7 @@ internal static class WireEnums
         (NodeMode)Within(reader.Int(), (int)Contracts.NodeMode.Alive);
 
     internal static MembershipAction MembershipAction(ref this WireReader reader) =>
-        (MembershipAction)Within(reader.Int(), (int)Contracts.MembershipAction.MoveSequencer);
+        (MembershipAction)Within(reader.Int(), (int)Contracts.MembershipAction.Promote);
 
     internal static MembershipStatus MembershipStatus(ref this WireReader reader) =>
         (MembershipStatus)Within(reader.Int(), (int)Contracts.MembershipStatus.NeedsUpgrade);

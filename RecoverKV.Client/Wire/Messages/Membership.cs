@@ -24,6 +24,12 @@ internal enum MembershipAction
 
     /// <summary>Makes a member the sequencer.</summary>
     MoveSequencer = 6,
+
+    /// <summary>Adds a learner that serves clients and is not promoted.</summary>
+    AddObserver = 7,
+
+    /// <summary>Makes an observer a learner, which the sequencer promotes when it has caught up.</summary>
+    Promote = 8,
 }
 
 /// <summary>

@@ -41,8 +41,10 @@ internal sealed class MembershipOperator(SimulatedCluster cluster, Prng random)
         var outside = cluster.NodeIds.Where(node => !view.Lists(node)).ToArray();
         var added = outside.Length == 0 || random.Chance(0.1) ? Mistyped : random.Pick(outside).Name;
         var learner = view.Learners.FirstOrDefault()?.Node.Name;
-        return random.Below(20) switch
+        return random.Below(24) switch
         {
+            23 => learner is null ? null : Request(MembershipAction.Promote, learner),
+            >= 20 => Request(MembershipAction.AddObserver, added),
             < 5 => Request(MembershipAction.Add, added),
             < 11 => Request(MembershipAction.Replace, added) with { Replaces = member },
             < 16 => mayShrink ? Request(MembershipAction.Remove, member) : null,

@@ -1,6 +1,5 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Simulation.Properties;
 
 namespace RecoverKV.Simulation.Cluster;
 
@@ -13,7 +12,6 @@ internal sealed partial class Nemesis
     private readonly MembershipOperator _operator;
     private readonly Faults[] _kinds;
     private bool _stopped;
-    private TimeSpan _slowUntil;
 
     public Nemesis(SimulatedCluster cluster, Prng random)
     {
@@ -41,6 +39,7 @@ internal sealed partial class Nemesis
     private void EndPassingFaults()
     {
         _stopped = true;
+        _cluster.OnlyFault = null;
         _operator.Stop();
         _cluster.Network.MendAll();
         _cluster.Network.Loss = 0;
@@ -157,12 +156,7 @@ internal sealed partial class Nemesis
                 Depose(leader, _random.Between(1, 4));
                 break;
             case Faults.SlowNode:
-                // Mostly one at a time: where many are slow nothing better can be had.
-                if (_cluster.Scheduler.Now < _slowUntil && _random.Chance(0.9)) return;
-                Count(kind, "slow", node.Id.Name);
-                _slowUntil = _cluster.Scheduler.Now
-                    + _random.Between(8, 30) * SlownessBook.Window(_cluster.Scenario.Options);
-                BeSlow(node, _slowUntil, ofDisk: _random.Chance(0.4));
+                SlowDown(node);
                 break;
         }
     }
@@ -207,17 +201,6 @@ internal sealed partial class Nemesis
             new EntriesAppended(
                 new Batch(epoch, new Uid(requests.Length + 1), requests[^1..]), new Uid(requests.Length))
         ];
-    }
-
-    private void BeSlow(SimulatedNode node, TimeSpan until, bool ofDisk)
-    {
-        if (_stopped || _cluster.Scheduler.Now >= until) return;
-        var options = _cluster.Scenario.Options;
-        var patience = SlownessBook.Patience(options);
-        // A process that stands still for longer is silent, which is another fault.
-        if (ofDisk || 4 * patience + options.HeartbeatInterval > options.SilenceLimit) node.Disk.Stall(4 * patience);
-        else node.Pause(4 * patience);
-        _cluster.Scheduler.After(5 * patience, () => BeSlow(node, until, ofDisk));
     }
 
     /// <summary>Any node, the sequencer more often than its share.</summary>

@@ -3,15 +3,19 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Simulation.Cluster;
 
-/// <summary>Liveness: when faults have ended, within a bounded time every member is in-sync and answers reads, every
-/// membership change is complete, removed nodes know it, and every client has its answers.</summary>
+/// <summary>Liveness: when faults have ended, within a bounded time every member and observer answers reads, every
+/// membership change is complete, removed nodes know it, and every client has its answers. A member may be kept out of
+/// the in-sync set for a long time, so only a share of the seeds waits for its return.</summary>
 internal static class Recovery
 {
+    // For a strike to expire, and for the delays to be measured again.
+    private const int ExclusionWindows = 75;
+
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(20);
 
     public static void Await(SimulatedCluster cluster)
     {
-        var limit = Deadline(cluster);
+        var limit = Deadline(cluster) + ExclusionWindows * cluster.Scenario.Options.Window;
         while (true)
         {
             cluster.RunUntil(cluster.Scheduler.Now + Slice);
@@ -40,7 +44,11 @@ internal static class Recovery
         foreach (var node in cluster.Nodes)
         {
             if (node.Core is not { } core) return $"{node.Id} is down";
-            if (roster.Find(node.Id) is { } listed)
+            if (view.HasObserver(node.Id))
+            {
+                if (!core.Serves(node.Clock)) return $"the observer {node.Id} does not serve in {core.View}";
+            }
+            else if (roster.Find(node.Id) is { } listed)
             {
                 if (view.HasMember(node.Id) ? listed.Replaces is not null : core.Space.Lacks == Lack.None)
                     return $"{node.Id} stays a learner, or does not replace {listed.Replaces}, in {view}";
@@ -62,7 +70,9 @@ internal static class Recovery
         {
             if (node.Core is not { } core) return $"{node.Id} is down";
             var mode = core.Mode(node.Clock);
-            if (mode != NodeMode.Alive) return $"{node.Id} is {mode} in {core.View}";
+            var mayStayOut = cluster.Scenario.Seed % 5 != 0 && core.Exclusion != Exclusion.None;
+            if (mode != NodeMode.Alive && !(mayStayOut && core.Serves(node.Clock)))
+                return $"{node.Id} is {mode} in {core.View}";
             if (core.Applied.Value < cluster.Committed.Top)
                 return $"{node.Id} knows of commits up to {core.Applied} of {cluster.Committed.Top}";
         }

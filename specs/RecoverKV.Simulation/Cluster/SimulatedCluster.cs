@@ -56,6 +56,9 @@ internal sealed class SimulatedCluster
         ? Nodes[..Scenario.Nodes]
         : [.. Nodes.Where(node => ActiveView.HasMember(node.Id))];
 
+    /// <summary>The node that is slow while all else is healthy, and since when; null at other times.</summary>
+    public (SimulatedNode Node, TimeSpan Since)? OnlyFault { get; set; }
+
     public SimulatedClient[] Clients { get; }
 
     public List<Property> Properties { get; }

@@ -5,6 +5,7 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
 {
     private readonly Dictionary<(int From, int To), int> _cuts = [];
     private readonly Dictionary<(int From, int To), List<Action>> _held = [];
+    private readonly (TimeSpan Delay, double Loss)[] _links = new (TimeSpan, double)[scenario.Machines];
 
     /// <summary>Share of messages lost now.</summary>
     public double Loss { get; set; } = scenario.Loss;
@@ -26,7 +27,11 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
     {
         _cuts.Clear();
         _held.Clear();
+        Array.Clear(_links);
     }
+
+    /// <summary>Gives all links between this node and the others a further delay and loss.</summary>
+    public void Degrade(int node, TimeSpan delay, double loss) => _links[node] = (delay, loss);
 
     public bool IsCut(int from, int to) => _cuts.ContainsKey((from, to));
 
@@ -53,7 +58,7 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
             else deliver();
         }
 
-        if (IsCut(from, to) || random.Chance(Loss))
+        if (IsCut(from, to) || random.Chance(Loss + _links[from].Loss + _links[to].Loss))
         {
             // What seems to be lost may only have been stuck somewhere.
             if (scenario.LateCopies > TimeSpan.Zero && random.Chance(0.5)) scheduler.After(CopyDelay(), Arrive);
@@ -67,7 +72,7 @@ internal sealed class SimulatedNetwork(Scheduler scheduler, Prng random, Scenari
             return;
         }
 
-        scheduler.After(Delay(), Arrive);
+        scheduler.After(Delay() + _links[from].Delay + _links[to].Delay, Arrive);
         if (random.Chance(Duplication)) scheduler.After(CopyDelay(), Arrive);
     }
 

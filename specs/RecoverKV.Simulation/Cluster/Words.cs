@@ -16,6 +16,9 @@ internal static class Words
             + (m.Chunk is { } c
                 ? $"{c.Part.Keys.Count} keys {c.Part.Sessions.Count} sessions{(c.Next is null ? " last" : "")}"
                 : "gone"),
+        Heartbeat { WantsSurvey: true } or Heartbeat { Exclusion: not Exclusion.None } when detail is Heartbeat m =>
+            $"{m}{(m.WantsSurvey ? " survey" : "")} exclusion {m.Exclusion}",
+        HeartbeatAck { LeadCost.Ticks: > 0 } m => $"{m} lead cost {m.LeadCost.TotalMilliseconds:0} ms",
         InstallView m => $"InstallView {Of(m.View)}",
         Promise m => $"Promise e{m.Epoch} contiguous {m.Contiguous} committed {m.Committed}, has {Of(m.View)}",
         Synchronize m => $"Synchronize e{m.Epoch} to {m.Target} of {m.Donor}, base {Of(m.Base)}",

@@ -33,6 +33,7 @@ internal sealed class MembersChangeJointly(SimulatedCluster cluster) : Property(
                 $"{view} is active without a majority of {string.Join(' ', members)}");
         }
 
+        Hold(!view.Members.Any(member => view.HasObserver(member.Node)), $"an observer votes in {view}");
         if (!before.Members.SequenceEqual(view.Members)) Cluster.Statistics.MemberChanges++;
     }
 

@@ -1,10 +1,9 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
 
 namespace RecoverKV.Simulation.Properties;
 
-/// <summary>R14: a replica that runs, and has had no lease for a while, sends away who watches there: others may know
+/// <summary>R14: a replica that runs, and has not served for a while, sends away who watches there: others may know
 /// more.</summary>
 internal sealed class WatchesEndWithoutLease(SimulatedCluster cluster) : Property(cluster)
 {
@@ -21,7 +20,7 @@ internal sealed class WatchesEndWithoutLease(SimulatedCluster cluster) : Propert
         if (core.WatchCount == 0) return;
         var (now, last) = (node.Clock, _nodes.GetValueOrDefault(node));
         // One that stood still goes on with what has come meanwhile.
-        var alive = now - last.Seen > Pause || now < last.Seen || core.Mode(now) == NodeMode.Alive ? now : last.Alive;
+        var alive = now - last.Seen > Pause || now < last.Seen || core.Serves(now) ? now : last.Alive;
         _nodes[node] = (alive, now);
         Hold(now - alive < _patience,
             $"{node.Id} has had no lease for {now - alive}, and {core.WatchCount} watch there");

@@ -1,0 +1,81 @@
+namespace RecoverKV.Actors.Protocol;
+
+/// <summary>R8: measures how long writes wait for each replica, and compares that with the fastest majority. Distance,
+/// packet loss, pauses and a slow disk all show as delay. Not thread-safe.</summary>
+/// <param name="context">The sequencer's context.</param>
+internal sealed class PaceMonitor(ProtocolContext context)
+{
+    // What a busy link carries at least, in bytes per millisecond.
+    private const double LinkRate = 4096;
+
+    private readonly ProtocolOptions _options = context.Options;
+    private readonly Dictionary<NodeId, DelayMeter> _meters = [];
+
+    // How long a probe may wait behind the batches in flight. Any sequencer would have that delay.
+    private readonly DelayMeter _queueing = new(context.Options);
+
+    // Null until the delays of all in-sync members are known.
+    private TimeSpan? _majorityDelay;
+    private TimeSpan _roundAt;
+    private TimeSpan _surveyUntil = Times.Never;
+
+    /// <summary>Whether writes have recently been slow enough for another sequencer to be noticeably faster.</summary>
+    public bool WantsSurvey => context.Now < _surveyUntil;
+
+    /// <summary>The mean delay of a node; null if it is not known.</summary>
+    public TimeSpan? DelayOf(NodeId node) => _meters.GetValueOrDefault(node)?.Delay;
+
+    /// <summary>Whether a node is known to delay writes noticeably beyond a majority.</summary>
+    public bool IsSlow(NodeId node) =>
+        DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options) && !context.HasBug(InjectedBugs.SlowMemberKept);
+
+    /// <summary>Whether a node is known to add next to nothing to the delay of a majority.</summary>
+    public bool KeepsPace(NodeId node) => DelayMeter.Matches(DelayOf(node), _majorityDelay, _options);
+
+    /// <summary>A view begins. A member that it admits is not judged by its absence, or by its time to catch
+    /// up.</summary>
+    public void BeginView(View? previous, View view)
+    {
+        foreach (var (node, meter) in _meters)
+        {
+            var isAdmitted = view.InSync.Contains(node) && previous?.InSync.Contains(node) != true;
+            if (!view.Lists(node) || (isAdmitted && !KeepsPace(node))) _meters.Remove(node);
+            else meter.AbandonRounds();
+        }
+
+        _roundAt = context.Now;
+    }
+
+    /// <summary>A heartbeat round begins.</summary>
+    public void BeginRound(LedView led, long round)
+    {
+        foreach (var node in context.Nodes)
+        {
+            if (!_meters.TryGetValue(node, out var meter)) _meters.Add(node, meter = new DelayMeter(_options));
+            meter.Begin(context.Now, round, led.Batches.Last);
+        }
+
+        _queueing.Add(TimeSpan.FromMilliseconds(led.Batches.BytesInFlight / LinkRate));
+        var view = led.View;
+        var members = Array.ConvertAll(view.Members, member => _meters[member.Node]);
+        _majorityDelay = Array.TrueForAll(view.InSync, node => DelayOf(node) is not null)
+            ? DelayMeter.OfMajority(members.Select(meter => meter.Delay), view.Majority)
+            : null;
+        var tolerated = _options.ToleratedDelay;
+        var wasPaused = context.Now - _roundAt > 2 * _options.HeartbeatInterval + tolerated;
+        var isSlow = _meters[context.Self.Node].Latest > tolerated
+            || members.Count(meter => meter.Latest <= tolerated) < view.Majority;
+        if ((wasPaused || isSlow) && members.Length > 1)
+            _surveyUntil = context.Now + DelayMeter.Windows * _options.Window;
+        _roundAt = context.Now;
+    }
+
+    /// <summary>A replica has acknowledged a round or entries.</summary>
+    public void Acknowledged(FollowerProgress follower) =>
+        _meters.GetValueOrDefault(follower.Member.Node)?.Reached(context.Now, follower.Round, follower.Contiguous);
+
+    /// <summary>Whether the survey shows that writes would be noticeably faster if this member led.</summary>
+    public bool WouldLeadFaster(FollowerProgress member, FollowerProgress own) =>
+        member.LeadCost > TimeSpan.Zero && !context.HasBug(InjectedBugs.SlowSequencerKept)
+        && DelayMeter.Exceeds(own.LeadCost - _queueing.Delay, member.LeadCost, _options);
+}
