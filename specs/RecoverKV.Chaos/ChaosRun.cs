@@ -47,7 +47,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         await using var network = await NetworkAsync();
         var preloads = new Preloads(
             Wanted(FaultKind.ClockJump) ? FakeTime.Library : null,
-            Wanted(FaultKind.SlowDisk) ? await SlowDisk.CompileAsync(_folder) : null);
+            Wanted(FaultKind.SlowDisk) ? await SlowDisk.CompileAsync(_folder) : null,
+            Wanted(FaultKind.Distance) || Wanted(FaultKind.PacketLoss) ? await BadLink.CompileAsync(_folder) : null);
         await using var cluster = await ChaosCluster.StartAsync(
             options.Nodes, _folder, network, preloads, options.Tls, ForgetsSoon, etcd: options.EtcdClients > 0,
             Outside);

@@ -11,7 +11,11 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
 {
     private static readonly TimeSpan LongSilence = TimeSpan.FromMinutes(5), Slowness = TimeSpan.FromSeconds(10);
 
+    // Long enough for the node to leave the in-sync set, and to serve from outside it.
+    private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(15);
+
     private readonly List<Func<Task>> _heal = [];
+    private bool _hasBadLink;
 
     /// <summary>What was seen during a fault that must not be; null if nothing was.</summary>
     public string? Violation { get; private set; }
@@ -22,6 +26,8 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
         {
             FaultKind.OneWay or FaultKind.FromClients => cluster.Network.CutsOneWay,
             FaultKind.Throttle or FaultKind.ThinLink => cluster.Network.Throttles,
+            FaultKind.Distance or FaultKind.PacketLoss =>
+                cluster.Network.Throttles && cluster.Preloads.BadLink is not null,
             FaultKind.FullDisk or FaultKind.FullDisks => cluster.Disks.AreSmall,
             FaultKind.ClockJump => cluster.Preloads.FakeTime is not null,
             FaultKind.SlowDisk => cluster.Preloads.SlowDisk is not null,
@@ -48,7 +54,13 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
             case FaultKind.LongSilence:
                 return Pause([node], LongSilence);
             case FaultKind.SlowMember:
-                return Slow(node);
+                return Slow(node, Slowness, pause: 400, run: 100);
+            case FaultKind.ShortPauses:
+                return Slow(node, Lasting, pause: 700, run: 2300);
+            case FaultKind.Distance:
+                return await DegradeAsync(node, milliseconds: 40, percent: 0);
+            case FaultKind.PacketLoss:
+                return await DegradeAsync(node, milliseconds: 0, percent: 20);
             case FaultKind.SlowDisk:
                 return SlowDisk(node);
             case FaultKind.CleanStop:
@@ -128,21 +140,36 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
         return string.Create(CultureInfo.InvariantCulture, $"{Name(nodes)} for {time.TotalSeconds:F1} s");
     }
 
-    private string Slow(ChaosNode node)
+    private string Slow(ChaosNode node, TimeSpan time, int pause, int run)
     {
         async Task RunSlowlyAsync()
         {
-            for (var clock = Stopwatch.StartNew(); clock.Elapsed < Slowness && node.IsRunning;)
+            for (var clock = Stopwatch.StartNew(); clock.Elapsed < time && node.IsRunning;)
             {
                 node.Pause();
-                await Task.Delay(400);
+                await Task.Delay(pause);
                 node.Continue();
-                await Task.Delay(100);
+                await Task.Delay(run);
             }
         }
 
         var slow = RunSlowlyAsync();
         _heal.Add(() => slow);
+        return Name(node);
+    }
+
+    private async Task<string?> DegradeAsync(ChaosNode node, int milliseconds, int percent)
+    {
+        if (_hasBadLink) return null;
+        var link = await cluster.Network.DegradeAsync(cluster.Preloads.BadLink!, node.Number, milliseconds, percent);
+        var end = Task.Delay(Lasting);
+        _hasBadLink = true;
+        _heal.Add(async () =>
+        {
+            await end;
+            await link.DisposeAsync();
+            _hasBadLink = false;
+        });
         return Name(node);
     }
 

@@ -38,6 +38,9 @@ internal interface IChaosNetwork : IAsyncDisposable
     /// <summary>Makes everything rather slow that nodes and clients send: 50 Mbit/s each.</summary>
     Task ThinAsync();
 
-    /// <summary>Undoes all of it.</summary>
+    /// <summary>Delays and loses the packets to and from a node, until the result is disposed.</summary>
+    Task<BadLink> DegradeAsync(string program, int node, int milliseconds, int percent);
+
+    /// <summary>Undoes all cuts and throttles.</summary>
     Task MendAsync();
 }

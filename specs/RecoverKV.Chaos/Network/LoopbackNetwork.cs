@@ -50,6 +50,9 @@ internal sealed class LoopbackNetwork : IChaosNetwork
 
     public Task ThinAsync() => throw new NotSupportedException("needs network namespaces");
 
+    public Task<BadLink> DegradeAsync(string program, int node, int milliseconds, int percent) =>
+        throw new NotSupportedException("needs network namespaces");
+
     public async Task MendAsync()
     {
         foreach (var node in _cut) await PartitionAsync(node, "--off");

@@ -89,6 +89,9 @@ internal sealed class NamespaceNetwork : IChaosNetwork
         }
     }
 
+    public Task<BadLink> DegradeAsync(string program, int node, int milliseconds, int percent) =>
+        BadLink.InsertAsync(program, Hub, BridgePort(node), milliseconds, percent);
+
     public async Task MendAsync()
     {
         foreach (var link in _cut) await AddressAsync(link, Hardware(link.To));
@@ -106,6 +109,8 @@ internal sealed class NamespaceNetwork : IChaosNetwork
     private string Hub => _prefix + "-hub";
 
     private string Name(int place) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}-{place}");
+
+    private static string BridgePort(int place) => string.Create(CultureInfo.InvariantCulture, $"port{place}");
 
     private static string Hardware(int place) =>
         string.Create(CultureInfo.InvariantCulture, $"02:00:00:00:00:{10 + place:x2}");
@@ -130,7 +135,7 @@ internal sealed class NamespaceNetwork : IChaosNetwork
         await Commands.RunAsync("ip", "-n", Hub, "link", "set", "br0", "up");
         for (var place = 0; place <= _nodes; place++)
         {
-            var (name, port) = (Name(place), string.Create(CultureInfo.InvariantCulture, $"port{place}"));
+            var (name, port) = (Name(place), BridgePort(place));
             await Commands.RunAsync("ip", "netns", "add", name);
             await Commands.RunAsync(
                 "ip", "-n", Hub, "link", "add", port, "type", "veth", "peer", "name", Device,
