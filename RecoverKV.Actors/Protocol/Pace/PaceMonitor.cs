@@ -14,13 +14,17 @@ internal sealed class PaceMonitor(ProtocolContext context)
     // How long a probe may wait behind the batches in flight. Any sequencer would have that delay.
     private readonly DelayMeter _queueing = new(context.Options);
 
+    // R12: the nodes whose last reported version has no probes. They may not have been heard in the current view.
+    private readonly HashSet<NodeId> _older = [];
+
     // Null until the delays of all in-sync members are known.
     private TimeSpan? _majorityDelay;
     private TimeSpan _roundAt;
     private TimeSpan _surveyUntil = Times.Never;
 
-    /// <summary>Whether writes have recently been slow enough for another sequencer to be noticeably faster.</summary>
-    public bool WantsSurvey => context.Now < _surveyUntil;
+    /// <summary>Whether writes have recently been slow enough for another sequencer to be noticeably faster, and no
+    /// node is known to reject probes.</summary>
+    public bool WantsSurvey => context.Now < _surveyUntil && _older.Count == 0;
 
     /// <summary>The mean delay of a node; null if it is not known.</summary>
     public TimeSpan? DelayOf(NodeId node) => _meters.GetValueOrDefault(node)?.Delay;
@@ -43,6 +47,7 @@ internal sealed class PaceMonitor(ProtocolContext context)
             else meter.AbandonRounds();
         }
 
+        _older.RemoveWhere(node => !view.Lists(node));
         _roundAt = context.Now;
     }
 
@@ -71,8 +76,13 @@ internal sealed class PaceMonitor(ProtocolContext context)
     }
 
     /// <summary>A replica has acknowledged a round or entries.</summary>
-    public void Acknowledged(FollowerProgress follower) =>
-        _meters.GetValueOrDefault(follower.Member.Node)?.Reached(context.Now, follower.Round, follower.Contiguous);
+    public void Acknowledged(FollowerProgress follower)
+    {
+        var node = follower.Member.Node;
+        if (follower.Version >= Header.ReadIndexVersion) _older.Remove(node);
+        else if (follower.Version > 0) _older.Add(node);
+        _meters.GetValueOrDefault(node)?.Reached(context.Now, follower.Round, follower.Contiguous);
+    }
 
     /// <summary>Whether the survey shows that writes would be noticeably faster if this member led.</summary>
     public bool WouldLeadFaster(FollowerProgress member, FollowerProgress own) =>
