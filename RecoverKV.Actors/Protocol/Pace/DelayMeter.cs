@@ -23,6 +23,9 @@ internal sealed class DelayMeter(ProtocolOptions options)
     /// Null until there are enough of them.</summary>
     public TimeSpan? Delay { get; private set; }
 
+    /// <summary>Whether <see cref="Delay"/> covers all its windows.</summary>
+    public bool IsFull => _windows.Count == Windows;
+
     /// <summary>The mean delay in the last complete window.</summary>
     public TimeSpan Latest { get; private set; }
 

@@ -33,8 +33,11 @@ internal sealed class PaceMonitor(ProtocolContext context)
     public bool IsSlow(NodeId node) =>
         DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options) && !context.HasBug(InjectedBugs.SlowMemberKept);
 
-    /// <summary>Whether a node is known to add next to nothing to the delay of a majority.</summary>
-    public bool KeepsPace(NodeId node) => DelayMeter.Matches(DelayOf(node), _majorityDelay, _options);
+    /// <summary>Whether a node is known to add next to nothing to the delay of a majority. That takes all windows,
+    /// because in a few of them a recurring pause looks like a single one.</summary>
+    public bool KeepsPace(NodeId node) =>
+        _meters.GetValueOrDefault(node) is { IsFull: true } meter
+        && DelayMeter.Matches(meter.Delay, _majorityDelay, _options);
 
     /// <summary>A view begins. A member that it admits is not judged by its absence, or by its time to catch
     /// up.</summary>
