@@ -23,8 +23,7 @@ public sealed record Scenario
         Machines > 1 && Faults is not (Faults.None or Faults.SlowNode) && new Prng(Seed ^ 0x1A58).Chance(0.5);
 
     /// <summary>Whether the ordinary delays are small enough to tell a slow node from the others.</summary>
-    public bool IsQuiet => Loss == 0 && Stragglers == 0 && Options.ToleratedDelay > MaxDelay + MaxDiskDelay
-        && MaxDiskDelay <= TimeSpan.FromMilliseconds(5) && MaxDelay <= TimeSpan.FromMilliseconds(10);
+    public bool IsQuiet { get; init; }
 
     /// <summary>Those nodes, and the ones that wait to be added.</summary>
     public int Machines => ChangesMembers ? Math.Max(Nodes + 2, 5) : Nodes;
@@ -251,22 +250,24 @@ public sealed record Scenario
     // With the smallest tolerance, the ordinary delays move members out of the in-sync set and back.
     private static Scenario WithDelays(Scenario scenario, bool isLengthGiven)
     {
-        var ordinary = TimeSpan.FromMilliseconds(10) + scenario.MaxDelay + scenario.MaxDiskDelay;
-        var options = scenario.Options with
+        var factor = new Prng(scenario.Seed ^ 0x701E).OneOf(0.05, 1, 1, 1, 1, 2);
+        if (scenario.Faults == Faults.SlowNode && !isLengthGiven && scenario.Seed % 4 != 0)
         {
-            ToleratedDelay = ordinary * new Prng(scenario.Seed ^ 0x701E).OneOf(0.05, 1, 1, 1, 1, 2),
-        };
-        if (scenario.Faults != Faults.SlowNode || isLengthGiven) return scenario with { Options = options };
+            // The fault has to outlast the time in which a slow node must leave.
+            factor = Math.Max(factor, 1);
+            scenario = scenario with
+            {
+                IsQuiet = true,
+                FaultsEnd = scenario.FaultsBegin + (Properties.SlowMembersLeave.Windows + 3) * scenario.Options.Window,
+                Loss = 0,
+                Stragglers = 0,
+                MaxDelay = Times.Min(scenario.MaxDelay, TimeSpan.FromMilliseconds(10)),
+                MaxDiskDelay = Times.Min(scenario.MaxDiskDelay, TimeSpan.FromMilliseconds(5)),
+                MaxMailboxDelay = Times.Min(scenario.MaxMailboxDelay, TimeSpan.FromMilliseconds(1)),
+            };
+        }
 
-        // The fault has to outlast the time in which a slow node must leave.
-        var end = scenario.FaultsBegin + (Properties.SlowMembersLeave.Windows + 3) * options.Window;
-        var isQuiet = scenario.Seed % 3 != 0;
-        return scenario with
-        {
-            Options = options,
-            FaultsEnd = end,
-            Loss = isQuiet ? 0 : scenario.Loss,
-            Stragglers = isQuiet ? 0 : scenario.Stragglers,
-        };
+        var ordinary = TimeSpan.FromMilliseconds(10) + scenario.MaxDelay + scenario.MaxDiskDelay;
+        return scenario with { Options = scenario.Options with { ToleratedDelay = factor * ordinary } };
     }
 }

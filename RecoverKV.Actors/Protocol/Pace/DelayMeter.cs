@@ -10,7 +10,8 @@ internal sealed class DelayMeter(ProtocolOptions options)
     /// <summary>How many windows the result covers.</summary>
     public const int Windows = 10;
 
-    private const int MinWindows = 4;
+    // With fewer, the slow start of a process on a busy machine would count as a lasting delay.
+    private const int MinWindows = 6;
 
     private readonly TimeSpan _longest = options.Window;
     private readonly int _samplesPerWindow = (int)Math.Ceiling(options.Window / options.HeartbeatInterval);

@@ -18,7 +18,8 @@ internal sealed partial class Nemesis
     private void SlowDown(SimulatedNode node)
     {
         var (scenario, now) = (_cluster.Scenario, _cluster.Scheduler.Now);
-        var isOnlyFault = scenario.Faults == Faults.SlowNode && _slowUntil == TimeSpan.Zero;
+        var isOnlyFault = scenario is { Faults: Faults.SlowNode, IsQuiet: true, Nodes: > 1 }
+            && _slowUntil == TimeSpan.Zero;
         if (isOnlyFault && _cluster.ActiveView.InSync.Length < scenario.Nodes) return;
 
         // Mostly one at a time, because no set is fast where many are slow.
@@ -33,8 +34,7 @@ internal sealed partial class Nemesis
         if (kind == Slowness.Distance) _cluster.Network.Degrade(node.Index, delay, loss: 0);
         else if (kind == Slowness.Loss) _cluster.Network.Degrade(node.Index, TimeSpan.Zero, _random.Between(0.1, 0.5));
         else Stall(node, 4 * (delay + scenario.Options.HeartbeatInterval), _slowUntil, kind == Slowness.Disk);
-        if (isOnlyFault && kind is Slowness.Distance or Slowness.Pauses && scenario is { Nodes: > 1, IsQuiet: true })
-            _cluster.OnlyFault = (node, now);
+        if (isOnlyFault && kind is Slowness.Distance or Slowness.Pauses) _cluster.OnlyFault = (node, now);
         Later(time.TotalMilliseconds, time.TotalMilliseconds, () =>
         {
             _cluster.OnlyFault = null;

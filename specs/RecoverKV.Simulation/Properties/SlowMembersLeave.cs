@@ -8,7 +8,7 @@ namespace RecoverKV.Simulation.Properties;
 internal sealed class SlowMembersLeave(SimulatedCluster cluster) : Property(cluster)
 {
     /// <summary>The time for a survey, a handover and the view change after it.</summary>
-    public const int Windows = 20;
+    public const int Windows = 24;
 
     protected override string Name => "Slow members do not stay in-sync";
 
