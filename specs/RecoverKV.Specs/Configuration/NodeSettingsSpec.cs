@@ -128,6 +128,7 @@ public class NodeSettingsSpec
         { "lease", "1000ms", "2s", s => Protocol(s).Lease },
         { "heartbeat-interval", "100ms", "0.2s", s => Protocol(s).HeartbeatInterval },
         { "silence-limit", "1000ms", "1 m", s => Protocol(s).SilenceLimit },
+        { "tolerated-delay", "30ms", "200ms", s => Protocol(s).ToleratedDelay },
         { "election-rank-delay", "80ms", "81ms", s => Protocol(s).ElectionRankDelay },
         { "election-jitter", "80ms", "82ms", s => Protocol(s).ElectionJitter },
         { "campaign-timeout", "1000ms", "1001ms", s => Protocol(s).CampaignTimeout },

@@ -54,6 +54,10 @@ internal sealed class CoreKit
         Take();
     }
 
+    /// <summary>The same replica after a crash, as another run with a new clock.</summary>
+    public CoreKit Crash() =>
+        new(Core.Options with { Run = Core.Options.Run + 1 }, OnDisk, InjectedBugs.None, null, 0, null);
+
     /// <summary>The same replica after a restart from a checkpoint.</summary>
     public CoreKit StartAgain() => new(this);
 

@@ -59,6 +59,8 @@ public sealed class DiagnosticsSpec
         kit.Wait(3000);
         Assert.True(kit.Core.IsSequencer);
         Assert.Equal(NodeMode.Ready, kit.Mode);
+        // It keeps silent for three lease times, in case the others could elect another one, and then tries again.
+        Assert.DoesNotContain(kit.Wait(2800), Sends<Heartbeat>);
         kit.Run(500, contiguous: 1, 2, 3);
         Assert.Equal(NodeMode.Alive, kit.Mode);
     }

@@ -315,8 +315,13 @@ public sealed class InSyncSetSpec
         var kit = Alive(2);
         kit.Receive(3, new Handover(E(1))).Nothing();
         kit.Receive(1, new Handover(E(2))).Nothing();
-        Zombie([]).Receive(1, new Handover(E(1))).Nothing();
+        CoreKit.Start(3, 3, Journal(View1(1, 2)), incarnation: 1).Receive(1, new Handover(E(1))).Nothing();
     }
+
+    [Fact]
+    public void R8_a_member_outside_the_set_takes_a_handover() =>
+        Zombie([]).Receive(1, new Handover(E(1), Slow: true)).Exactly(
+            To(1, new Canvass(E(2), E(1), E(1))), To(2, new Canvass(E(2), E(1), E(1))));
 
     [Fact]
     public void R8_a_member_leaves_in_any_case_after_two_lease_times()

@@ -4,15 +4,25 @@ using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol;
 
-/// <summary>Several cores on a network without delay, with disks that are done at once. n1 to n<c>members</c> form the
-/// cluster, and the others wait to be added.</summary>
+/// <summary>Several cores in simulated time, by default with links and disks that have no delay. n1 to n<c>members</c>
+/// form the cluster, and the others wait to be added.</summary>
 internal sealed class LinkedCores
 {
     private readonly CoreKit[] _kits;
-    private readonly Queue<(Header Header, PeerMessage Message)> _sent = new();
+    private readonly Queue<(int DueAt, long Fact)>[] _unsynced;
+    private readonly PriorityQueue<(int From, Header Header, PeerMessage Message), (int DueAt, long Number)> _sent =
+        new();
 
-    public LinkedCores(int members, int waiting = 0)
+    // The answers to Bob. Nobody waits for those to Ann, who is the background load.
+    private readonly Queue<Effect> _answers = new();
+    private long _messages;
+    private long _session;
+    private long _writes;
+    private bool _keepsWriting;
+
+    public LinkedCores(int members, int waiting = 0, int? toleratedDelay = null)
     {
+        _unsynced = [.. Enumerable.Range(1, members + waiting).Select(_ => new Queue<(int, long)>())];
         _kits =
         [
             .. Enumerable.Range(1, members + waiting).Select(node => CoreKit.Start(node, members, [], options =>
@@ -24,6 +34,7 @@ internal sealed class LinkedCores
                     IsJoining = node > members,
                     Addresses = nodes.ToDictionary(n => n, n => $"{n}:1"),
                     NewCluster = Guid.NewGuid(),
+                    ToleratedDelay = toleratedDelay is { } delay ? Ms(delay) : options.ToleratedDelay,
                 };
             })),
         ];
@@ -36,6 +47,24 @@ internal sealed class LinkedCores
 
     /// <summary>Changes a message on its way; null loses it.</summary>
     public Func<Header, PeerMessage, PeerMessage?> Tamper { get; set; } = (_, message) => message;
+
+    /// <summary>How many milliseconds a message takes from one node to another.</summary>
+    public Func<int, int, int> Delay { get; set; } = (_, _) => 0;
+
+    /// <summary>How many milliseconds a node's disk takes for a write.</summary>
+    public Func<int, int> DiskDelay { get; set; } = _ => 0;
+
+    /// <summary>Whether a node's process is paused now. Its messages wait for it.</summary>
+    public Func<int, bool> IsPaused { get; set; } = _ => false;
+
+    /// <summary>The milliseconds since the start.</summary>
+    public int Time { get; private set; }
+
+    /// <summary>The views that have been active.</summary>
+    public List<View> Views { get; } = [];
+
+    /// <summary>The in-sync set of the last active view.</summary>
+    public string InSync => string.Join(' ', Views[^1].InSync);
 
     public CoreKit this[int node] => _kits[node - 1];
 
@@ -70,10 +99,58 @@ internal sealed class LinkedCores
 
     public MembershipVerdict AskOnce(MembershipRequest request)
     {
-        var kit = this[Sequencer];
+        var (node, kit) = (Sequencer, this[Sequencer]);
         var verdict = kit.Core.ChangeMembership(kit.Now, request);
-        CarryOut(kit, kit.Take());
+        CarryOut(node, kit.Take());
         return verdict;
+    }
+
+    /// <summary>Writes a key at the sequencer, and returns after how many milliseconds that was done.</summary>
+    public int Put(string key)
+    {
+        if (_session == 0) _session = Commit(WriteRequestCodec.Create(0, 1, 0, [])).Uid;
+        var start = Time;
+        Commit(NextWrite(key));
+        return Time - start;
+    }
+
+    /// <summary>From now on, a write arrives at the sequencer every 100 ms.</summary>
+    public void KeepWriting()
+    {
+        Put("load");
+        _keepsWriting = true;
+    }
+
+    /// <summary>Whether a linearizable read at this node finds the key.</summary>
+    public bool Finds(int node, string key)
+    {
+        CarryOut(node, this[node].Read(Bob, key));
+        var answer = Await<Effect.AnswerRead>().Answer;
+        Assert.Equal((ReadStatus.Done, 0L), (answer.Status, answer.AgeMilliseconds));
+        return answer.Versions[0] is not null;
+    }
+
+    /// <summary>The node crashes and starts again at once.</summary>
+    public void Restart(int node)
+    {
+        _kits[node - 1] = this[node].Crash();
+        _unsynced[node - 1].Clear();
+    }
+
+    /// <summary>Time passes until the condition holds, which it must within this many milliseconds.</summary>
+    public void Until(Func<bool> condition, int within)
+    {
+        for (var end = Time + within; !condition(); Wait(10))
+            Assert.True(Time < end, $"not within {within} ms; the last active view is {Views.LastOrDefault()}");
+    }
+
+    /// <summary>Time passes without a view change.</summary>
+    public void StaysInView(int milliseconds)
+    {
+        var view = View;
+        Wait(milliseconds);
+        Assert.Equal(view.ToString(), Views[^1].ToString());
+        Assert.Equal(view.Epoch, this[Sequencer].Core.PromisedEpoch);
     }
 
     /// <summary>Time passes, with a tick every 10 ms.</summary>
@@ -81,22 +158,75 @@ internal sealed class LinkedCores
     {
         for (var passed = 0; passed < milliseconds; passed += 10)
         {
-            foreach (var kit in _kits) CarryOut(kit, kit.Wait(10));
-            while (_sent.TryDequeue(out var next)) Deliver(next.Header, next.Message);
+            Time += 10;
+            for (var node = 1; node <= _kits.Length; node++) Step(node);
+            while (_sent.TryPeek(out _, out var next) && next.DueAt <= Time) Deliver(_sent.Dequeue(), next.Number);
         }
     }
 
-    private void Deliver(Header header, PeerMessage message)
+    private WriteRequest NextWrite(string key) =>
+        WriteRequestCodec.Create(_session, ++_writes, _writes, [Given.Put(key, "v")]);
+
+    private WriteAnswer Commit(WriteRequest request)
     {
-        var to = Array.FindIndex(_kits, kit => kit.Core.Options.Self.Node == header.To) + 1;
-        if (to == 0 || CutOff.Contains(to) || CutOff.Any(node => Node(node) == header.From.Node)) return;
-        if (Tamper(header, message) is { } delivered) CarryOut(this[to], this[to].Receive(header, delivered));
+        CarryOut(Sequencer, this[Sequencer].Submit(Bob, request));
+        var answer = Await<Effect.AnswerWrite>().Answer;
+        Assert.Equal(WriteStatus.Done, answer.Status);
+        return answer;
     }
 
-    private void CarryOut(CoreKit kit, Effect[] effects)
+    private T Await<T>() where T : Effect
     {
-        foreach (var send in effects.OfType<Effect.Send>())
-            _sent.Enqueue((kit.Core.HeaderTo(send.To, send.Message), send.Message));
-        if (effects.Any(effect => effect is Effect.Journal)) CarryOut(kit, kit.DiskCatchesUp());
+        Until(() => _answers.Count > 0, within: 5000);
+        return Assert.IsType<T>(_answers.Dequeue());
     }
+
+    private void Step(int node)
+    {
+        var kit = this[node];
+        kit.Later(10);
+        if (IsPaused(node)) return;
+        Sync(node);
+        CarryOut(node, kit.Tick());
+        if (_keepsWriting && Time % 100 == 0 && kit.Core.IsSequencer)
+            CarryOut(node, kit.Submit(Ann, NextWrite("load")));
+    }
+
+    private void Deliver((int From, Header Header, PeerMessage Message) sent, long number)
+    {
+        var to = NumberOf(sent.Header.To);
+        if (to == 0 || CutOff.Contains(to) || CutOff.Contains(sent.From)) return;
+        if (IsPaused(to)) _sent.Enqueue(sent, (Time + 10, number));
+        else if (Tamper(sent.Header, sent.Message) is { } delivered)
+            CarryOut(to, this[to].Receive(sent.Header, delivered));
+    }
+
+    private void CarryOut(int node, Effect[] effects)
+    {
+        var core = this[node].Core;
+        if (core.IsSequencer && (Views.Count == 0 || core.View.Epoch > Views[^1].Epoch)) Views.Add(core.View);
+        foreach (var effect in effects)
+        {
+            if (effect is Effect.Send send)
+            {
+                var dueAt = Time + Delay(node, NumberOf(send.To));
+                _sent.Enqueue((node, core.HeaderTo(send.To, send.Message), send.Message), (dueAt, ++_messages));
+            }
+            else if (effect is Effect.Journal journal)
+                _unsynced[node - 1].Enqueue((Time + DiskDelay(node), journal.Number));
+            else if (Bob.Equals((effect as Effect.AnswerRead)?.Caller ?? (effect as Effect.AnswerWrite)?.Caller))
+                _answers.Enqueue(effect);
+        }
+
+        Sync(node);
+    }
+
+    private void Sync(int node)
+    {
+        var (unsynced, durable) = (_unsynced[node - 1], 0L);
+        while (unsynced.TryPeek(out var next) && next.DueAt <= Time) durable = unsynced.Dequeue().Fact;
+        if (durable > 0) CarryOut(node, this[node].DiskReaches(durable));
+    }
+
+    private int NumberOf(NodeId node) => Array.FindIndex(_kits, kit => kit.Core.Options.Self.Node == node) + 1;
 }

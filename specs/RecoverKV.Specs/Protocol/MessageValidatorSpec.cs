@@ -36,6 +36,8 @@ public sealed class MessageValidatorSpec
         new Heartbeat(E(1), 1, U(Huge), 0, TimeSpan.Zero),
         new Heartbeat(E(1), 1, U(0), CoreKit.Run, TimeSpan.MaxValue),
         new HeartbeatAck(E(1), 1, 1, TimeSpan.MinValue, U(0), U(0)),
+        new HeartbeatAck(E(1), 1, 1, TimeSpan.Zero, U(0), U(0)) { LeadCost = TimeSpan.MaxValue },
+        new ReadIndexReply(E(1), CoreKit.Run, 1, U(Huge)),
         new RequestPromise(E(Huge), E(0)),
         new Canvass(E(Huge), E(0), E(0)),
         new Refuse(E(1), E(Huge)),

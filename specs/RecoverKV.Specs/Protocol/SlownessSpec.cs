@@ -1,224 +1,225 @@
 using RecoverKV.Actors.Protocol;
 using static RecoverKV.Specs.Protocol.Given;
-using static RecoverKV.Specs.Protocol.Roles;
 
 namespace RecoverKV.Specs.Protocol;
 
-/// <summary>R8 Members that are slow but not silent.</summary>
+/// <summary>R8: writes wait only for the fastest majority, and for the members that add next to nothing.</summary>
 public sealed class SlownessSpec
 {
-    private static bool ChangesView(Effect effect) => Sends<Canvass>(effect);
-
-    private static bool MakesWay(Effect effect) => Sends<Handover>(effect);
-
-    private static NodeId[] HandedTo(CoreKit kit, Loaded all)
+    public enum Fault
     {
-        var to = new List<NodeId>();
-        all.Until(e => e is Effect.Send { Message: Handover { Slow: true } } send && Add(to, send.To), atMost: 5000);
-        Assert.True(kit.Core.IsSequencer);
-        return [.. to];
-    }
+        /// <summary>A round trip takes 80 ms.</summary>
+        Distance,
 
-    private static bool Add(List<NodeId> list, NodeId node)
-    {
-        list.Add(node);
-        return true;
-    }
+        /// <summary>The process pauses for 0.7 s in every 3 s.</summary>
+        Pauses,
 
-    [Fact]
-    public void R8_a_replica_that_runs_a_fifth_of_the_time_leaves_within_five_seconds_and_comes_back_when_it_is_well()
-    {
-        var kit = Sequencer(log: 1);
-        var all = new Loaded(kit) { Runs = (node, time) => node != 3 || Loaded.AFifth(time) };
-        Assert.InRange(all.Until(ChangesView, atMost: 5000) ?? int.MaxValue, 2000, 5000);
-        all.Change(1, 2);
+        /// <summary>A write to the disk takes 200 ms.</summary>
+        Disk,
 
-        // As long as it is slow it is not wanted.
-        all.Calm(20_000);
-        all.Runs = (_, _) => true;
-        Assert.InRange(all.Until(ChangesView, atMost: 20_000) ?? int.MaxValue, 4000, 7000);
-        all.Change(1, 2, 3);
-        all.Calm(20_000);
-    }
+        /// <summary>A fifth of the messages is lost.</summary>
+        Loss,
 
-    [Fact]
-    public void R8_each_relapse_doubles_the_pause_up_to_a_minute_and_a_long_good_time_forgets_it()
-    {
-        var kit = Sequencer(log: 1);
-        var all = new Loaded(kit);
-        foreach (var pause in new[] { 5, 10, 20, 40, 60, 60 })
-        {
-            all.Runs = (node, time) => node != 3 || Loaded.AFifth(time);
-            Assert.NotNull(all.Until(ChangesView, atMost: 5000));
-            all.Change(1, 2);
-            all.Runs = (_, _) => true;
-            Assert.InRange(
-                all.Until(ChangesView, atMost: 100_000) ?? int.MaxValue, pause * 1000 - 1000, pause * 1000 + 2000);
-            all.Change(1, 2, 3);
-        }
-
-        all.Calm(130_000);
-        all.Runs = (node, time) => node != 3 || Loaded.AFifth(time);
-        Assert.NotNull(all.Until(ChangesView, atMost: 5000));
-        all.Change(1, 2);
-        all.Runs = (_, _) => true;
-        Assert.InRange(all.Until(ChangesView, atMost: 100_000) ?? int.MaxValue, 4000, 7000);
-    }
-
-    [Fact]
-    public void R8_a_slow_member_that_is_started_again_is_taken_in_at_once()
-    {
-        var kit = Sequencer(log: 1);
-        var all = new Loaded(kit) { Runs = (node, time) => node != 3 || Loaded.AFifth(time) };
-        Assert.NotNull(all.Until(ChangesView, atMost: 5000));
-        all.Change(1, 2);
-        all.Runs = (node, _) => node != 3;
-        all.Calm(3000);
-        kit.Receive(3, Ack(kit, 3, round: 1, contiguous: kit.Core.Contiguous.Value) with { Run = 7 });
-        Assert.Contains(kit.Wait(1100), ChangesView);
-    }
-
-    [Fact]
-    public void R8_a_slow_member_stays_if_no_majority_would_remain()
-    {
-        var kit = Sequencer(inSync: [1, 2], log: 1);
-        new Loaded(kit, of: 2) { Runs = (_, time) => Loaded.AFifth(time) }.Calm(10_000);
-    }
-
-    [Fact]
-    public void R8_of_two_slow_members_of_four_in_sync_one_leaves_and_of_five_both()
-    {
-        var four = new Loaded(Sequencer(inSync: [1, 2, 3, 4], of: 5, log: 1), of: 4)
-        {
-            Runs = (node, time) => node == 2 || Loaded.AFifth(time + (node == 4 ? 0 : 200)),
-        };
-        Assert.NotNull(four.Until(ChangesView, atMost: 6000));
-        four.Change(1, 2, 4);
-        four.Calm(10_000);
-
-        var five =
-            new Loaded(Sequencer(of: 5, log: 1), of: 5) { Runs = (node, time) => node < 4 || Loaded.AFifth(time) };
-        Assert.NotNull(five.Until(ChangesView, atMost: 6000));
-        five.Change(1, 2, 3);
-        five.Calm(10_000);
-    }
-
-    [Fact]
-    public void R8_a_slow_member_is_better_than_no_majority()
-    {
-        var kit = Sequencer(log: 1);
-        var all = new Loaded(kit) { Runs = (node, time) => node != 3 || Loaded.AFifth(time) };
-        Assert.NotNull(all.Until(ChangesView, atMost: 5000));
-        all.Change(1, 2);
-        all.Runs = (node, time) => node == 3 && Loaded.AFifth(time);
-        Assert.NotNull(all.Until(ChangesView, atMost: 2000));
-        all.Change(1, 3);
+        /// <summary>All messages are lost.</summary>
+        Silence,
     }
 
     [Theory]
-    [InlineData(3, 50)] // 50 ms of 500 each
-    [InlineData(3, 250)]
-    [InlineData(0, 400)] // the two in turns, a second each
-    public void R8_who_is_late_for_less_than_half_of_the_time_stays(int who, int standstill)
+    [InlineData(Fault.Distance)]
+    [InlineData(Fault.Pauses)]
+    [InlineData(Fault.Disk)]
+    public void A_slow_follower_leaves_stays_out_and_returns_when_it_is_healed(Fault fault)
     {
-        bool IsIt(int node, int time) => who == 0 ? time / 1000 % 2 == node - 2 : node == who;
-        var all =
-            new Loaded(Sequencer(log: 1)) { Runs = (node, time) => !IsIt(node, time) || time % 500 >= standstill };
-        all.Calm(20_000);
+        var cluster = Writing(3);
+        Inject(cluster, fault, node => node == 3);
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 10_000);
+        cluster.StaysInView(30_000);
+        Assert.Equal(Exclusion.Slow, cluster[3].Core.Exclusion);
+        Assert.InRange(cluster.Put("k"), 0, 10);
+        Assert.True(cluster.Finds(3, "k"));
+
+        Inject(cluster, fault, _ => false);
+        cluster.Until(() => cluster.InSync == "n1 n2 n3", within: 12_000);
+        cluster.StaysInView(15_000);
+        Assert.Equal((3, Exclusion.None), (cluster.Views.Count, cluster[3].Core.Exclusion));
+    }
+
+    [Theory]
+    [InlineData(Fault.Distance)]
+    [InlineData(Fault.Pauses)]
+    [InlineData(Fault.Disk)]
+    [InlineData(Fault.Loss)]
+    public void A_slow_sequencer_hands_over_once_stays_out_and_returns_when_it_is_healed(Fault fault)
+    {
+        var cluster = Writing(3);
+        Inject(cluster, fault, node => node == 1);
+        cluster.Until(() => cluster.InSync == "n2 n3", within: 10_000);
+        var successor = cluster.Sequencer;
+        cluster.StaysInView(40_000);
+        Assert.InRange(cluster.Put("k"), 0, 10);
+
+        Inject(cluster, fault, _ => false);
+        cluster.Until(() => cluster.InSync == "n1 n2 n3", within: 12_000);
+        cluster.StaysInView(15_000);
+        Assert.Equal([Node(1), Node(successor)], cluster.Views.Select(view => view.Sequencer).Distinct());
+    }
+
+    [Theory]
+    [InlineData(Fault.Distance)]
+    [InlineData(Fault.Pauses)]
+    [InlineData(Fault.Disk)]
+    public void Equally_slow_nodes_all_stay(Fault fault)
+    {
+        var cluster = Writing(3);
+        Inject(cluster, fault, _ => true);
+        cluster.StaysInView(30_000);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_single_pause_changes_nothing(int paused)
+    {
+        var cluster = Writing(3);
+        // Each pause begins at another point of a window.
+        for (var i = 0; i < 4; i++)
+        {
+            var end = cluster.Time + 800;
+            cluster.IsPaused = node => node == paused && cluster.Time < end;
+            cluster.StaysInView(15_250);
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_distant_node_stays_if_its_delay_is_tolerated(int distant)
+    {
+        var cluster = Writing(3, toleratedDelay: 100);
+        Inject(cluster, Fault.Distance, node => node == distant);
+        cluster.StaysInView(30_000);
     }
 
     [Fact]
-    public void R8_all_are_slow_alike_and_nothing_changes()
+    public void A_slow_member_is_in_sync_while_a_majority_needs_it()
     {
-        var all = new Loaded(Sequencer(log: 1))
+        var cluster = Writing(3);
+        Inject(cluster, Fault.Distance, node => node == 3);
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 10_000);
+        cluster.CutOff.Add(2);
+        cluster.Until(() => cluster.InSync == "n1 n3", within: 2000);
+        cluster.StaysInView(30_000);
+        Assert.InRange(cluster.Put("k"), 80, 200);
+    }
+
+    [Theory]
+    [InlineData(false, "n1 n2 n3")]
+    [InlineData(true, "n1 n2 n4")]
+    public void Of_two_slow_members_of_five_as_many_leave_as_a_majority_allows(bool isOneDead, string expected)
+    {
+        var cluster = Writing(5);
+        if (isOneDead) cluster.CutOff.Add(3);
+        cluster.Wait(2000);
+        cluster.DiskDelay = node => node switch { 4 => 100, 5 => 300, _ => 0 };
+        cluster.Until(() => cluster.InSync == expected, within: 10_000);
+        cluster.StaysInView(20_000);
+    }
+
+    [Fact]
+    public void A_slow_member_that_is_restarted_returns_at_once()
+    {
+        var cluster = Writing(3);
+        Inject(cluster, Fault.Disk, node => node == 3);
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 10_000);
+        cluster.DiskDelay = _ => 0;
+        cluster.Restart(3);
+        cluster.Until(() => cluster.InSync == "n1 n2 n3", within: 1000);
+    }
+
+    [Fact]
+    public void A_member_that_was_silent_returns_at_once_twice_and_then_has_to_keep_pace_first()
+    {
+        var cluster = Writing(3);
+        foreach (var (least, most) in new[] { (0, 500), (0, 500), (5000, 12_000) })
         {
-            Runs = (_, time) => Loaded.AFifth(time),
-            Disk = Loaded.AFifth,
-            Ticks = Loaded.AFifth,
-            TicksLate = _ => 80,
+            cluster.CutOff.Add(3);
+            cluster.Wait(4000);
+            cluster.CutOff.Clear();
+            var healedAt = cluster.Time;
+            cluster.Until(() => cluster.InSync == "n1 n2 n3", within: most);
+            Assert.InRange(cluster.Time - healedAt, least, most);
+        }
+    }
+
+    [Theory]
+    [InlineData(Fault.Silence, 1500, 500, false)]
+    [InlineData(Fault.Silence, 1500, 12_000, false)]
+    [InlineData(Fault.Silence, 10_000, 25_000, false)]
+    [InlineData(Fault.Distance, 8000, 12_000, false)]
+    [InlineData(Fault.Silence, 1500, 1500, true)]
+    public void A_node_that_flaps_for_ten_minutes_causes_at_most_30_view_changes(
+        Fault fault, int faulty, int healthy, bool restarts)
+    {
+        var cluster = new LinkedCores(3);
+        while (cluster.Time < 600_000)
+        {
+            Inject(cluster, fault, node => node == 3);
+            cluster.Wait(faulty);
+            Inject(cluster, fault, _ => false);
+            if (restarts) cluster.Restart(3);
+            cluster.Wait(healthy);
+        }
+
+        Assert.InRange(cluster.Views.Count - 1, 4, 30);
+        cluster.Until(() => cluster.InSync == "n1 n2 n3", within: 75_000);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void There_is_no_survey_until_an_older_node_is_upgraded(bool isAway)
+    {
+        var cluster = Writing(3);
+        var (version, newest) = (Header.AccessVersion, 0);
+        cluster.Tamper = (header, message) =>
+        {
+            newest = Math.Max(newest, header.Version);
+            return message is HeartbeatAck ack && header.From == Member(3) ? ack with { Version = version } : message;
         };
-        all.Calm(30_000);
+        cluster.Wait(500);
+        if (isAway) cluster.CutOff.Add(3);
+        Inject(cluster, Fault.Distance, node => node == 1);
+        cluster.Wait(15_000);
+        cluster.CutOff.Clear();
+        cluster.Wait(5000);
+        Assert.Equal((1, Header.OldestVersion), (cluster.Sequencer, newest));
+
+        version = Header.NewestVersion;
+        cluster.Until(() => cluster.InSync == "n2 n3", within: 10_000);
     }
 
-    [Fact]
-    public void R8_without_writes_nobody_waits_for_a_slow_replica_and_it_stays() =>
-        new Loaded(Sequencer(log: 1)) { Writes = false, Runs = (node, time) => node != 3 || Loaded.AFifth(time) }
-            .Calm(20_000);
-
-    [Fact]
-    public void R8_a_sequencer_with_a_slow_disk_makes_way_with_growing_pauses()
+    private static LinkedCores Writing(int members, int? toleratedDelay = null)
     {
-        var kit = Sequencer(log: 1);
-        // n2 is slow as well: n3 shall lead.
-        var all = new Loaded(kit) { Disk = time => time % 500 == 0, TicksLate = node => node == 2 ? 80 : 0 };
-        Assert.Equal([Node(3)], HandedTo(kit, all));
-        // If nothing comes of it, it tries again.
-        all.Calm(4500);
-        Assert.NotNull(all.Until(MakesWay, atMost: 1000));
-        all.Calm(9500);
-        Assert.NotNull(all.Until(MakesWay, atMost: 1000));
+        var cluster = new LinkedCores(members, toleratedDelay: toleratedDelay);
+        cluster.KeepWriting();
+        // The delays of a healthy cluster fill all windows first.
+        cluster.Wait(10_000);
+        return cluster;
     }
 
-    [Fact]
-    public void R8_a_sequencer_that_runs_a_fifth_of_the_time_makes_way_with_and_without_writes()
+    private static void Inject(LinkedCores cluster, Fault fault, Func<int, bool> has)
     {
-        foreach (var writes in new[] { true, false })
+        var random = new SplitMix64(1);
+        switch (fault)
         {
-            var kit = Sequencer(log: 1);
-            Assert.Single(HandedTo(kit, new Loaded(kit) { Ticks = Loaded.AFifth, Writes = writes }));
+            case Fault.Distance: cluster.Delay = (from, to) => has(from) || has(to) ? 40 : 0; break;
+            case Fault.Pauses: cluster.IsPaused = node => has(node) && cluster.Time % 3000 < 700; break;
+            case Fault.Disk: cluster.DiskDelay = node => has(node) ? 200 : 0; break;
+            default:
+                NodeId[] lossy = [.. Enumerable.Range(1, 3).Where(has).Select(Node)];
+                cluster.Tamper = (header, message) => (lossy.Contains(header.From.Node) || lossy.Contains(header.To))
+                    && (fault == Fault.Silence || random.NextUnit() < 0.2) ? null : message;
+                break;
         }
-    }
-
-    [Fact]
-    public void R8_a_sequencer_that_stands_still_once_for_long_leads_on_and_blames_nobody() =>
-        new Loaded(Sequencer(log: 1)) { Ticks = time => time is < 3000 or > 3900 }.Calm(20_000);
-
-    [Fact]
-    public void R8_a_sequencer_that_makes_way_is_not_wanted_back_at_once()
-    {
-        var kit = Alive(2, log: 3, committed: 3);
-        kit.Receive(1, new Handover(E(1), Slow: true));
-        kit.Succeed(2, [Member(1), Member(3)], [Member(3)], View1(), contiguous: 3);
-        Assert.Equal([Node(2), Node(3)], kit.Core.View.InSync);
-        Assert.DoesNotContain(kit.Run(4900, contiguous: 3, 1, 3), ChangesView);
-        Assert.Contains(kit.Run(200, contiguous: 3, 1, 3), ChangesView);
-    }
-
-    [Fact]
-    public void R8_a_member_that_was_not_heard_comes_back_at_once_the_first_time_and_after_a_pause_the_next_times()
-    {
-        var all = new Loaded(Sequencer(log: 1));
-        foreach (var pause in new[] { 0, 1000, 2000 })
-        {
-            all.Runs = (node, _) => node != 3;
-            Assert.NotNull(all.Until(ChangesView, atMost: 2000));
-            all.Change(1, 2);
-            all.Runs = (_, _) => true;
-            Assert.InRange(all.Until(ChangesView, atMost: 5000) ?? int.MaxValue, pause, pause + 1500);
-            all.Change(1, 2, 3);
-            all.Calm(2000);
-        }
-    }
-
-    [Fact]
-    public void R8_a_replica_that_says_that_its_ticks_are_late_is_not_taken_in()
-    {
-        var all = new Loaded(Sequencer(inSync: [1, 2], log: 1)) { TicksLate = node => node == 3 ? 80 : 0 };
-        all.Calm(5000);
-        all.TicksLate = _ => 0;
-        Assert.NotNull(all.Until(ChangesView, atMost: 500));
-    }
-
-    [Fact]
-    public void R8_a_member_says_how_late_its_ticks_are()
-    {
-        var kit = Alive(2);
-        kit.Wait(1000);
-        kit.Receive(1, Beat(1, round: 5)).Exactly(To(1, Ack(kit, 1, 5, 0)));
-        kit.Later(800);
-        kit.Wait(200);
-        kit.Receive(1, Beat(1, round: 6)).Exactly(To(1, Ack(kit, 1, 6, 0) with { TicksLate = 81 }));
-        kit.Wait(1000);
-        kit.Receive(1, Beat(1, round: 7)).Exactly(To(1, Ack(kit, 1, 7, 0)));
     }
 }

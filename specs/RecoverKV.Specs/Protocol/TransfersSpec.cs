@@ -11,10 +11,11 @@ public sealed class TransfersSpec
 {
     private static readonly StateTotals Totals = new(5, 3, 77, 1, 96);
 
-    /// <summary>n3 lacks 3..9, and n1 says that these are in its checkpoint of uid 7 only.</summary>
+    /// <summary>n3 lacks 3..9, and n1 says that these are in its checkpoint of uid 7 only. It is a new incarnation,
+    /// because a member that hears no heartbeats would also canvass.</summary>
     private static CoreKit Begun()
     {
-        var kit = Zombie([Batch(1, 1, 2)]);
+        var kit = CoreKit.Start(3, 3, Journal(View1(1, 2), Batch(1, 1, 2)), incarnation: 1);
         kit.Receive(1, new Commit(E(1), U(9))).Exactly(To(1, new Fetch(E(1), 1, Range(3, 9))));
         // Not before the other one has said so, too.
         kit.Receive(1, new Compacted(E(1), 1, U(7))).Exactly(To(2, new Fetch(E(1), 2, Range(3, 9))));

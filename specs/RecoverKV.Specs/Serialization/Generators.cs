@@ -163,13 +163,27 @@ internal static class Generators
         [typeof(Appended)] = Gen.Select(AnEpoch, AUid, AUid, PeerMessage (e, c, h) => new Appended(e, c, h)),
         [typeof(Commit)] = Gen.Select(AnEpoch, AUid, PeerMessage (e, c) => new Commit(e, c)),
         [typeof(Heartbeat)] = Gen.Select(
-            AnEpoch, Number, AUid, Number, ATime, AMark, ASlice,
-            PeerMessage (e, r, c, l, f, a, s) => new Heartbeat(e, r, c, l, f, a, s)),
+            AnEpoch, Number, AUid, Number, ATime, AMark, ASlice, Gen.Select(Gen.Int[0, 9], Gen.Bool, Gen.Int[0, 2]),
+            PeerMessage (e, r, c, l, f, a, s, p) => new Heartbeat(e, r, c, l, f, a, s)
+            {
+                Version = p.Item1,
+                WantsSurvey = p.Item2,
+                Exclusion = (Exclusion)p.Item3,
+            }),
         [typeof(HeartbeatAck)] = Gen.Select(
             AnEpoch, Number, Number, ATime, AUid, AUid, Gen.Select(Gen.Bool, Gen.Int),
-            Gen.Select(Gen.Int[0, 3], AMark, Gen.Int[0, 9]),
+            Gen.Select(Gen.Int[0, 3], AMark, Gen.Int[0, 9], ATime),
             PeerMessage (e, r, n, c, u, h, o, l) =>
-                new HeartbeatAck(e, r, n, c, u, h, o.Item1, o.Item2, (Lack)l.Item1, l.Item2, l.Item3)),
+                new HeartbeatAck(e, r, n, c, u, h, o.Item1, o.Item2, (Lack)l.Item1, l.Item2, l.Item3)
+                {
+                    LeadCost = l.Item4,
+                }),
+        [typeof(ReadIndexRequest)] =
+            Gen.Select(AnEpoch, Number, Number, PeerMessage (e, r, n) => new ReadIndexRequest(e, r, n)),
+        [typeof(ReadIndexReply)] =
+            Gen.Select(AnEpoch, Number, Number, AUid, PeerMessage (e, r, n, u) => new ReadIndexReply(e, r, n, u)),
+        [typeof(Probe)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new Probe(e, n)),
+        [typeof(ProbeReply)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new ProbeReply(e, n)),
         [typeof(Fetch)] = Gen.Select(AnEpoch, Number, ARange, PeerMessage (e, i, r) => new Fetch(e, i, r)),
         [typeof(Entries)] =
             Gen.Select(AnEpoch, Number, ABatch.Array[0, 4], PeerMessage (e, i, b) => new Entries(e, i, b)),

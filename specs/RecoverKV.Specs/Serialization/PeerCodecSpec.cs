@@ -19,6 +19,8 @@ public class PeerCodecSpec
             var read = PeerCodec.Decode(PeerCodec.Manifest(message), bytes);
             Assert.Equal(from, read.Header);
             Assert.Equal(Generators.Show(message), Generators.Show(read.Message));
+            // The text lacks the internal properties.
+            Assert.Equal(bytes, PeerCodec.Encode(read));
         }, iter: 300);
 
     [Theory]

@@ -104,6 +104,25 @@ public class PeerFormSpec
         new StatePage(new Epoch(7), 78, NewerChunk()),
     ];
 
+    // Heartbeats and their acknowledgements keep version 2, because older builds skip the new fields.
+    private static readonly PeerMessage[] Version8 =
+    [
+        new Heartbeat(new Epoch(7), 12, new Uid(301), 0x1234_5678_9abc_def0, TimeSpan.FromHours(9))
+        {
+            Version = 8,
+            WantsSurvey = true,
+            Exclusion = Exclusion.Flapping,
+        },
+        new HeartbeatAck(new Epoch(7), 12, 5, TimeSpan.FromHours(9), new Uid(301), new Uid(305), Version: 8)
+        {
+            LeadCost = TimeSpan.FromMilliseconds(80),
+        },
+        new ReadIndexRequest(new Epoch(7), 0x1234_5678_9abc_def0, 3),
+        new ReadIndexReply(new Epoch(7), 0x1234_5678_9abc_def0, 3, new Uid(301)),
+        new Probe(new Epoch(7), 4),
+        new ProbeReply(new Epoch(7), 4),
+    ];
+
     private static IEnumerable<Command> Commands()
     {
         yield return new GrantLease(7, 60_000);
@@ -169,9 +188,16 @@ public class PeerFormSpec
     [InlineData("peer-v2.txt")]
     [InlineData("peer-v2-transfers.txt")]
     [InlineData("peer-v3.txt")]
+    [InlineData("peer-v8.txt")]
     public void Messages_of_each_version_are_read_and_written_as_ever(string file)
     {
-        var messages = file switch { "peer-v2.txt" => Messages, "peer-v3.txt" => Newer, _ => Transfers };
+        var messages = file switch
+        {
+            "peer-v2.txt" => Messages,
+            "peer-v3.txt" => Newer,
+            "peer-v8.txt" => Version8,
+            _ => Transfers,
+        };
         if (Environment.GetEnvironmentVariable("RECOVERKV_PEER_OUT") is { Length: > 0 } output)
             System.IO.File.WriteAllLines(Path.Combine(output, file), messages.Select(Line));
         var committed = System.IO.File.ReadAllLines(File(file));
@@ -180,7 +206,7 @@ public class PeerFormSpec
         {
             if (line.Split(' ') is not [_, var manifest, var bytes]) throw new FormatException(line);
             var read = PeerCodec.Decode(manifest, Convert.FromHexString(bytes));
-            var version = file == "peer-v3.txt" ? Header.VersionOf(message) : 2;
+            var version = file is "peer-v3.txt" or "peer-v8.txt" ? Header.VersionOf(message) : 2;
             Assert.Equal(Header with { Version = version }, read.Header);
             Assert.Equal(Generators.Show(message), Generators.Show(read.Message));
             // What is written in a newer form by now is only read.
@@ -193,5 +219,5 @@ public class PeerFormSpec
     public void Every_type_of_message_is_among_them() =>
         Assert.Equal(
             Generators.TypesOf<PeerMessage>().Cast<object[]>().Select(row => ((Type)row[0]).Name).Order(),
-            Messages.Concat(Transfers).Select(m => m.GetType().Name).Order());
+            Messages.Concat(Transfers).Concat(Version8).Select(m => m.GetType().Name).Distinct().Order());
 }

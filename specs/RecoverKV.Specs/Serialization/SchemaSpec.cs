@@ -17,7 +17,8 @@ public class SchemaSpec
     public static TheoryData<Type> DataPath =>
         [
             typeof(Append), typeof(Appended), typeof(Commit), typeof(Heartbeat), typeof(HeartbeatAck), typeof(Fetch),
-            typeof(Entries), typeof(Hello), typeof(Compacted), typeof(FetchState), typeof(StatePage)
+            typeof(Entries), typeof(Hello), typeof(Compacted), typeof(FetchState), typeof(StatePage),
+            typeof(ReadIndexRequest), typeof(ReadIndexReply), typeof(Probe), typeof(ProbeReply)
         ];
 
     [Theory]
@@ -45,6 +46,23 @@ public class SchemaSpec
             Assert.Equal(
                 Generators.Show(message), Generators.Show(ControlCodec.Decode(read.Message.Memory)));
         }, iter: 100);
+
+    [Fact]
+    public void An_observer_is_written_by_the_schema_and_read_back()
+    {
+        var roster = new Roster
+        {
+            Version = 1,
+            BasedOn = new Epoch(1),
+            Nodes = [new(new NodeId("n1"), "a:1"), new(new NodeId("n2"), "b:1", IsObserver: true)],
+            MaxKeyBytes = 10,
+            MaxValueBytes = 20,
+        };
+        var bytes = FactCodec.Encode(new ViewAccepted(Protocol.Given.View1() with { Roster = roster }, [], Uid.Zero));
+        var nodes = Journal.ViewAccepted.Parser.ParseFrom(bytes).View.Roster.Nodes;
+        Assert.Equal([false, true], nodes.Select(node => node.Observer));
+        Assert.Equal(roster, ((ViewAccepted)FactCodec.Decode("V", bytes)).View.Roster);
+    }
 
     private static IMessage ToSchema(Fact fact, uint? crc)
     {
@@ -114,6 +132,9 @@ public class SchemaSpec
                         From = ByteString.CopyFrom(m.Slice.From.Span),
                         To = ByteString.CopyFrom(m.Slice.To.Span),
                     },
+                    Version = m.Version,
+                    WantsSurvey = m.WantsSurvey,
+                    Exclusion = (int)m.Exclusion,
                 };
             case HeartbeatAck m:
                 return new Peer.HeartbeatAck
@@ -133,7 +154,23 @@ public class SchemaSpec
                     MarkRound = m.Mark.Round,
                     MarkSlice = (long)m.Mark.Slice,
                     Version = m.Version,
+                    LeadCost = m.LeadCost.Ticks,
                 };
+            case ReadIndexRequest m:
+                return new Peer.ReadIndexRequest { Header = from, Epoch = epoch, Run = m.Run, Number = m.Number };
+            case ReadIndexReply m:
+                return new Peer.ReadIndexReply
+                {
+                    Header = from,
+                    Epoch = epoch,
+                    Run = m.Run,
+                    Number = m.Number,
+                    Index = m.Index.Value,
+                };
+            case Probe m:
+                return new Peer.Probe { Header = from, Epoch = epoch, Number = m.Number };
+            case ProbeReply m:
+                return new Peer.ProbeReply { Header = from, Epoch = epoch, Number = m.Number };
             case Fetch m:
                 return new Peer.Fetch
                 {
