@@ -37,7 +37,8 @@ internal static class MembershipRequests
         var isUnnamed = action == MembershipAction.Add && request.Node.Length == 0;
         if (!isUnnamed && CheckName(request.Node) is { } badNode) return badNode;
         if (action == MembershipAction.Replace && CheckName(request.Replaces) is { } badOld) return badOld;
-        if (action is MembershipAction.Remove or MembershipAction.MoveSequencer or MembershipAction.Promote) return null;
+        if (action is MembershipAction.Remove or MembershipAction.MoveSequencer or MembershipAction.Promote)
+            return null;
         if (Member.Parse($"node@{request.Address}") is not { Host: not ("0.0.0.0" or "[::]") } at)
             return $"{Quote(request.Address)} is not an address like host:port at which other nodes can reach a node";
         if (Hosts.IsLoopback(at.Host) && !view.Nodes.Any(node => Hosts.IsLoopback(node.Host)))

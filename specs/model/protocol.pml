@@ -71,8 +71,10 @@ hidden byte n, m, u, e, set, round, reach, sameEntry, oneView, newestBase, elect
 #define Learners(v)           (view[v].listed & ~view[v].members & ~view[v].previous)
 #define Votes(set, v)         Count((set) & (view[v].members | (Bug(LearnerVotes) -> Learners(v) : 0)))
 #define Enough(count, of)     (2 * (count) > Count(of) || (Bug(ShrinkWithoutMajority) && knowsActive))
-/* R2: any member of the newest view that a node knows is a candidate (Election.IsCandidate). */
-#define IsCandidate(n)        Has((Bug(InSyncCandidatesOnly) -> Own(n).inSync : view[Newest(n)].members), n)
+/* R2: any member of its accepted view, or of a newer one that it was shown, is a candidate (Election.IsCandidate). */
+#define IsCandidate(n) Has((Bug(InSyncCandidatesOnly) -> Own(n).inSync : Own(n).members | view[Newest(n)].members), n)
+#define Carries(v)     (Has(view[v].members, candidate) && Enough(Votes(voters, v), view[v].members) \
+    && PreviousAgree(voters, v))
 
 /* R7: an orphan is an entry that is not among the first `length` entries of view v. */
 #define IsOrphan(x, u, v, length) (!Bug(OrphansKept) && (u >= length || node[x].log[u] != view[v].history[u]))
@@ -231,11 +233,11 @@ inline elect() {
                 reach = group & (Own(candidate).listed | view[e].listed);
                 voters = 0;
                 eachNode(n) {
-                    when(Has(reach, n) && (!LEARNER || e >= node[n].accepted
+                    when(Has(reach, n) && (!LEARNER || e > node[n].accepted
                             || (e >= Own(n).basedOn && Has(Own(n).members, candidate))),
                         voters = voters | Only(n))
                 }
-                when(Enough(Votes(voters, e), view[e].members) && PreviousAgree(voters, e),
+                when(Carries(e) || Carries(node[candidate].accepted),
                     voters = reach; collectPromises(); synchronize(); createView();
                     eachNode(i) { when(Has(reach, i) && MayAccept(i, FINAL), accept(i, FINAL)) })
             :: else
@@ -310,12 +312,12 @@ end: do
         skip; d_step { eachNode(n) { when(Has(group, n) && node[n].accepted > base, base = node[n].accepted) } skip }
         if
         :: IsQuorum(base) ->
-            /* Its nodes may have been shown any view below their promises. A newer one needs its majorities too. */
+            /* Its nodes may have been shown any view below their promises. */
             eachNode(i) {
                 j = node[i].accepted + 1;
                 do
                 :: LEARNER && Has(group, i) && j < node[i].promised ->
-                    if :: view[j].members && (j <= base || IsQuorum(j)) -> shown[i] = j; break :: j++ fi
+                    if :: view[j].members -> shown[i] = j; break :: j++ fi
                 :: else -> break
                 od
             }

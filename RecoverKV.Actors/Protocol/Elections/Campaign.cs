@@ -19,7 +19,8 @@ internal sealed record ElectionPurpose(
 /// collecting promises, bringing a majority to exactly the donor's log, and installing the view. Not thread-safe.
 /// </summary>
 internal sealed class Campaign(
-    ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose, NodeId[] nodes)
+    ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose,
+    NodeId[] nodes)
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;

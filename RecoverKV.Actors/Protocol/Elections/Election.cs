@@ -35,15 +35,17 @@ internal sealed class Election(
 
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
 
-    // Whether and where to canvass follows from this view. A campaign goes by the views in its promises.
+    // A canvass may go by this view or the accepted one, because a shown view may have no effect on an election. A
+    // campaign goes by the views in its promises.
     private View Newest => _shown.Epoch > log.View.Epoch ? _shown : log.View;
 
     private NodeId[] Nodes =>
         _shown.Epoch > log.View.Epoch ? [.. context.Nodes.Union(_shown.Roster!.Named)] : context.Nodes;
 
     // The members that are in-sync in the newest view may not have accepted it, so any member is a candidate.
-    private bool IsCandidate =>
-        context.HasBug(InjectedBugs.InSyncCandidatesOnly) ? log.IsInSync : Newest.HasMember(context.Self);
+    private bool IsCandidate => context.HasBug(InjectedBugs.InSyncCandidatesOnly)
+        ? log.IsInSync
+        : Newest.HasMember(context.Self) || log.View.HasMember(context.Self);
 
     /// <summary>Time has passed.</summary>
     public void Tick()
@@ -178,7 +180,12 @@ internal sealed class Election(
     {
         if (!voters.Contains(context.Self)) return false;
         if (!log.HasView) return voters.DistinctBy(member => member.Node).Count() == _options.Nodes.Length;
-        var view = Newest;
+        return IsEnough(Newest, voters, purpose) || IsEnough(log.View, voters, purpose);
+    }
+
+    private bool IsEnough(View view, HashSet<MemberId> voters, ElectionPurpose purpose)
+    {
+        if (!view.HasMember(context.Self)) return false;
         // R15: writes are not held up for a change that its own members cannot carry.
         if (!View.IsMajority(purpose.Change?.Members ?? [], voters.Contains)) return false;
         if (!leadership.WasActive(view, purpose) && !context.HasPreviousMajority(view, voters.Contains)) return false;

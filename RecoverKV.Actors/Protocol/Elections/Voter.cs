@@ -24,7 +24,7 @@ internal sealed class Voter(
         var isEligible = message.View > Epoch.Zero || (!log.HasView && !RefusesFirstView);
         // R15: one that has been removed, or does not know the current members, cannot win. It would only hold up those
         // that can.
-        if (log.View is { Roster: { } roster } view && message.View < view.Epoch)
+        if (log.View is { Roster: { } roster } view && message.View <= view.Epoch)
             isEligible &= message.View >= roster.BasedOn && view.HasMember(from);
         var would = isEligible && service.DiskTrouble is null
             && MayPromise(from, cluster, message.Epoch, message.Handover);

@@ -42,6 +42,9 @@ internal sealed class FollowerSet
         }
     }
 
+    /// <summary>Whether a replica has been heard that is neither in-sync nor an observer.</summary>
+    public bool HasLearner => _all.Exists(follower => !follower.IsInSync && !_view.HasObserver(follower.Member.Node));
+
     /// <summary>R12: an in-sync member that has not reported a version with the commands of R13; null if there is
     /// none. Until then the cluster only does what the older version can.</summary>
     public NodeId? OlderMember => OlderThan(Header.CommandsVersion);

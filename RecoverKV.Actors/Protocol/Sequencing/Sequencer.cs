@@ -59,10 +59,10 @@ internal sealed class Sequencer
         _active is { } view ? (view.Batches.Committed, view.Followers.Progress()) : null;
 
     /// <summary>Whether there is nothing to do but to send heartbeats: all members are in-sync and have every
-    /// write, and no learner responds.</summary>
+    /// write, and no learner waits for its promotion.</summary>
     public bool IsSettled =>
         _active is { IsOpen: true } view && view.Followers.InSync.Length == view.View.Members.Length
-        && view.Followers.All.Length == view.Followers.InSync.Length && !view.View.IsJoint
+        && !view.Followers.HasLearner && !view.View.IsJoint
         && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_replica.IsLeaving;
 
     private Admission.Conditions Conditions => new(_latest!.Epoch, _active, _replica, Blocked);

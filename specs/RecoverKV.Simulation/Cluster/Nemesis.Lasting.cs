@@ -35,8 +35,8 @@ internal sealed partial class Nemesis
         var isSwap = fact is ViewAccepted { View: var view } && !view.IsInSync(node.Member)
             && view.InSync.Except(_cluster.ActiveView.InSync).Any();
         if (!_random.Chance(isSwap ? 0.8 : 0.04)) return;
-        var delay = _random.OneOf(0, 0, (_cluster.Scenario.MaxDiskDelay + _cluster.Scenario.MaxDelay).TotalMilliseconds);
-        Later(0, delay, () => BeginLasting(node));
+        var step = _cluster.Scenario.MaxDiskDelay + _cluster.Scenario.MaxDelay;
+        Later(0, _random.OneOf(0, 0, step.TotalMilliseconds), () => BeginLasting(node));
     }
 
     // Leads to a view that admits some members and drops others, which still receive it.

@@ -66,17 +66,18 @@ public sealed class AnyMajoritySpec
         kit.WaitFor(Sends<Canvass>).Exactly(To(1, canvass), To(2, canvass), To(3, canvass), To(5, canvass));
         Assert.Equal(E(1), kit.Core.View.Epoch);
 
-        // It needs three of the four members of that view.
+        // It needs three of the four members of that view, or a majority of the accepted one.
         kit.Receive(2, new CanvassReply(E(6), true, E(3))).Nothing();
         Assert.IsType<RequestPromise>(Assert.Single(kit.Receive(3, new CanvassReply(E(6), true, E(3))).SentTo(5)));
     }
 
     [Fact]
-    public void A_member_that_is_shown_its_removal_is_not_a_candidate()
+    public void A_shown_view_does_not_keep_a_majority_of_the_accepted_one_from_electing()
     {
         var kit = Roles.Follower(3).PromiseTo(1, epoch: 5);
-        kit.Receive(2, new InstallView(WithRoster(View(3, 1, 2, [1, 2], (3, 1)), nodes: 2)));
-        Assert.DoesNotContain(kit.Wait(3000), Sends<Canvass>);
+        kit.Receive(2, new InstallView(WithRoster(View(3, 1, 4, [1, 2, 4], (3, 1)), nodes: 4)));
+        kit.WaitFor(Sends<Canvass>);
+        Assert.IsType<RequestPromise>(Assert.Single(kit.Receive(2, new CanvassReply(E(6), true, E(5))).SentTo(2)));
     }
 
     [Fact]
