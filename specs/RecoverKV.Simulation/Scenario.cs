@@ -149,7 +149,7 @@ public sealed record Scenario
             PreviousBytes = random.OneOf(0, 24, 48, 4096),
         };
 
-    public static Scenario Draw(ulong seed, TimeSpan? faultTime = null)
+    public static Scenario Draw(ulong seed, TimeSpan? faultTime = null, Faults? faults = null)
     {
         var random = new Prng(seed);
         var more = new Prng(~seed);
@@ -244,7 +244,7 @@ public sealed record Scenario
                 MemoryQuota = room.Chance(0.2) && !small ? room.Between(0, 400) : long.MaxValue,
             },
         };
-        return WithDelays(scenario, isLengthGiven: faultTime is not null);
+        return WithDelays(scenario with { Faults = faults ?? scenario.Faults }, isLengthGiven: faultTime is not null);
     }
 
     // With the smallest tolerance, the ordinary delays move members out of the in-sync set and back.

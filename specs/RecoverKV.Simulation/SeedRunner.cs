@@ -97,11 +97,7 @@ internal sealed class SeedRunner(InjectedBugs mutations = InjectedBugs.None, Fau
         return failures.Count == 0;
     }
 
-    private Scenario Draw(ulong seed)
-    {
-        var scenario = Scenario.Draw(seed);
-        return faults is { } fixedFaults ? scenario with { Faults = fixedFaults } : scenario;
-    }
+    private Scenario Draw(ulong seed) => Scenario.Draw(seed, faults: faults);
 
     private void Report(SeedResult result, TextWriter output)
     {

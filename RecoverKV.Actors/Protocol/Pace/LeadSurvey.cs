@@ -49,7 +49,7 @@ internal sealed class LeadSurvey(ProtocolContext context, Journal journal, Repli
 
         // While this process was paused, writes would have waited for it.
         for (; _dueAt + _options.HeartbeatInterval <= context.Now; _dueAt += _options.HeartbeatInterval)
-            MeterOf(context.Self.Node).Add(context.Now - _dueAt);
+            foreach (var member in log.View.Members) MeterOf(member.Node).Add(context.Now - _dueAt);
         _dueAt += _options.HeartbeatInterval;
         var probe = new Probe(log.Promised.Epoch, ++_number);
         foreach (var member in log.View.Members)

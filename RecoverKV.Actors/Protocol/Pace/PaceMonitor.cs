@@ -26,6 +26,9 @@ internal sealed class PaceMonitor(ProtocolContext context)
     /// node is known to reject probes.</summary>
     public bool WantsSurvey => context.Now < _surveyUntil && _older.Count == 0;
 
+    // Whether this process has missed a round. The open rounds then measure its pause, and not the replicas.
+    private bool WasPaused => context.Now - _roundAt > 2 * _options.HeartbeatInterval + _options.ToleratedDelay;
+
     /// <summary>The mean delay of a node; null if it is not known.</summary>
     public TimeSpan? DelayOf(NodeId node) => _meters.GetValueOrDefault(node)?.Delay;
 
@@ -60,6 +63,7 @@ internal sealed class PaceMonitor(ProtocolContext context)
         foreach (var node in context.Nodes)
         {
             if (!_meters.TryGetValue(node, out var meter)) _meters.Add(node, meter = new DelayMeter(_options));
+            if (WasPaused) meter.AbandonRounds();
             meter.Begin(context.Now, round, led.Batches.Last);
         }
 
@@ -70,10 +74,9 @@ internal sealed class PaceMonitor(ProtocolContext context)
             ? DelayMeter.OfMajority(members.Select(meter => meter.Delay), view.Majority)
             : null;
         var tolerated = _options.ToleratedDelay;
-        var wasPaused = context.Now - _roundAt > 2 * _options.HeartbeatInterval + tolerated;
         var isSlow = _meters[context.Self.Node].Latest > tolerated
             || members.Count(meter => meter.Latest <= tolerated) < view.Majority;
-        if ((wasPaused || isSlow) && members.Length > 1)
+        if ((WasPaused || isSlow) && members.Length > 1)
             _surveyUntil = context.Now + DelayMeter.Windows * _options.Window;
         _roundAt = context.Now;
     }
@@ -84,11 +87,11 @@ internal sealed class PaceMonitor(ProtocolContext context)
         var node = follower.Member.Node;
         if (follower.Version >= Header.ReadIndexVersion) _older.Remove(node);
         else if (follower.Version > 0) _older.Add(node);
-        _meters.GetValueOrDefault(node)?.Reached(context.Now, follower.Round, follower.Contiguous);
+        if (!WasPaused) _meters.GetValueOrDefault(node)?.Reached(context.Now, follower.Round, follower.Contiguous);
     }
 
     /// <summary>Whether the survey shows that writes would be noticeably faster if this member led.</summary>
     public bool WouldLeadFaster(FollowerProgress member, FollowerProgress own) =>
         member.LeadCost > TimeSpan.Zero && !context.HasBug(InjectedBugs.SlowSequencerKept)
-        && DelayMeter.Exceeds(own.LeadCost - _queueing.Delay, member.LeadCost, _options);
+        && DelayMeter.Exceeds(own.LeadCost - (_queueing.Delay ?? _queueing.Latest), member.LeadCost, _options);
 }

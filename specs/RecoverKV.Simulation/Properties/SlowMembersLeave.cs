@@ -10,12 +10,17 @@ internal sealed class SlowMembersLeave(SimulatedCluster cluster) : Property(clus
     /// <summary>The time for a survey, a handover and the view change after it.</summary>
     public const int Windows = 24;
 
+    private TimeSpan _restartedAt;
+
     protected override string Name => "Slow members do not stay in-sync";
+
+    // A state transfer ends with a restart, and a restarted member is given another chance.
+    public override void OnReplayed(SimulatedNode node, ReplicaCore core) => _restartedAt = Cluster.Scheduler.Now;
 
     public override void AfterStep(SimulatedNode node, ReplicaCore core)
     {
         if (Cluster.OnlyFault is not var (slow, since) || !core.IsSequencer) return;
-        if (Cluster.Scheduler.Now - since < Windows * Cluster.Scenario.Options.Window) return;
+        if (Cluster.Scheduler.Now - Times.Max(since, _restartedAt) < Windows * Cluster.Scenario.Options.Window) return;
         Hold(!Cluster.ActiveView.IsInSync(slow.Member), $"{slow.Id} is slow since {since} in {Cluster.ActiveView}");
     }
 }
