@@ -122,6 +122,15 @@ internal sealed partial class LazyClient
         CallAsync(
             client => client.UpdateMemberAsync(name, address, expectedVersion, cancellationToken), cancellationToken);
 
+    public Task<ClusterMembership> AddObserverAsync(
+        string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        CallAsync(
+            client => client.AddObserverAsync(name, address, expectedVersion, cancellationToken), cancellationToken);
+
+    public Task<ClusterMembership> PromoteObserverAsync(
+        string name, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        CallAsync(client => client.PromoteObserverAsync(name, expectedVersion, cancellationToken), cancellationToken);
+
     public Task MoveSequencerAsync(string name, CancellationToken cancellationToken = default) =>
         CallAsync(client => client.MoveSequencerAsync(name, cancellationToken), cancellationToken);
 

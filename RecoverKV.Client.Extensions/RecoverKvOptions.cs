@@ -39,6 +39,9 @@ public sealed class RecoverKvOptions
     /// <inheritdoc cref="RecoverKvClientOptions.AllowPasswordWithoutTls"/>
     public bool AllowPasswordWithoutTls { get; set; }
 
+    /// <inheritdoc cref="RecoverKvClientOptions.Zone"/>
+    public string? Zone { get; set; }
+
     /// <summary>Takes the values that a configuration section has, and keeps the others.</summary>
     /// <exception cref="InvalidOperationException">A value has the wrong format.</exception>
     internal void Read(IConfiguration section)
@@ -50,6 +53,7 @@ public sealed class RecoverKvOptions
         User = section[nameof(User)] ?? User;
         Password = section[nameof(Password)] ?? Password;
         AllowPasswordWithoutTls = Flag(section.GetSection(nameof(AllowPasswordWithoutTls))) ?? AllowPasswordWithoutTls;
+        Zone = section[nameof(Zone)] ?? Zone;
     }
 
     /// <summary>Validates the options and converts them for the core client.</summary>
@@ -66,6 +70,7 @@ public sealed class RecoverKvOptions
             User = string.IsNullOrEmpty(User) ? null : User,
             Password = string.IsNullOrEmpty(Password) ? null : Password,
             AllowPasswordWithoutTls = AllowPasswordWithoutTls,
+            Zone = string.IsNullOrEmpty(Zone) ? null : Zone,
         };
         var endpoints = Parse(Endpoints);
         options.Validate(ContactPoint.ParseAll(endpoints));

@@ -134,6 +134,18 @@ public interface IRecoverKvClient
         int? maxKeyBytes = null, int? maxValueBytes = null, long? expectedVersion = null,
         CancellationToken cancellationToken = default);
 
+    // These have a default, so that a fake written for 0.2.0 still compiles.
+
+    /// <inheritdoc cref="RecoverKvClient.AddObserverAsync"/>
+    Task<ClusterMembership> AddObserverAsync(
+        string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(AddObserverAsync)}.");
+
+    /// <inheritdoc cref="RecoverKvClient.PromoteObserverAsync"/>
+    Task<ClusterMembership> PromoteObserverAsync(
+        string name, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PromoteObserverAsync)}.");
+
     // Shorter forms of the members above.
 
     /// <inheritdoc cref="RecoverKvClient.GetAsync(Key, CancellationToken)"/>

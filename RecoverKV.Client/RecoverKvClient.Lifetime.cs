@@ -38,6 +38,8 @@ public sealed partial class RecoverKvClient
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
         (_core.Map.AskContacts, _core.Map.PollsUnasked) = (AskContacts, options.IsInUse is null);
+        if (options.Zone is not null || options.OwnNode is not null)
+            _core.Map.Preference = new ReadPreference(options.Zone, options.OwnNode);
         _core.Map.LoginFailure = () => _connections.Login?.Failure;
         _connections.IsFront = options.IsFront;
         if (options.LocalNode is { } node)
@@ -117,7 +119,7 @@ public sealed partial class RecoverKvClient
     {
         if (_login is null) return;
         if (LoginFailure is { } failure) throw new AuthenticationFailedException(failure);
-        _options.CheckPasswordTargets(Map.Table!.Nodes.Select(node => node.Where));
+        _options.CheckPasswordTargets(Map.Table!.Called.Select(node => node.Where));
     }
 
     /// <summary>Asks the contact points for a view until one names who leads. If nobody leads as far as that one

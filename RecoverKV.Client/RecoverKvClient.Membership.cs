@@ -41,6 +41,47 @@ public sealed partial class RecoverKvClient
     }
 
     /// <summary>
+    /// Adds a node as an observer: a replica that serves clients, never votes and is never waited for. The node may be
+    /// started before or after this call. Adding an observer again with the same address has no effect.
+    /// </summary>
+    /// <param name="name">The id of the new node.</param>
+    /// <param name="address">Its address, as <c>host:port</c>.</param>
+    /// <param name="expectedVersion">The <see cref="ClusterMembership.Version"/> that the cluster must have, or null
+    /// for the version that it has when the call begins.</param>
+    /// <param name="cancellationToken">Cancels the wait. A change that has been sent may still take effect.</param>
+    /// <returns>The membership after the change.</returns>
+    /// <exception cref="MembershipException">The cluster refused the change.</exception>
+    /// <exception cref="OutcomeUnknownException">The change timed out. It is safe to repeat the call.</exception>
+    public Task<ClusterMembership> AddObserverAsync(
+        string name, string address, long? expectedVersion = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentException.ThrowIfNullOrEmpty(address);
+        return ChangeAsync(
+            "observer_add", new(0, MembershipAction.AddObserver) { Node = name, Address = address }, expectedVersion,
+            cancellationToken);
+    }
+
+    /// <summary>
+    /// Makes an observer a learner, which the cluster promotes to a voting member when it has caught up. Promoting a
+    /// member or a learner has no effect.
+    /// </summary>
+    /// <param name="name">The id of the observer.</param>
+    /// <param name="expectedVersion">The <see cref="ClusterMembership.Version"/> that the cluster must have, or null
+    /// for the version that it has when the call begins.</param>
+    /// <param name="cancellationToken">Cancels the wait. A change that has been sent may still take effect.</param>
+    /// <returns>The membership after the change.</returns>
+    /// <exception cref="MembershipException">The cluster refused the change.</exception>
+    /// <exception cref="OutcomeUnknownException">The change timed out. It is safe to repeat the call.</exception>
+    public Task<ClusterMembership> PromoteObserverAsync(
+        string name, long? expectedVersion = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return ChangeAsync(
+            "observer_promote", new(0, MembershipAction.Promote) { Node = name }, expectedVersion, cancellationToken);
+    }
+
+    /// <summary>
     /// Removes a member or a learner, unless the in-sync members that remain would not be a majority. A sequencer hands
     /// over first. Removing a node that is not in the cluster has no effect.
     /// </summary>

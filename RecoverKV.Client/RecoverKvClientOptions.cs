@@ -42,6 +42,12 @@ public sealed record RecoverKvClientOptions
     /// </summary>
     public bool AllowPasswordWithoutTls { get; init; }
 
+    /// <summary>
+    /// The client's zone, as in the nodes' setting <c>recoverkv.zone</c>. Reads and watches then go to the members and
+    /// observers of that zone, and to the other nodes while none of those serves. The default, null, prefers no zone.
+    /// </summary>
+    public string? Zone { get; init; }
+
     /// <summary>Whether a refused password fails the calls, and not the attempt to connect. For components that
     /// connect in the background.</summary>
     internal bool DefersLoginFailure { get; init; }
@@ -66,6 +72,9 @@ public sealed record RecoverKvClientOptions
     /// <summary>The node in this process, or null.</summary>
     internal ILocalNode? LocalNode { get; init; }
 
+    /// <inheritdoc cref="ReadPreference.OwnNode"/>
+    internal ContactPoint? OwnNode { get => field ?? LocalNode?.Address; init; }
+
     /// <summary>Receives changes of the connections and of the sequencer, or null.</summary>
     internal IClusterListener? Listener { get; init; }
 
@@ -80,6 +89,8 @@ public sealed record RecoverKvClientOptions
             throw new ArgumentException(
                 $"{nameof(User)} must have 1 to {Principal.MaxNameBytes} bytes and no control characters.");
         if (Password is not null) CheckPassword(Password);
+        if (Zone is not null && !IsZone(Zone))
+            throw new ArgumentException($"{nameof(Zone)} must have 1 to 63 letters, digits, -, _ and dots.");
     }
 
     /// <summary>Validates the options for a client with these contact points.</summary>
@@ -88,6 +99,10 @@ public sealed record RecoverKvClientOptions
         Validate();
         if (Password is not null) CheckPasswordTargets(contacts);
     }
+
+    /// <summary>Whether a text can be the name of a zone.</summary>
+    internal static bool IsZone(string text) =>
+        text.Length is > 0 and <= 63 && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
 
     internal static void CheckPassword(string password)
     {
@@ -111,6 +126,7 @@ public sealed record RecoverKvClientOptions
             CultureInfo.InvariantCulture, $"Deadline = {Deadline}, ConnectTimeout = {ConnectTimeout}, Tls = {Tls}");
         if (User is not null) builder.Append(CultureInfo.InvariantCulture, $", User = {User}");
         if (AllowPasswordWithoutTls) builder.Append(", AllowPasswordWithoutTls = True");
+        if (Zone is not null) builder.Append(CultureInfo.InvariantCulture, $", Zone = {Zone}");
         return true;
     }
 

@@ -34,7 +34,7 @@ internal sealed class ClusterMap
     /// <summary>Called after a new table; not under a lock.</summary>
     internal Action<RouteTable> Changed { get; set; } = static _ => { };
 
-    /// <summary>Called after a new table for each member that it no longer has; not under a lock.</summary>
+    /// <summary>Called after a new table for each node that is no longer sent calls; not under a lock.</summary>
     internal Action<NodeRoute> Removed { get; set; } = static _ => { };
 
     /// <summary>Asks the contact points for their views, because all known members may have been replaced.</summary>
@@ -47,7 +47,7 @@ internal sealed class ClusterMap
     /// wait for months, so its clients are idle too.</summary>
     internal bool IsIdle =>
         !_wanted && _table is { } table && (table.Sequencer is not null || table.IsWaiting)
-        && !Array.Exists(table.Nodes, node => node.IsProbed);
+        && !Array.Exists(table.Called, node => node.IsProbed);
 
     /// <summary>R12: says that most nodes are of another store than this client found, so that no call of it can be
     /// done any more; null: they are not, as far as is known.</summary>
@@ -71,6 +71,9 @@ internal sealed class ClusterMap
 
     /// <summary>Whether it also asks for views that no call needs, which keeps a connection to every node.</summary>
     internal bool PollsUnasked { get; set; } = true;
+
+    /// <summary>The nodes that get the reads first; null for none. Set before the first view.</summary>
+    internal ReadPreference? Preference { get; set; }
 
     /// <summary>Whether the client is still looking for the cluster: of two stores it then takes the one that is
     /// led.</summary>
@@ -103,12 +106,13 @@ internal sealed class ClusterMap
             }
 
             _table = table = new RouteTable(
-                view, [.. view.Nodes.Select(n => Route(n, known))], [.. view.Learners.Select(n => Route(n, known))]);
+                view, [.. view.Nodes.Select(n => Route(n, known))], [.. view.Learners.Select(n => Route(n, known))],
+                Preference);
             // What still waits for a node that is gone must look for another.
-            removed = [.. known?.Nodes.Except(table.Nodes) ?? []];
+            removed = [.. known?.Called.Except(table.Called) ?? []];
             foreach (var gone in removed) gone.Suspect();
             if (namesSequencer && table.Sequencer is { IsThere: true }) Volatile.Write(ref _askContactsAt, 0);
-            foreach (var node in known?.Nodes ?? [])
+            foreach (var node in known?.Called ?? [])
             {
                 if (known!.RoleOf(node) != table.RoleOf(node)) node.ViewChanged(_clock());
             }
@@ -132,11 +136,12 @@ internal sealed class ClusterMap
     internal NodeRoute Named(string node) => Find(node) ?? throw new InvalidRequestException(
         $"Unknown node '{node}'; the nodes are {string.Join(", ", _table?.All.Select(n => n.Node) ?? [])}.");
 
-    /// <summary>The member with this id.</summary>
+    /// <summary>The member or observer with this id.</summary>
     /// <exception cref="InvalidRequestException">There is none.</exception>
-    internal NodeRoute NamedMember(string node) => Named(node) is var route && _table!.Nodes.Contains(route)
-        ? route
-        : throw new InvalidRequestException($"Node '{node}' is a learner; it serves reads once it has caught up.");
+    internal NodeRoute NamedReader(string node) =>
+        Named(node) is var route && _table!.View.MembersAndObservers.Any(n => n.Node == node)
+            ? route
+            : throw new InvalidRequestException($"Node '{node}' is a learner; it serves reads once it has caught up.");
 
     /// <summary>Asks for a view soon. Callers repeat this for as long as what they know does not serve them.</summary>
     internal void WantView()
@@ -151,8 +156,8 @@ internal sealed class ClusterMap
     internal NodeRoute PickReader(ReadConsistency consistency, NodeRoute? last = null, int waiting = 0)
     {
         var table = _table ?? throw new InvalidOperationException("The client has no cluster view yet.");
-        var nodes = table.Readers(consistency);
         var now = _clock();
+        var nodes = table.Readers(consistency, now, last);
         var turn = Interlocked.Increment(ref _turn) & int.MaxValue;
         NodeRoute? begun = null, best = null, heard = null, other = null;
         int most = 0, fewest = int.MaxValue;
@@ -181,7 +186,7 @@ internal sealed class ClusterMap
     internal void Sweep(long now)
     {
         if (_table is not { } table) return;
-        foreach (var node in table.Nodes)
+        foreach (var node in table.Called)
         {
             if (!node.IsProbed || now < node.NextProbe) continue;
             node.NextProbe = now + Timing.Probe;
@@ -241,8 +246,10 @@ internal sealed class ClusterMap
     private static NodeRoute Route(NodeAddress address, RouteTable? known)
     {
         var route = known is null ? null : Array.Find(known.All, n => n.Node == address.Node);
-        return route is not null && route.Host == address.Host && route.Port == address.Port
-            ? route
-            : new NodeRoute(address.Node, address.Host, address.Port);
+        if (route is null || route.Host != address.Host || route.Port != address.Port)
+            route = new NodeRoute(address.Node, address.Host, address.Port);
+        // Zones come from the pool, so a node that has just started, or one of 0.2.0, does not give them.
+        if (address.Zone.Length > 0) route.Zone = address.Zone;
+        return route;
     }
 }

@@ -81,9 +81,12 @@ internal sealed class MembershipRequests(
         }
         catch (NotDoneException e) when (e.IsUnsupported)
         {
+            var lack = request.Action is MembershipAction.AddObserver or MembershipAction.Promote
+                ? "does not support observers"
+                : "cannot change the membership";
             return new MembershipReply(
                 0, MembershipStatus.NeedsUpgrade,
-                $"node {node.Node} runs a release that cannot change the membership; upgrade all nodes first");
+                $"node {node.Node} runs a release that {lack}; upgrade all nodes first");
         }
     }
 }

@@ -58,6 +58,9 @@ internal sealed class NodeRoute
     /// <summary>Which store it named last; guarded by the lock of the <see cref="ClusterMap"/>.</summary>
     internal Guid Store { get; set; }
 
+    /// <summary>The zone that a view gave it last; guarded by the lock of the <see cref="ClusterMap"/>.</summary>
+    internal string? Zone { get; set; }
+
     /// <summary>When it is asked again whether it is there; used by the sweep only.</summary>
     internal long NextProbe { get; set; }
 

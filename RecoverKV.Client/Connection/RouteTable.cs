@@ -5,7 +5,7 @@ namespace RecoverKV.Client.Connection;
 /// <summary>The newest view that this client has, with the routes to its nodes. Immutable.</summary>
 internal sealed class RouteTable
 {
-    internal RouteTable(ClusterView view, NodeRoute[] nodes, NodeRoute[] learners)
+    internal RouteTable(ClusterView view, NodeRoute[] nodes, NodeRoute[] learners, ReadPreference? preference = null)
     {
         View = view.FrameBytes > 0
             ? view
@@ -16,12 +16,21 @@ internal sealed class RouteTable
         Sequencer = view.Sequencer is null ? null : Array.Find(nodes, n => n.Node == view.Sequencer);
         var inSync = view.Nodes.Where(n => n.InSync).Select(n => n.Node).ToHashSet();
         InSync = Array.FindAll(nodes, n => inSync.Contains(n.Node));
+        Preferred = preference is null ? [] : Array.FindAll(
+            All, route => view.MembersAndObservers.Any(n => n.Node == route.Node && preference.Prefers(n, route)));
+        Called = [.. nodes.Union(Preferred)];
     }
 
     internal ClusterView View { get; }
 
-    /// <summary>The members. Only they are sent calls.</summary>
+    /// <summary>The members.</summary>
     internal NodeRoute[] Nodes { get; }
+
+    /// <summary>The members and observers that get the reads and watches while one of them answers.</summary>
+    internal NodeRoute[] Preferred { get; }
+
+    /// <summary>The nodes that are sent calls: the members, then the preferred observers.</summary>
+    internal NodeRoute[] Called { get; }
 
     /// <summary>The members, then the learners.</summary>
     internal NodeRoute[] All { get; }
@@ -42,9 +51,16 @@ internal sealed class RouteTable
     internal (long Epoch, bool IsSequencer, bool IsInSync) RoleOf(NodeRoute node) =>
         (View.Epoch, node == Sequencer, InSync.Contains(node));
 
-    /// <summary>The nodes that may answer such reads.</summary>
-    internal NodeRoute[] Readers(ReadConsistency consistency) =>
-        consistency != ReadConsistency.Linearizable || InSync.Length == 0 ? Nodes : InSync;
+    /// <summary>The nodes to choose from for such reads, after <paramref name="last"/> has failed.</summary>
+    internal NodeRoute[] Readers(ReadConsistency consistency, long now, NodeRoute? last = null)
+    {
+        foreach (var node in Preferred)
+        {
+            if (node != last && node.AnswersReads(now)) return Preferred;
+        }
+
+        return consistency != ReadConsistency.Linearizable || InSync.Length == 0 ? Nodes : InSync;
+    }
 
     /// <summary>What comes in is not trusted: a view that could not be used is not taken.</summary>
     internal static bool IsUsable(ClusterView view) =>

@@ -31,11 +31,14 @@ internal sealed record NodeFigures
     /// <summary>The members of the node's view.</summary>
     public IReadOnlyList<MemberFigures> Members { get; init; } = [];
 
-    /// <summary>The learners of the node's view.</summary>
+    /// <summary>The learners of the node's view, with the observers.</summary>
     public IReadOnlyList<MemberFigures> Learners { get; init; } = [];
 
     /// <summary>What the node is in its own view.</summary>
     public NodeStanding Standing { get; init; }
+
+    /// <summary>Why the node serves from outside the in-sync set, if it does.</summary>
+    public OutsideReason Outside { get; init; }
 
     /// <summary>The pool as the node sees it, ordered by name; empty while the node is in no pool.</summary>
     public IReadOnlyList<PoolMember> Pool { get; init; } = [];
@@ -65,7 +68,7 @@ internal enum NodeStanding
     /// <summary>A member, or a node that will form the first view.</summary>
     Member = 0,
 
-    /// <summary>It has been added and is catching up.</summary>
+    /// <summary>It has been added and is catching up, or it is an observer.</summary>
     Learner = 1,
 
     /// <summary>It has no data and waits to be added: it is joining, or it is a spare.</summary>
@@ -75,11 +78,31 @@ internal enum NodeStanding
     Removed = 3,
 }
 
+/// <summary>Why a node that serves clients is outside the in-sync set.</summary>
+internal enum OutsideReason
+{
+    /// <summary>The node is in-sync, or it does not serve.</summary>
+    None = 0,
+
+    /// <summary>It is a member that is about to be admitted.</summary>
+    Rejoining = 1,
+
+    /// <summary>It is a member that would delay writes.</summary>
+    Slow = 2,
+
+    /// <summary>It is a member that has left the set too often.</summary>
+    Flapping = 3,
+
+    /// <summary>It is an observer.</summary>
+    Observer = 4,
+}
+
 /// <summary>A member or a learner of a view.</summary>
 /// <param name="Node">Its id.</param>
 /// <param name="IsInSync">Whether writes wait for it.</param>
 /// <param name="Lag">How many committed writes it has not acknowledged. Only the sequencer knows this.</param>
-internal readonly record struct MemberFigures(string Node, bool IsInSync, long? Lag);
+/// <param name="IsObserver">Whether it is a learner that serves clients and is not promoted.</param>
+internal readonly record struct MemberFigures(string Node, bool IsInSync, long? Lag, bool IsObserver = false);
 
 /// <summary>A node of the pool, as gossip describes it. Nodes of older releases are not in the pool.</summary>
 /// <param name="Node">Its id.</param>

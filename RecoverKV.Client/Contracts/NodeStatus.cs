@@ -8,7 +8,8 @@ public enum NodeMode
     /// <summary>The node is not running or cannot be reached. A node never reports this about itself.</summary>
     Dead = 0,
 
-    /// <summary>The node is running, but it is not in-sync or does not take part in the cluster.</summary>
+    /// <summary>The node is running, but it is not in-sync or does not take part in the cluster. It may serve all the
+    /// same: see <see cref="NodeStatus.IsServing"/>.</summary>
     Zombie = 1,
 
     /// <summary>The node is in-sync, but currently has no sequencer (leader) or no read lease.</summary>
@@ -58,6 +59,17 @@ public sealed record NodeStatus(
         get => _figures.Value;
         init => _figures = new Uncompared(value);
     }
+
+    /// <summary>Whether the node serves linearizable reads and watches: it is <see cref="NodeMode.Alive"/>, or it is an
+    /// observer or a member outside the in-sync set that follows the sequencer closely.</summary>
+    [JsonIgnore]
+    public bool IsServing => Mode == NodeMode.Alive || Outside != OutsideReason.None;
+
+    /// <inheritdoc cref="NodeFigures.Outside"/>
+    internal OutsideReason Outside => Figures?.Outside ?? OutsideReason.None;
+
+    /// <summary>Whether the node serves, and is not about to rejoin the in-sync set.</summary>
+    internal bool IsSettled => IsServing && Outside != OutsideReason.Rejoining;
 
     /// <summary>Creates a status without a cluster id and a revision.</summary>
     public NodeStatus(

@@ -32,7 +32,7 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
                     $"The scan failed: {(only is null ? "no node responded" : $"node {only} did not respond")} "
                     + map.Explain("in time."));
             var store = map.Table!.View.Cluster;
-            if (_node is null || !map.Table.Nodes.Contains(_node)) _node = Pick(request.Consistency);
+            if (_node is null || !map.Table.Called.Contains(_node)) _node = Pick(request.Consistency);
             var node = _node;
             var page = await attempts.AskAsync<ScanReply>(
                 node, id => request with { Id = id, Cluster = store }, end, cancellation).ConfigureAwait(false);
@@ -54,7 +54,7 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
                         page.Revision);
                 // Of a later page there is that revision: this node lags behind the one that gave the first.
                 case ReadStatus.RevisionUnknown when request.Cursor.IsEmpty
-                    && (request.Consistency == ReadConsistency.Linearizable || ++unknown >= map.Table.Nodes.Length):
+                    && (request.Consistency == ReadConsistency.Linearizable || ++unknown >= map.Table.Called.Length):
                     throw new RevisionUnknownException("The scan failed: the revision does not exist yet.");
                 case ReadStatus.NotAlive:
                     node.NotAlive(clock());
@@ -67,7 +67,7 @@ internal sealed class Pages(ClusterMap map, PendingRequests requests, Func<long>
     }
 
     private NodeRoute Pick(ReadConsistency consistency, NodeRoute? last = null) =>
-        only is null ? map.PickReader(consistency, last) : map.NamedMember(only);
+        only is null ? map.PickReader(consistency, last) : map.NamedReader(only);
 
     // An older build leaves out what it does not know of a request.
     private void Check(ScanReply page, ScanRequest request)

@@ -123,7 +123,7 @@ internal sealed class ReadPipeline
             lock (_gate)
             {
                 return _open.Count == 0
-                    && (_map.Table?.Nodes ?? []).All(node => node.Lanes.All(lane => lane.InFlightBatches.Calls == 0));
+                    && (_map.Table?.Called ?? []).All(node => node.Lanes.All(lane => lane.InFlightBatches.Calls == 0));
             }
         }
     }
@@ -149,7 +149,7 @@ internal sealed class ReadPipeline
                 }
             }
 
-            foreach (var node in _map.Table?.Nodes ?? [])
+            foreach (var node in _map.Table?.Called ?? [])
             {
                 foreach (var lane in node.Lanes) lane.InFlightBatches.Sweep(now);
             }
@@ -224,7 +224,7 @@ internal sealed class ReadPipeline
         Land(read);
         read.Failures++;
         _map.WantView();
-        if (pause || read.Failures % _map.Table!.Nodes.Length == 0)
+        if (pause || read.Failures % _map.Table!.Called.Length == 0)
         {
             read.Lane = null;
             read.PausedUntil = now + Timing.BackoffAfter(read.Failures, _random);
@@ -291,7 +291,7 @@ internal sealed class ReadPipeline
         {
             if (_map.Table is { } table)
             {
-                foreach (var node in table.Nodes)
+                foreach (var node in table.Called)
                 {
                     var lane = node.Lane(queue.Consistency);
                     if (Collect(lane, lane.Again, Timing.MessageCalls) is { } again) return (lane, again);
@@ -310,10 +310,10 @@ internal sealed class ReadPipeline
     }
 
     /// <summary>How many reads one message may take, so that all nodes work at the same time.</summary>
-    private static int Share(ReadQueue queue, RouteTable table)
+    private int Share(ReadQueue queue, RouteTable table)
     {
         var calls = queue.New.Count;
-        var nodes = table.Readers(queue.Consistency);
+        var nodes = table.Readers(queue.Consistency, _clock());
         foreach (var node in nodes) calls += node.Lane(queue.Consistency).InFlightBatches.Calls;
         return Math.Clamp((calls + nodes.Length - 1) / nodes.Length, Timing.MessageFew, Timing.MessageCalls);
     }

@@ -193,7 +193,7 @@ internal sealed partial class WatchKeeper
         watch.Failures++;
         _map.WantView();
         _beginning.Add(watch);
-        if (pause || watch.Failures % _map.Table!.Nodes.Length == 0)
+        if (pause || watch.Failures % _map.Table!.Called.Length == 0)
             watch.PausedUntil = now + Timing.BackoffAfter(watch.Failures, _random);
         else
             Begin(watch, now);
@@ -220,7 +220,7 @@ internal sealed partial class WatchKeeper
     /// <summary>Each node in its turn, of those that may answer; the last one only if there is no other.</summary>
     private NodeRoute? InTurn(RouteTable table, NodeRoute? last, long now)
     {
-        var nodes = table.Readers(ReadConsistency.Linearizable);
+        var nodes = table.Readers(ReadConsistency.Linearizable, now, last);
         var turn = (_turn ?? (uint)_random.Next()) + 1;
         _turn = turn;
         for (var i = 0u; i < nodes.Length; i++)

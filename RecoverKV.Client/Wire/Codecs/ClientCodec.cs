@@ -36,6 +36,8 @@ internal static class ClientCodec
         BackupRequest => "BQ",
         BackupPart => "BR",
         AdminReply => "AR",
+        // A node of 0.2.0 reports an unknown manifest as unsupported, but takes an unknown action as malformed.
+        MembershipRequest { Action: MembershipAction.AddObserver or MembershipAction.Promote } => "MO",
         MembershipRequest => "MQ",
         MembershipReply => "MR",
         AccessRequest => "UQ",
@@ -107,7 +109,7 @@ internal static class ClientCodec
         "BQ" => AdminCodec.DecodeBackupRequest(bytes),
         "BR" => AdminCodec.DecodeBackupPart(bytes),
         "AR" => AdminCodec.DecodeReply(bytes),
-        "MQ" => MembershipCodec.DecodeRequest(bytes),
+        "MQ" or "MO" => MembershipCodec.DecodeRequest(bytes),
         "MR" => MembershipCodec.DecodeReply(bytes),
         "UQ" => AccessCodec.DecodeRequest(bytes),
         "UR" => AccessCodec.DecodeReply(bytes),

@@ -150,14 +150,16 @@ internal static class ClusterCodec
         writer.Bool(4, node.InSync);
         writer.Int(5, node.ReservedId);
         writer.String(6, node.Replaces);
+        writer.Bool(7, node.IsObserver);
+        writer.String(8, node.Zone);
         writer.End(mark);
     }
 
     private static NodeAddress DecodeAddress(ReadOnlyMemory<byte> encoded)
     {
-        string node = "", host = "";
+        string node = "", host = "", zone = "";
         var port = 0;
-        var inSync = false;
+        bool inSync = false, isObserver = false;
         long reservedId = 0;
         string? replaces = null;
         var reader = new WireReader(encoded);
@@ -171,11 +173,19 @@ internal static class ClusterCodec
                 case 4: inSync = reader.Bool(); break;
                 case 5: reservedId = reader.Int(); break;
                 case 6: replaces = reader.OptionalString(); break;
+                case 7: isObserver = reader.Bool(); break;
+                case 8: zone = reader.String(); break;
                 default: reader.Skip(); break;
             }
         }
 
-        return new NodeAddress(node, host, port, inSync) { ReservedId = reservedId, Replaces = replaces };
+        return new NodeAddress(node, host, port, inSync)
+        {
+            ReservedId = reservedId,
+            Replaces = replaces,
+            IsObserver = isObserver,
+            Zone = zone,
+        };
     }
 
     private static WireWriter WithId(long id)

@@ -26,6 +26,7 @@ internal static class FiguresCodec
         foreach (var learner in figures.Learners) Write(writer, 15, learner);
         writer.Int(16, (long)figures.Standing);
         foreach (var member in figures.Pool) Write(writer, 17, member);
+        writer.Int(18, (long)figures.Outside);
         writer.End(mark);
     }
 
@@ -58,6 +59,7 @@ internal static class FiguresCodec
                 case 15: ClientLimits.Add(learners, DecodeMember(reader.Bytes()), ClientLimits.Nodes); break;
                 case 16: figures = figures with { Standing = reader.NodeStanding() }; break;
                 case 17: ClientLimits.Add(pool, DecodePoolMember(reader.Bytes()), ClientLimits.Nodes); break;
+                case 18: figures = figures with { Outside = reader.OutsideReason() }; break;
                 default: reader.Skip(); break;
             }
         }
@@ -71,6 +73,7 @@ internal static class FiguresCodec
         writer.String(1, member.Node);
         writer.Bool(2, member.IsInSync);
         if (member.Lag is { } lag) writer.AlwaysInt(3, lag);
+        writer.Bool(4, member.IsObserver);
         writer.End(mark);
     }
 
@@ -85,6 +88,7 @@ internal static class FiguresCodec
                 case 1: member = member with { Node = reader.String() }; break;
                 case 2: member = member with { IsInSync = reader.Bool() }; break;
                 case 3: member = member with { Lag = reader.Int() }; break;
+                case 4: member = member with { IsObserver = reader.Bool() }; break;
                 default: reader.Skip(); break;
             }
         }

@@ -45,6 +45,9 @@ internal static class WireEnums
     internal static NodeStanding NodeStanding(ref this WireReader reader) =>
         (NodeStanding)Within(reader.Int(), (int)Contracts.NodeStanding.Removed);
 
+    internal static OutsideReason OutsideReason(ref this WireReader reader) =>
+        (OutsideReason)Within(reader.Int(), (int)Contracts.OutsideReason.Observer);
+
     internal static AccessError AccessError(ref this WireReader reader) =>
         reader.Member(Contracts.AccessError.TooLarge);
 

@@ -25,6 +25,12 @@ public sealed record NodeAddress(string Node, string Host, int Port, bool InSync
     /// <summary>The member whose place this learner will take; null if there is none.</summary>
     internal string? Replaces { get; init; }
 
+    /// <summary>Whether it is a learner that serves clients and is not promoted.</summary>
+    internal bool IsObserver { get; init; }
+
+    /// <summary>Its zone; empty if it has none, or if the sender does not know it.</summary>
+    internal string Zone { get; init; } = "";
+
     /// <summary>Its address as "host:port".</summary>
     internal string Endpoint => FormattableString.Invariant($"{Host}:{Port}");
 
@@ -58,7 +64,7 @@ public sealed record ClusterView(
     /// node that has been the sequencer does.</summary>
     internal int CommonVersion { get; init; }
 
-    /// <summary>The nodes that have been added and are catching up. Clients send them no calls.</summary>
+    /// <summary>The nodes that do not vote: observers, and nodes that have been added and are catching up.</summary>
     internal IReadOnlyList<NodeAddress> Learners { get; init; } = [];
 
     /// <summary>Counts requested changes and completed replacements; 0 while the configuration lists the
@@ -67,6 +73,9 @@ public sealed record ClusterView(
 
     /// <summary>The members, then the learners.</summary>
     internal IEnumerable<NodeAddress> AllNodes => Nodes.Concat(Learners);
+
+    /// <summary>The nodes that may serve clients: the members, then the observers.</summary>
+    internal IEnumerable<NodeAddress> MembersAndObservers => Nodes.Concat(Learners.Where(node => node.IsObserver));
 }
 
 /// <summary>Asks a node for its <see cref="NodeStatus"/>.</summary>

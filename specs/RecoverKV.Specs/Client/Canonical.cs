@@ -17,7 +17,7 @@ internal static class Canonical
 {
     // Fields of the schema that are internal in the records.
     private static readonly string[] InternalFields =
-        ["Learners", "MembershipVersion", "ReservedId", "Replaces", "Error", "Text", "Principal"];
+        ["Learners", "MembershipVersion", "ReservedId", "Replaces", "IsObserver", "Zone", "Error", "Text", "Principal"];
 
     internal static string Text(object? value, Type? declared = null) => value switch
     {

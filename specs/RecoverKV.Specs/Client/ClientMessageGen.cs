@@ -30,8 +30,9 @@ internal static class ClientMessageGen
             .Select(l => l.ToArray());
 
     private static readonly Gen<NodeAddress> Address =
-        Gen.Select(Text, Text, Number32, Gen.Bool, Number, MaybeText)
-            .Select((n, h, p, s, id, old) => new NodeAddress(n, h, p, s) { ReservedId = id, Replaces = old });
+        Gen.Select(Text, Text, Number32, Gen.Bool, Number, MaybeText, Gen.Bool, Text)
+            .Select((n, h, p, s, id, old, observes, zone) =>
+                new NodeAddress(n, h, p, s) { ReservedId = id, Replaces = old, IsObserver = observes, Zone = zone });
 
     private static readonly Gen<Guid> Id = Gen.OneOf(Gen.Const(Guid.Empty), Gen.Guid);
 

@@ -42,6 +42,27 @@ public sealed class MembershipCallsSpec
     }
 
     [Fact]
+    public async Task A_sequencer_that_knows_only_the_manifest_MQ_needs_an_upgrade_for_observers()
+    {
+        await using var cluster = Scripted((_, _) => MembershipStatus.Done);
+        var known = cluster.Intercept!;
+        cluster.Intercept = (node, message, reply) =>
+        {
+            if (message is not MembershipRequest || ClientCodec.ManifestOf(message) == "MQ")
+                return known(node, message, reply);
+            reply(new Unsupported(ClientCodec.ManifestOf(message)));
+            return true;
+        };
+        await using var client = await cluster.ConnectAsync();
+
+        var add = await Assert.ThrowsAsync<MembershipException>(() => client.AddObserverAsync("n4", "127.0.0.1:1"));
+        var promote = await Assert.ThrowsAsync<MembershipException>(() => client.PromoteObserverAsync("n3"));
+
+        Assert.Equal((MembershipError.NeedsUpgrade, MembershipError.NeedsUpgrade), (add.Reason, promote.Reason));
+        Assert.Contains("node n1 runs a release that does not support observers", add.Message);
+    }
+
+    [Fact]
     public async Task A_refusal_has_a_reason_code_and_the_expected_version_is_the_callers()
     {
         await using var cluster = Scripted(
