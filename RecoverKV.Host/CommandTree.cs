@@ -11,7 +11,10 @@ internal static class CommandTree
 {
     /// <summary>The options with a value that may also come before the command, as in <c>etcdctl</c>.</summary>
     public static readonly string[] ConnectionOptions =
-        ["--contact", "-c", "--endpoints", "--timeout", "--cacert", "--cert", "--key", "--user", "--password-file"];
+    [
+        "--contact", "-c", "--endpoints", "--timeout", "--zone", "--cacert", "--cert", "--key", "--user",
+        "--password-file",
+    ];
 
     /// <summary>The name of a command and its aliases.</summary>
     public static IEnumerable<string> NamesOf(Command command) => command.Aliases.Prepend(command.Name);

@@ -13,6 +13,8 @@ internal static class ActionText
         MembershipRequest change => change.Action switch
         {
             MembershipAction.Add => $"add the node {Quote(change.Node)} at {Quote(change.Address)}",
+            MembershipAction.AddObserver => $"add the observer {Quote(change.Node)} at {Quote(change.Address)}",
+            MembershipAction.Promote => $"promote the observer {Quote(change.Node)}",
             MembershipAction.Remove => $"remove the node {Quote(change.Node)}",
             MembershipAction.Replace => $"replace the node {Quote(change.Replaces)} by {Quote(change.Node)}",
             MembershipAction.Update => $"move the node {Quote(change.Node)} to {Quote(change.Address)}",

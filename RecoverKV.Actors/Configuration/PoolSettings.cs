@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 
 namespace RecoverKV.Actors.Configuration;
@@ -11,6 +12,9 @@ internal sealed record PoolSettings
 
     /// <summary>Whether a joining node waits until it is needed, instead of asking to be added.</summary>
     public required bool IsSpare { get; init; }
+
+    /// <summary>Whether a joining node asks to be added as an observer.</summary>
+    public required bool IsObserver { get; init; }
 
     /// <summary>The addresses of <c>join</c> and <c>members</c>, without this node's own.</summary>
     public required IReadOnlyList<ContactPoint> Contacts { get; init; }
@@ -37,6 +41,7 @@ internal sealed record PoolSettings
         {
             IsJoining = isSpare || join.Count > 0 || members.All(m => m.Node != self.Node),
             IsSpare = isSpare,
+            IsObserver = read.Choice("observer", SettingsReader.OnOff),
             Contacts = [.. join.Concat(others).Where(contact => !self.IsAt(contact.Host, contact.Port)).Distinct()],
             Zone = ReadZone(read),
             Discovery = DiscoverySettings.Read(read, self, config),
@@ -51,6 +56,12 @@ internal sealed record PoolSettings
             throw InvalidSettingsException.Expected(
                 "recoverkv.join", "", "the address of a node of the running cluster",
                 "A spare finds its cluster through recoverkv.join (--join) or recoverkv.discovery.");
+        if (settings.IsObserver && (isSpare || !settings.IsJoining))
+            throw InvalidSettingsException.Expected(
+                "recoverkv.observer", "on", "off",
+                isSpare
+                    ? "A spare (--spare) cannot be an observer."
+                    : "An observer joins a running cluster (--join), but recoverkv.members lists this node.");
         return settings;
     }
 
@@ -61,8 +72,7 @@ internal sealed record PoolSettings
             "\"host:port\" (host: a name, an IPv4 address, or an IPv6 address in brackets)");
 
     private static string ReadZone(SettingsReader read) =>
-        read.Text("zone") is var zone && zone.Length <= 63
-        && zone.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
+        read.Text("zone") is var zone && (zone.Length == 0 || RecoverKvClientOptions.IsZone(zone))
             ? zone
             : throw InvalidSettingsException.Expected(
                 "recoverkv.zone", SettingsReader.Quote(zone), "up to 63 letters, digits, -, _ and .");

@@ -89,9 +89,12 @@ internal sealed class Joiner(
         if (settings.Pool.IsSpare || HasView) return null;
         if (former != Guid.Empty && cluster.Cluster != former)
             return "its data directory belongs to another cluster than its contacts";
-        if (former != Guid.Empty && cluster.Nodes.Concat(cluster.Learners).All(n => n.Node != settings.Self.Node.Name))
+        var isListed = cluster.AllNodes.Any(node => node.Node == settings.Self.Node.Name);
+        if (former != Guid.Empty && !isListed)
             return "this node was removed from the cluster; `recoverkv member add` takes it back";
-        var add = new MembershipRequest(0, MembershipAction.Add)
+        // A listed node keeps its role, so an observer that was promoted can rejoin with its old settings.
+        var action = settings.Pool.IsObserver && !isListed ? MembershipAction.AddObserver : MembershipAction.Add;
+        var add = new MembershipRequest(0, action)
         {
             Node = settings.Self.Node.Name,
             Address = settings.Self.Endpoint,

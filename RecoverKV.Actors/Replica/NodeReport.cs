@@ -20,6 +20,9 @@ internal sealed class NodeReport(
     private View _counted = core.View;
     private (View? View, NodeAddress[] Members, NodeAddress[] Learners) _listed = (null, [], []);
 
+    // The pool that the listed zones were taken from.
+    private IReadOnlyList<PoolMember>? _pool;
+
     /// <summary>The latest report of this node's sequencer.</summary>
     public MemberLags? Lags { get; set; }
 
@@ -39,9 +42,10 @@ internal sealed class NodeReport(
     /// <summary>The accepted view, and what clients must keep to.</summary>
     public ClusterView View(TimeSpan now, long id)
     {
-        var (view, limits) = (core.View, core.Limits);
-        if (!ReferenceEquals(view, _listed.View))
+        var (view, limits, pool) = (core.View, core.Limits, context?.Pool);
+        if (!ReferenceEquals(view, _listed.View) || !ReferenceEquals(pool, _pool))
         {
+            _pool = pool;
             _listed = view.Roster is { } roster
                 ? (view, Addresses(roster.Nodes.Where(node => view.HasMember(node.Node))), Addresses(view.Learners))
                 : (view, [.. settings.Members.Select(AddressOf)], []);
@@ -68,7 +72,7 @@ internal sealed class NodeReport(
         core.Committed.Value, core.Gap, core.KeyCount, Reason(now, checkpoints.Trouble), core.Applied.Value,
         (long)core.Digest, core.AnswersAlone(now), core.Cluster, core.State.Revision)
     {
-        Figures = Figures(core.Space, checkpoints, disk),
+        Figures = Figures(core.Space, checkpoints, disk) with { Outside = Outside(now) },
     };
 
     private NodeFigures Figures(SpaceReport space, Checkpointer checkpoints, DiskSpaceMonitor disk) => new()
@@ -93,9 +97,20 @@ internal sealed class NodeReport(
         EtcdUrls = settings.Etcd.Enabled ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
     };
 
+    private OutsideReason Outside(TimeSpan now) =>
+        !core.Serves(now) || core.View.InSync.Contains(settings.Self.Node) ? OutsideReason.None
+        : core.IsObserver ? OutsideReason.Observer
+        : core.Exclusion switch
+        {
+            Exclusion.Slow => OutsideReason.Slow,
+            Exclusion.Flapping => OutsideReason.Flapping,
+            _ => OutsideReason.Rejoining,
+        };
+
     private MemberFigures FiguresOf(NodeId node) => new(
         node.Name, core.View.InSync.Contains(node),
-        core.IsSequencer && Lags is not null && Lags.Writes.TryGetValue(node, out var lag) ? lag : null);
+        core.IsSequencer && Lags is not null && Lags.Writes.TryGetValue(node, out var lag) ? lag : null,
+        core.View.HasObserver(node));
 
     private NodeAddress[] Addresses(IEnumerable<RosterNode> nodes) =>
         [.. nodes.Select(AddressOf).OfType<NodeAddress>()];
@@ -103,16 +118,26 @@ internal sealed class NodeReport(
     // The only member may have been restarted at another address than the recorded one.
     private NodeAddress? AddressOf(RosterNode node) =>
         (node.Node == settings.Self.Node && core.View.Members.Length == 1 ? settings.Self : MemberOf(node)) is { } at
-            ? AddressOf(at) with { Replaces = node.Replaces?.Name, ReservedId = node.ReservedId }
+            ? AddressOf(at) with
+            {
+                Replaces = node.Replaces?.Name,
+                ReservedId = node.ReservedId,
+                IsObserver = node.IsObserver,
+            }
             : null;
 
     private NodeAddress AddressOf(Member member) =>
-        new(member.Node.Name, member.Host, member.Port, core.View.InSync.Contains(member.Node));
+        new(member.Node.Name, member.Host, member.Port, core.View.InSync.Contains(member.Node))
+        {
+            Zone = member.Node == settings.Self.Node
+                ? settings.Pool.Zone
+                : _pool?.FirstOrDefault(node => node.Node == member.Node.Name)?.Zone ?? "",
+        };
 
     private string? Reason(TimeSpan now, string? trouble)
     {
         // The protocol sees a refused or unreachable peer only as silence, so the transport supplies the cause.
-        var own = core.Reason(now) ?? (core.Mode(now) == NodeMode.Alive ? null : context?.Refusal) ?? trouble;
+        var own = core.Reason(now) ?? (core.Serves(now) ? null : context?.Refusal) ?? trouble;
         var peers = context?.DescribeProblems();
         return own is null || peers is null ? own ?? peers : $"{own}; {peers}";
     }

@@ -56,6 +56,7 @@ internal sealed class EndpointSystem
         {
             Tls = OwnNode.Tls(settings),
             IsFront = true,
+            OwnNode = new(settings.Self.Host, settings.Self.Port),
             Delegation = delegation,
         };
         var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };

@@ -122,8 +122,8 @@ internal sealed class BenchSession : IAsyncDisposable
         while (true)
         {
             var nodes = (await Client.StatusOfMembersAsync(Interrupt)).Nodes;
-            if (nodes.All(n => n.Mode == NodeMode.Alive)
-                && nodes.FirstOrDefault(n => n.IsSequencer == sequencer) is { } node)
+            if (nodes.All(n => n.IsSettled)
+                && nodes.FirstOrDefault(n => n.Mode == NodeMode.Alive && n.IsSequencer == sequencer) is { } node)
                 return node;
             await Task.Delay(50, Interrupt);
         }

@@ -36,7 +36,7 @@ internal sealed class NativeStore : ICheckedStore
 
     /// <inheritdoc/>
     public async Task<bool> AreAliveAsync(CancellationToken cancellation) =>
-        (await _client.StatusOfMembersAsync(cancellation)).Nodes.All(n => n.Mode == NodeMode.Alive);
+        (await _client.StatusOfMembersAsync(cancellation)).Nodes.All(n => n.IsSettled);
 
     /// <inheritdoc/>
     public async Task StopAsync(string server, bool clean, CancellationToken cancellation)

@@ -29,6 +29,12 @@ internal sealed class CommandContext
         $"The nodes to connect to; the rest are discovered. Default: ${Contacts.Variable}, or else "
         + $"{Contacts.Default}.");
 
+    private Option<string> Zone { get; } = new("--zone")
+    {
+        Description = "Prefer the nodes of this zone for reads and watches.",
+        HelpName = "NAME",
+    };
+
     /// <summary>A command that talks to the store.</summary>
     public Command NewCommand(
         string name, string description, Func<ParseResult, RecoverKvClient, CancellationToken, Task<int>> run,
@@ -56,6 +62,7 @@ internal sealed class CommandContext
             "--timeout", timeout, "The time limit for each request.");
         command.Add(Contact);
         command.Add(seconds);
+        command.Add(Zone);
         var tls = new TlsArguments(command);
         var user = new UserArguments(command, Terminal);
         command.SetAction(async (parsed, cancellation) =>
@@ -73,11 +80,15 @@ internal sealed class CommandContext
         ParseResult parsed, double seconds, TlsArguments tls, UserLogin login, CancellationToken cancellation)
     {
         var timeout = TimeSpan.FromSeconds(seconds);
+        var zone = parsed.GetValue(Zone);
+        if (zone is not null && !RecoverKvClientOptions.IsZone(zone))
+            throw new UsageException($"--zone \"{zone}\": expected 1 to 63 letters, digits, -, _ and dots");
         var options = new RecoverKvClientOptions
         {
             Deadline = timeout,
             ConnectTimeout = timeout,
             Tls = tls.Read(parsed),
+            Zone = zone,
         };
         var contact = Contacts.Given(parsed, Contact, tls) ?? Contacts.Default.Split(',');
         var connecting = RecoverKvClient.ConnectAsync(contact, login.ApplyTo(options), cancellation);

@@ -37,7 +37,7 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     private sealed record CachedStatus(NodeStatus Status, long Until);
 
     // What every call needs from the node's view.
-    private sealed record ViewFacts(ClusterView? View, RequestLimits Limits, ulong MemberId, bool IsLearner);
+    private sealed record ViewFacts(ClusterView? View, RequestLimits Limits, ulong MemberId, NodeAddress? AsLearner);
 
     /// <summary>The settings of the node.</summary>
     public NodeSettings Settings => own.Settings;
@@ -67,8 +67,11 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
     /// <inheritdoc cref="OwnNode.Removed"/>
     public CancellationToken Removed => own.Removed;
 
-    /// <summary>Whether this node is a learner.</summary>
-    public bool IsLearner => Facts.IsLearner;
+    /// <summary>Whether this node is a learner, which includes an observer.</summary>
+    public bool IsLearner => Facts.AsLearner is not null;
+
+    /// <summary>Whether this node is a learner that waits for its promotion, and so does not serve.</summary>
+    public bool AwaitsPromotion => Facts.AsLearner is { IsObserver: false };
 
     /// <summary>The cluster's current limits of requests.</summary>
     public RequestLimits Limits => Facts.Limits;
@@ -246,7 +249,7 @@ internal sealed class Backend(OwnNode own) : IAsyncDisposable
         var limits = view is null
             ? _limits
             : _limits with { Request = view.MaxWriteBytes, Key = view.MaxKeyBytes, Value = view.MaxValueBytes };
-        return new ViewFacts(view, limits, MemberIdOf(self), view?.Learners.Any(node => node.Node == self) ?? false);
+        return new ViewFacts(view, limits, MemberIdOf(self), view?.Learners.FirstOrDefault(node => node.Node == self));
     }
 
     private static RequestLimits LimitsOf(NodeSettings settings) =>

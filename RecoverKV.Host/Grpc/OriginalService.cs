@@ -62,12 +62,12 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
 
     private static readonly TimeSpan SecondLook = TimeSpan.FromMilliseconds(250);
 
-    // One that is alone answers reads, and so is ALIVE as the original has it.
+    // For the original, a node is ALIVE if it answers reads, also alone or outside the in-sync set.
     private static async Task<bool> AreAliveAsync(
         RecoverKvClient store, IEnumerable<string?> named, CancellationToken end)
     {
         var status = await store.GetStatusAsync(end);
-        return named.All(n => status.Nodes.Any(s => s.Node == n && (s.Mode == NodeMode.Alive || s.IsAlone)));
+        return named.All(n => status.Nodes.Any(s => s.Node == n && (s.IsServing || s.IsAlone)));
     }
 
     public override Task<Response> freeLBState(StateRequest request, ServerCallContext context) =>

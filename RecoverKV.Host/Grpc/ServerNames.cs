@@ -21,12 +21,13 @@ internal sealed class ServerNames
 
     private ClusterView? Changed => _view() is { MembershipVersion: > 0 } view ? view : null;
 
-    /// <summary>These names and, once the membership has changed, the address of each current member.</summary>
+    /// <summary>These names and, once the membership has changed, the address of each member and observer.</summary>
     public ServerNames Following(Func<ClusterView?> view) => new(_names) { _view = view };
 
     /// <summary>The node behind a name; null if there is none.</summary>
     public string? Node(string server) =>
-        Changed?.Nodes.FirstOrDefault(n => n.Endpoint.Equals(server.Trim(), StringComparison.OrdinalIgnoreCase))?.Node
+        Changed?.MembersAndObservers
+            .FirstOrDefault(n => n.Endpoint.Equals(server.Trim(), StringComparison.OrdinalIgnoreCase))?.Node
         ?? _names().FirstOrDefault(name => name.Server.Equals(server.Trim(), StringComparison.OrdinalIgnoreCase)).Node;
 
     /// <summary>The nodes behind names with commas in between, null in the place of one that is unknown. The original's

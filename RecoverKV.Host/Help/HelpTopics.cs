@@ -265,13 +265,14 @@ internal static class HelpTopics
 
               ALIVE   In sync and serving requests.
               READY   In sync, but currently without a sequencer (leader) or read lease.
-              ZOMBIE  Running, but not in sync; for example, still catching up.
+              ZOMBIE  Running, but not in sync. Healthy if marked as "serving".
               DEAD    Not running or not reachable.
 
             The epoch is the sequencer's term. A uid is a position in the log of writes: "uid" shows how far the node's
             log reaches, "committed" how far it is committed, and "gap" how many writes the node is missing.
 
-            The last column marks a learner, with its progress. A second table shows the pool, with any spares.
+            The last column marks a learner or an observer, with its progress, and says why a node serves from outside
+            the in-sync set. A second table shows the pool, with any spares.
             """,
             "recoverkv status",
             "recoverkv status --json",
@@ -287,8 +288,8 @@ internal static class HelpTopics
             "recoverkv member remove node2"),
         "member list" => new(
             """
-            Prints one line per node, with its role (member or learner) and whether it is in-sync. The list comes from
-            the sequencer. With --stale it comes from any node, so it is available without a quorum.
+            Prints one line per node, with its role (member, learner or observer) and whether it is in-sync. The list
+            comes from the sequencer. With --stale it comes from any node, so it is available without a quorum.
             """,
             "recoverkv member list",
             "recoverkv member list --json"),
@@ -296,9 +297,19 @@ internal static class HelpTopics
             """
             Adds a learner and prints the command that starts it. The node may be started before or after. A learner
             does not count toward the quorum, so a mistyped address does no harm: correct it with `member update`.
+
+            With --observer, the node serves clients but never votes, and writes never wait for it. Use that for a read
+            replica, or for a copy in another region.
             """,
             "recoverkv member add node4 10.0.0.4:4051",
-            "recoverkv member add node5 db5.example.com:4051 --wait"),
+            "recoverkv member add node5 db5.example.com:4051 --wait",
+            "recoverkv member add replica1 10.1.0.1:4051 --observer"),
+        "member promote" => new(
+            """
+            The observer becomes a learner, and then a member as soon as it has caught up. It serves no clients in
+            between. For a member or a learner, the command changes nothing.
+            """,
+            "recoverkv member promote replica1 --wait"),
         "member remove" => new(
             """
             The removal is refused if the in-sync members that remain would not be a majority. A sequencer hands over

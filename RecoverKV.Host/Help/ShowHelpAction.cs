@@ -60,6 +60,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
                 ("-c, --contact HOST[:PORT],...", "The nodes to connect to; --endpoints is an alias. The default "
                     + $"matches `up`: {Contacts.Default}."),
                 ("--timeout DURATION", "The time limit for each request."),
+                ("--zone NAME", "Prefer the nodes of this zone for reads and watches."),
                 ("--cacert FILE", "Use TLS, with this CA certificate."),
                 ("--cert FILE", "The client certificate."),
                 ("--key FILE", "The client's private key."),
@@ -94,8 +95,10 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
             .. command.Arguments.Where(a => !a.Hidden).Select(
                 a => (a.Name, Describe(a, a.HasDefaultValue ? a.GetDefaultValue() : null))),
         ]);
-        page.Table("Options", OptionColumn, Rows(options.Where(o => !IsForConnection(o))));
-        page.Table("Connection options", OptionColumn, Rows(options.Where(IsForConnection)));
+        // The --zone of `node` is the node's own.
+        var forConnection = path == "node" ? [] : options.FindAll(IsForConnection);
+        page.Table("Options", OptionColumn, Rows(options.Except(forConnection)));
+        page.Table("Connection options", OptionColumn, Rows(forConnection));
         if (options.Exists(o => o.HelpName == Arguments.Duration)) page.Paragraphs(HelpTopics.Durations);
         var examples = topic?.Examples ?? [];
         // The shell has no pipes.

@@ -18,13 +18,15 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
     public static bool IsProbe(PathString path) => path.Value is Live or Ready;
 
     /// <summary>Why a node should get no requests; null if it should.</summary>
-    public static string? WhyNotReady(NodeStatus status) => status.Mode == NodeMode.Alive ? null
+    public static string? WhyNotReady(NodeStatus status) => status.IsServing ? null
         : $"{StatusText.Name(status.Mode)}: " + (status.Reason ?? status switch
         {
-            { Figures.Standing: NodeStanding.Learner } => "the node is a learner, and is not promoted yet",
+            { Figures.Standing: NodeStanding.Learner } when !IsObserver(status) =>
+                "the node is a learner, and is not promoted yet",
             { Sequencer: null } => "the node knows no sequencer",
             { Mode: NodeMode.Ready } => "the node has no read lease",
             { Gap: > 0 } => FormattableString.Invariant($"the node is catching up, and lacks {status.Gap} writes"),
+            _ when IsObserver(status) => "the observer is catching up",
             _ => "the node is waiting to join the in-sync set",
         });
 
@@ -35,6 +37,8 @@ internal sealed class Probes(OwnNode node, GatewayLink gateway)
         routes.MapMethods(Ready, Methods, ReadyAsync);
         routes.MapMethods("/status", Methods, StatusAsync);
     }
+
+    private static bool IsObserver(NodeStatus status) => new StatusOverview([status]).IsObserver(status);
 
     // A restart helps only a node that is stuck. One that is starting, catching up, without a quorum or no member is
     // live.

@@ -23,7 +23,7 @@ internal sealed class ChangeLog
             if (!silent) yield return now;
         }
 
-        var ready = nodes.All(n => n.Mode == NodeMode.Alive);
+        var ready = nodes.All(n => n.IsSettled);
         if (ready && !_ready) yield return "cluster ready";
         _ready = ready;
     }
@@ -35,6 +35,7 @@ internal sealed class ChangeLog
         {
             line = string.Create(CultureInfo.InvariantCulture, $"{line} epoch {status.Epoch}");
             if (status.IsSequencer) line += " sequencer";
+            if (node.Outside is { } outside) line += $", {outside}";
         }
 
         return node.Error is { } error ? $"{line}: {Failures.OneLine(error)}" : line;

@@ -79,7 +79,7 @@ internal sealed class ClusterWatch(LocalNodes cluster, Action<string> notice, Ac
             }
 
             // Somebody waits for a node that is coming back.
-            var isSettled = listing is null && status.Nodes.All(n => n.Mode == NodeMode.Alive);
+            var isSettled = listing is null && status.Nodes.All(n => n.IsSettled);
             await Task.Delay(isSettled ? Interval : Interval / 4, stop);
         }
     }

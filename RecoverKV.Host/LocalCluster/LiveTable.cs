@@ -30,7 +30,7 @@ internal static class LiveTable
         return new Rows(
         [
             new Text(headings, new Style(decoration: Decoration.Bold)),
-            .. nodes.Select((node, row) => Row(columns, row, node.Mode)),
+            .. nodes.Select((node, row) => Row(columns, row, node.IsSettled ? NodeMode.Alive : node.Mode)),
             .. nodes.Select(Note).OfType<IRenderable>(),
             .. notices.Select(n => new Text(Failures.OneLine(n), Color.Grey)),
             new Text(footer),
@@ -49,7 +49,13 @@ internal static class LiveTable
             Numbers("uid", n => n.Status?.Uid),
             Numbers("committed", n => n.Status?.CommittedUid),
             Numbers("gap", n => n.Status?.Gap),
-            Words("role", n => n.Status is { IsSequencer: true } ? "sequencer" : ""),
+            Words("role", n => n.Status switch
+            {
+                { IsSequencer: true } => "sequencer",
+                { Outside: OutsideReason.Observer } => "observer",
+                { Outside: OutsideReason.Slow or OutsideReason.Flapping } => "serving",
+                _ => "",
+            }),
         ];
 
         Column Words(string heading, Func<NodeSnapshot, string> cell) => new(heading, [.. nodes.Select(cell)], false);

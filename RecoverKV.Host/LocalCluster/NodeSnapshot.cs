@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.LocalCluster;
 
@@ -23,6 +24,12 @@ internal sealed record NodeSnapshot
     /// <summary>What it says of its troubles or its progress, else its last error unless it is well.</summary>
     public string? Error { get; init; }
 
+    /// <inheritdoc cref="NodeStatus.IsSettled"/>
+    public bool IsSettled => Mode == NodeMode.Alive || Status is { IsSettled: true };
+
+    /// <summary>Why it stays outside the in-sync set although it serves; null if it does not.</summary>
+    public string? Outside => Status is { IsSettled: true } status ? StatusText.Serving(status) : null;
+
     /// <summary>Puts together what the process and the node say.</summary>
     public static NodeSnapshot Of(LocalNode node, NodeProcess process, NodeStatus? status)
     {
@@ -36,7 +43,8 @@ internal sealed record NodeSnapshot
             Pid = process.Pid,
             Mode = mode,
             Status = live,
-            Error = live?.Reason ?? (mode is NodeMode.Alive or NodeMode.Ready ? null : process.LastError),
+            Error = live?.Reason
+                ?? (live is { IsServing: true } or { Mode: NodeMode.Ready } ? null : process.LastError),
         };
     }
 }

@@ -181,7 +181,7 @@ internal sealed class Runner
         foreach (var node in Snapshot())
         {
             _cluster.ProcessOf(node.Id)
-                ?.Watched(node.Pid, node.Status is not null, node.Mode is NodeMode.Alive or NodeMode.Ready);
+                ?.Watched(node.Pid, node.Status is not null, node.IsSettled || node.Mode == NodeMode.Ready);
         }
     }
 

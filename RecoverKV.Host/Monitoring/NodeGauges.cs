@@ -10,6 +10,7 @@ namespace RecoverKV.Host.Monitoring;
 internal sealed class NodeGauges : IDisposable
 {
     private static readonly NodeMode[] Modes = [NodeMode.Alive, NodeMode.Ready, NodeMode.Zombie];
+    private static readonly OutsideReason[] Reasons = Enum.GetValues<OutsideReason>()[1..];
 
     private readonly OwnNode _node;
     private readonly Meter _meter;
@@ -48,6 +49,14 @@ internal sealed class NodeGauges : IDisposable
                 mode == (_status?.Mode ?? NodeMode.Zombie) ? 1 : 0, NodeMetrics.Label("mode", mode))),
             null, "1 for the mode that the node is in.");
         _meter.CreateObservableGauge(
+            "recoverkv.serving", () => Flag(_status?.IsServing is true), null,
+            "Whether this node serves linearizable reads, in the in-sync set or outside it.");
+        _meter.CreateObservableGauge(
+            "recoverkv.serving.outside",
+            () => Reasons.Select(reason =>
+                new Measurement<int>(Flag(reason == _status?.Outside), NodeMetrics.Label("reason", reason))),
+            null, "1 for the reason for which this node serves from outside the in-sync set.");
+        _meter.CreateObservableGauge(
             "recoverkv.standing",
             () => _status?.Figures is not { } figures ? [] : Enum.GetValues<NodeStanding>().Select(standing =>
                 new Measurement<int>(Flag(standing == figures.Standing), NodeMetrics.Label("standing", standing))),
@@ -65,7 +74,8 @@ internal sealed class NodeGauges : IDisposable
         Add("epoch", null, "The epoch of the node's view.", (s, _) => s.Epoch);
         Add("members", null, "The members of the view.", (_, f) => f.Members.Count);
         Add("members.in_sync", null, "The in-sync members of the view.", (_, f) => f.Members.Count(m => m.IsInSync));
-        Add("learners", null, "The learners of the view.", (_, f) => f.Learners.Count);
+        Add("learners", null, "The learners of the view, with the observers.", (_, f) => f.Learners.Count);
+        Add("observers", null, "The observers of the view.", (_, f) => f.Learners.Count(n => n.IsObserver));
         Add("uid.committed", null, "The last write that the node knows to be committed.", (s, _) => s.CommittedUid);
         Add("uid.applied", null, "The last write that the node has applied.", (s, _) => s.AppliedUid);
         Add("gap.writes", null, "Committed writes that the node lacks.", (s, _) => s.Gap);

@@ -39,7 +39,12 @@ internal sealed record RescuedReplica(
     public override string ToString()
     {
         var store = Cluster == Guid.Empty ? "no cluster yet" : $"cluster {Cluster:D}";
-        var role = Member is { } member && View.IsInSync(member) ? "in-sync" : "not in-sync";
+        var role = Member switch
+        {
+            { } member when View.IsInSync(member) => "in-sync",
+            { } member when View.HasObserver(member.Node) => "an observer",
+            _ => "not in-sync",
+        };
         var whose = Member is { } known ? $"{known.Node}, {store}" : "unknown node";
         var faults = IsWhole ? "" : $"; {string.Join("; ", Damage)}";
         return $"{Path}: {whose}, {role} in view {View.Epoch}, epoch {Promised} promised, committed {Committed}, "

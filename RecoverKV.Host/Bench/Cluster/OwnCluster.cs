@@ -85,7 +85,7 @@ internal sealed class OwnCluster : IAsyncDisposable
     public async Task ReadyAsync(RecoverKvClient client, CancellationToken interrupt)
     {
         var clock = Stopwatch.StartNew();
-        while ((await client.GetStatusAsync(interrupt)).Nodes.Any(n => n.Mode != NodeMode.Alive))
+        while ((await client.GetStatusAsync(interrupt)).Nodes.Any(n => !n.IsSettled))
         {
             if (clock.Elapsed > StartTime)
                 throw new CommandFailedException(

@@ -29,7 +29,7 @@ internal static class CheckCommand
         };
         var contact = Contacts.NewOption(
             "Use the native protocol with these nodes instead of gRPC. The nodes must run with recoverkv.chaos = on.");
-        var timeout = Arguments.Seconds("--timeout", 60, "How long to wait for all nodes to become ALIVE.");
+        var timeout = Arguments.Seconds("--timeout", 60, "How long to wait for all members to serve.");
         var command = new Command(
             "check", "Run ten acceptance checks (kills and partitions nodes)")
         {

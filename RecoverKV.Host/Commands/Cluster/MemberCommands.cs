@@ -4,14 +4,14 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>member list|add|remove|replace|update</c></summary>
+/// <summary><c>member list|add|promote|remove|replace|update</c></summary>
 internal static class MemberCommands
 {
     public static Command Create(CommandContext context)
     {
         var member = new Command("member", "List, add, remove and replace the nodes of a running cluster")
         {
-            List(context), Add(context), Remove(context), Replace(context), Update(context),
+            List(context), Add(context), Promote(context), Remove(context), Replace(context), Update(context),
         };
         foreach (var command in member.Subcommands) command.Add(JsonOutput.NewOption());
         return member;
@@ -26,7 +26,7 @@ internal static class MemberCommands
             Description = "The output format; json is the same as --json. Default: text.",
         };
         format.AcceptOnlyFromAmong("text", "json");
-        var command = context.NewCommand("list", "List the members and learners",
+        var command = context.NewCommand("list", "List the members, learners and observers",
             async (parsed, client, cancellation) =>
             {
                 var consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
@@ -51,11 +51,14 @@ internal static class MemberCommands
     private static Command Add(CommandContext context)
     {
         var (name, address, wait) = (Text("NAME", "The ID of the new node."), NewAddress(), Wait());
+        var observer = Arguments.Flag("--observer", "Add an observer, which serves clients but never votes.");
         var command = context.NewCommand("add", "Add a node, which becomes a member when it has caught up",
             async (parsed, client, cancellation) =>
             {
-                var node = parsed.GetRequiredValue(name);
-                var after = await client.AddMemberAsync(node, parsed.GetRequiredValue(address), null, cancellation);
+                var (node, at) = (parsed.GetRequiredValue(name), parsed.GetRequiredValue(address));
+                var after = parsed.GetValue(observer)
+                    ? await client.AddObserverAsync(node, at, null, cancellation)
+                    : await client.AddMemberAsync(node, at, null, cancellation);
                 await ReportAddedAsync(
                     context.Terminal, parsed, after, node,
                     parsed.GetValue(wait) ? new Promotion(client, context.Terminal, node) : null, cancellation);
@@ -63,6 +66,30 @@ internal static class MemberCommands
             });
         command.Add(name);
         command.Add(address);
+        command.Add(observer);
+        command.Add(wait);
+        return command;
+    }
+
+    private static Command Promote(CommandContext context)
+    {
+        var (name, wait) = (Text("NAME", "The ID of the observer."), Wait());
+        var command = context.NewCommand("promote", "Make an observer a member",
+            async (parsed, client, cancellation) =>
+            {
+                var node = parsed.GetRequiredValue(name);
+                var member = Promotion.Find(await client.PromoteObserverAsync(node, null, cancellation), node);
+                var text = MemberText.State(member);
+                if (parsed.GetValue(wait))
+                {
+                    member = await new Promotion(client, context.Terminal, node).WaitAsync(cancellation);
+                    text = MemberText.Arrived(member);
+                }
+
+                JsonOutput.Print(context.Terminal, parsed, text, json => json.WriteMember(member));
+                return ExitCode.Done;
+            });
+        command.Add(name);
         command.Add(wait);
         return command;
     }
@@ -92,7 +119,7 @@ internal static class MemberCommands
 
     private static Command Remove(CommandContext context)
     {
-        var name = Text("NAME", "The ID of the member or learner.");
+        var name = Text("NAME", "The ID of the member, learner or observer.");
         var command = context.NewCommand("remove", "Remove a node from the cluster",
             async (parsed, client, cancellation) =>
             {
@@ -144,7 +171,7 @@ internal static class MemberCommands
         if (!JsonOutput.IsRequested(parsed)) terminal.Out.Write(MemberText.Added(member, start));
         if (promotion is not null) member = await promotion.WaitAsync(cancellation);
         JsonOutput.Print(
-            terminal, parsed, promotion is null ? null : Failures.OneLine($"{node} is an in-sync member."), json =>
+            terminal, parsed, promotion is null ? null : MemberText.Arrived(member), json =>
             {
                 json.WriteMember(member);
                 json.WriteString("command", start);
@@ -158,5 +185,5 @@ internal static class MemberCommands
         Text("HOST:PORT", "The address at which the other nodes reach the new node.");
 
     private static Option<bool> Wait() =>
-        Arguments.Flag("--wait", "Wait until the node is an in-sync member, and show its progress.");
+        Arguments.Flag("--wait", "Wait until the node serves in its new role, and show its progress.");
 }

@@ -21,10 +21,11 @@ internal static class MemberText
     {
         json.WriteString("node", member.Name);
         json.WriteString("address", member.Address);
-        json.WriteString("role", Role(member));
+        json.WriteString("role", member.IsLearner ? "learner" : "member");
         json.WriteBoolean("inSync", member.IsInSync);
         json.WriteBoolean("sequencer", member.IsSequencer);
         json.WriteString("replaces", member.Replaces);
+        json.WriteBoolean("observer", member.IsObserver);
     }
 
     /// <summary>The command line that starts a node that has been added.</summary>
@@ -33,25 +34,35 @@ internal static class MemberText
         var contacts = cluster.Members.Where(member => member.IsInSync && member != added).DefaultIfEmpty(added);
         return Failures.OneLine(
             $"recoverkv node --name {Quote(added.Name)} --address {Quote(added.Address)} "
-            + $"--join {Quote(string.Join(',', contacts.Select(member => member.Address)))}");
+            + $"--join {Quote(string.Join(',', contacts.Select(member => member.Address)))}"
+            + (added.IsObserver ? " --observer" : ""));
     }
 
     /// <summary>What <c>add</c> and <c>replace</c> have done, and what to do next.</summary>
-    public static string Added(ClusterMember member, string startCommand)
-    {
-        var state = Failures.OneLine(member switch
-        {
-            { IsLearner: false } => $"{member.Name} is already a member.",
-            { Replaces: { } old } => $"{member.Name} is a learner, and replaces {old} when it has caught up.",
-            _ => $"{member.Name} is a learner, and becomes a member when it has caught up.",
-        });
-        return member.IsInSync
-            ? $"{state}\n"
-            : $"{state}\nIf it is not running yet, start it with the cluster's secret or TLS settings:\n"
-                + $"  {startCommand}\n";
-    }
+    public static string Added(ClusterMember member, string startCommand) => member.IsInSync
+        ? $"{State(member)}\n"
+        : $"{State(member)}\nIf it is not running yet, start it with the cluster's secret or TLS settings:\n"
+            + $"  {startCommand}\n";
 
-    private static string Role(ClusterMember member) => member.IsLearner ? "learner" : "member";
+    /// <summary>What a node is after a change.</summary>
+    public static string State(ClusterMember member) => Failures.OneLine(member switch
+    {
+        { IsLearner: false } => $"{member.Name} is already a member.",
+        { IsObserver: true } => $"{member.Name} is an observer. `member promote` makes it a member.",
+        { Replaces: { } old } => $"{member.Name} is a learner, and replaces {old} when it has caught up.",
+        _ => $"{member.Name} is a learner, and becomes a member when it has caught up.",
+    });
+
+    /// <summary>What <c>--wait</c> has waited for.</summary>
+    public static string Arrived(ClusterMember member) => Failures.OneLine(member switch
+    {
+        { IsObserver: true } => $"{member.Name} is serving as an observer.",
+        { IsInSync: false } => $"{member.Name} is a member, and is serving outside the in-sync set.",
+        _ => $"{member.Name} is an in-sync member.",
+    });
+
+    private static string Role(ClusterMember member) =>
+        member.IsObserver ? "observer" : member.IsLearner ? "learner" : "member";
 
     private static string[] Row(ClusterMember member) =>
     [

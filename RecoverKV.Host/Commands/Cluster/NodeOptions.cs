@@ -21,12 +21,16 @@ internal sealed class NodeOptions
     {
         Description = "Wait until a member must be replaced, instead of joining at once.",
     };
+    private readonly Option<bool> _observer = new("--observer")
+    {
+        Description = "Join as an observer, which serves clients but never votes.",
+    };
     private readonly Option<string> _zone = Text("--zone", "NAME", "The failure domain of this node, such as a rack.");
     private readonly Option<string> _data =
         Text("--data", "DIR", "The data directory. Without --config, the default is data/ID.");
     private readonly Option<string[]> _settings = SettingsOption.Create();
 
-    public IEnumerable<Option> All => [_config, _name, _address, _join, _spare, _zone, _data, _settings];
+    public IEnumerable<Option> All => [_config, _name, _address, _join, _spare, _observer, _zone, _data, _settings];
 
     /// <exception cref="UsageException">An option is missing or malformed.</exception>
     /// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
@@ -49,6 +53,7 @@ internal sealed class NodeOptions
 
         if (join.Count > 0) settings.Add($"recoverkv.join=[{string.Join(", ", join.Select(Quote))}]");
         if (parsed.GetValue(_spare)) settings.Add("recoverkv.spare=on");
+        if (parsed.GetValue(_observer)) settings.Add("recoverkv.observer=on");
         if (parsed.GetValue(_config) is { } file) return NodeConfig.Load(file, settings);
         return name is not null && address is not null
             ? NodeConfig.Of($"recoverkv.data = {Quote(Path.Combine("data", name))}", settings)

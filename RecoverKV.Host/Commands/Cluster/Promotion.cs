@@ -3,7 +3,7 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>--wait</c>: waits until a node is an in-sync member, and reports its progress on standard
+/// <summary><c>--wait</c>: waits until a node serves as a member or an observer, and reports its progress on standard
 /// error.</summary>
 /// <param name="client">The cluster.</param>
 /// <param name="terminal">Where the progress goes.</param>
@@ -32,10 +32,16 @@ internal sealed class Promotion(RecoverKvClient client, Terminal terminal, strin
             try
             {
                 var cluster = await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation);
-                if (Find(cluster, node) is { IsLearner: false, IsInSync: true } promoted
-                    && cluster.Members.All(member => member.Name != replaced))
-                    return promoted;
-                if (polls % PollsPerReport == 0) Report(Progress(await client.GetStatusAsync(cancellation)));
+                var member = Find(cluster, node);
+                var hasRole = (!member.IsLearner || member.IsObserver) && cluster.Members.All(m => m.Name != replaced);
+                if (hasRole && member.IsInSync) return member;
+                if (polls % PollsPerReport == 0)
+                {
+                    var status = await client.GetStatusAsync(cancellation);
+                    // A distant member may never be in-sync.
+                    if (hasRole && status.Nodes.Any(n => n.Node == node && StaysOutside(n, member))) return member;
+                    Report(Progress(status));
+                }
             }
             catch (NotDoneException e) when (!client.IsReplaced && e is not AccessDeniedException)
             {
@@ -45,6 +51,10 @@ internal sealed class Promotion(RecoverKvClient client, Terminal terminal, strin
             await Task.Delay(Poll, cancellation);
         }
     }
+
+    private static bool StaysOutside(NodeStatus status, ClusterMember member) => member.IsObserver
+        ? status.IsServing
+        : status.Outside is OutsideReason.Slow or OutsideReason.Flapping;
 
     private string Progress(ClusterStatus cluster) => cluster.Nodes.FirstOrDefault(n => n.Node == node) switch
     {

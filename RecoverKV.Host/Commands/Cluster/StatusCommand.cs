@@ -12,7 +12,7 @@ internal static class StatusCommand
         var node = Arguments.NeverEmpty(new Argument<string>("NODE")
         {
             Description =
-                "Show only this node, and exit with code 0 if it is ALIVE or 1 if not. Useful as a health check.",
+                "Show only this node, and exit with code 0 if it serves or 1 if not. Useful as a health check.",
             Arity = ArgumentArity.ZeroOrOne,
         });
         var json = new Option<bool>("--json") { Description = "Print JSON instead of a table." };
@@ -30,7 +30,7 @@ internal static class StatusCommand
                 var one = Find([.. overview.Nodes, .. overview.Others], name);
                 context.Terminal.Out.Write(
                     asJson ? StatusJson.OfNode(one, overview) : StatusText.OfNode(one, overview));
-                return one.Mode == NodeMode.Alive ? ExitCode.Done : ExitCode.Negative;
+                return one.IsServing ? ExitCode.Done : ExitCode.Negative;
             });
         command.Add(node);
         command.Add(json);

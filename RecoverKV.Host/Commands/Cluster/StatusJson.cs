@@ -33,7 +33,7 @@ internal static class StatusJson
         var overview = new StatusOverview([node]);
         var json = JsonSerializer.SerializeToNode(Fields(node, overview), Indented)!;
         json["learners"] = JsonSerializer.SerializeToNode(
-            (node.Figures?.Learners ?? []).Select(learner => new { Id = learner.Node, learner.Lag }), Indented);
+            (node.Figures?.Learners ?? []).Select(n => new { Id = n.Node, n.Lag, n.IsObserver }), Indented);
         json["pool"] = JsonSerializer.SerializeToNode(overview.Pool.Select(Fields), Indented);
         return Serialize(json);
     }
@@ -79,5 +79,8 @@ internal static class StatusJson
         Standing = StatusText.Name(overview.StandingOf(n)),
         Lag = overview.LagOf(n),
         n.Figures?.TransferProgress,
+        n.IsServing,
+        IsObserver = overview.IsObserver(n),
+        OutsideReason = n.Outside == OutsideReason.None ? null : n.Outside.ToString().ToLowerInvariant(),
     };
 }

@@ -37,10 +37,17 @@ internal sealed class StatusOverview
         : View.Learners.Any(learner => learner.Node == node.Node) ? NodeStanding.Learner
         : node.Figures?.Standing ?? NodeStanding.Member;
 
-    /// <summary>What a node of the pool is for: member, learner, spare or none.</summary>
+    /// <summary>Whether a node is an observer. Its standing is that of a learner.</summary>
+    public bool IsObserver(NodeStatus node) =>
+        View.Learners.Any(learner => learner.Node == node.Node && learner.IsObserver);
+
+    /// <summary>The standing of a node as people read it, which tells an observer from a learner.</summary>
+    public string RoleOf(NodeStatus node) => IsObserver(node) ? "observer" : StatusText.Name(StandingOf(node));
+
+    /// <summary>What a node of the pool is for: member, learner, observer, spare or none.</summary>
     public string RoleOf(PoolMember member) => Nodes.FirstOrDefault(node => node.Node == member.Node) is { } node
-        && StandingOf(node) is (NodeStanding.Member or NodeStanding.Learner) and var standing
-            ? StatusText.Name(standing)
+        && StandingOf(node) is NodeStanding.Member or NodeStanding.Learner
+            ? RoleOf(node)
             : member.IsSpare ? "spare" : "none";
 
     /// <summary>The committed writes that a node has not acknowledged; null unless the sequencer reports it.</summary>

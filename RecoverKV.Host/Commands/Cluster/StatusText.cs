@@ -24,6 +24,16 @@ internal static class StatusText
     /// <summary>The name of a standing, as in JSON and metrics.</summary>
     public static string Name(NodeStanding standing) => standing.ToString().ToLowerInvariant();
 
+    /// <summary>Says that a node serves from outside the in-sync set, and why; null if it does not.</summary>
+    public static string? Serving(NodeStatus node) => node.Outside switch
+    {
+        OutsideReason.Rejoining => "serving, and about to rejoin the in-sync set",
+        OutsideReason.Slow => "serving outside the in-sync set, because it would delay writes",
+        OutsideReason.Flapping => "serving outside the in-sync set, because it has left the set too often",
+        OutsideReason.Observer => "serving",
+        _ => null,
+    };
+
     /// <summary>A table with a line per node, and one with the pool if that is known.</summary>
     public static string OfCluster(StatusOverview overview) => Table([.. overview.Nodes, .. overview.Others], overview)
         + (overview.Pool.Count == 0 ? "" : "\n" + Align([PoolHeading, .. overview.Pool.Select(m => Row(m, overview))]));
@@ -63,9 +73,10 @@ internal static class StatusText
             overview.StandingOf(n) switch
             {
                 NodeStanding.Member => null,
-                NodeStanding.Learner => $"learner{Progress(n, overview)}",
+                NodeStanding.Learner => overview.RoleOf(n) + Progress(n, overview),
                 var standing => Name(standing),
             },
+            Serving(n),
             n.Reason,
         ];
         return string.Join("; ", parts.Where(part => !string.IsNullOrEmpty(part)));

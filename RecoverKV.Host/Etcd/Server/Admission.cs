@@ -33,12 +33,12 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
     }
 
     /// <summary>As in etcd, a learner serves only its status and serializable reads, and a removed node serves
-    /// nothing.</summary>
+    /// nothing. An observer serves everything.</summary>
     /// <param name="request">The request; null for a stream.</param>
     public void CheckStanding(IMessage? request)
     {
         if (backend.Removed.IsCancellationRequested) throw EtcdErrors.Stopped;
-        if (backend.IsLearner && request is not (Api.StatusRequest or Api.RangeRequest { Serializable: true }))
+        if (backend.AwaitsPromotion && request is not (Api.StatusRequest or Api.RangeRequest { Serializable: true }))
             throw EtcdErrors.NotForLearner;
     }
 

@@ -12,16 +12,20 @@ internal sealed class ClientUrls(Backend backend)
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Node, string Endpoint), Entry> _entries = [];
 
-    /// <summary>The URLs of a node of this view. It waits only for an in-sync node that has never responded.</summary>
+    /// <summary>The URLs of a node of this view. It waits only for a running node that has never responded.</summary>
     public async Task<IReadOnlyList<string>> OfAsync(NodeAddress node, ClusterView view)
     {
         var configured = backend.Settings.Etcd.UrlsOf(node.Node);
         if (view.MembershipVersion == 0 || node.IsUnnamed || node.Node == backend.Settings.Self.Node.Name)
             return configured;
         var entry = Refresh(node, view);
-        if (entry.Urls is null && node.InSync) await entry.Request;
+        if (entry.Urls is null && (node.InSync || await IsReachableAsync(node))) await entry.Request;
         return entry.Urls ?? configured;
     }
+
+    private async Task<bool> IsReachableAsync(NodeAddress node) =>
+        (await backend.RecentStatusAsync(CancellationToken.None)).Figures is { } figures
+        && figures.Pool.Any(member => member.Node == node.Node && member.IsReachable);
 
     private Entry Refresh(NodeAddress node, ClusterView view)
     {

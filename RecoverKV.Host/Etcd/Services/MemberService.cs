@@ -59,13 +59,15 @@ internal sealed class MemberService(Backend backend)
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(after) } };
     }
 
-    /// <summary>Waits briefly for the sequencer to promote a learner. It succeeds for a member too, because the
-    /// promotion usually comes before this request.</summary>
+    /// <summary>Waits briefly for the sequencer to promote a learner, after making an observer one. It succeeds for a
+    /// member too, because the promotion usually comes before this request.</summary>
     public async Task<Api.MemberPromoteResponse> PromoteAsync(
         Caller caller, Api.MemberPromoteRequest request, CancellationToken cancellation)
     {
         var end = Environment.TickCount64 + (long)PromoteTimeout.TotalMilliseconds;
         var view = await CurrentAsync(caller, cancellation);
+        if (Find(view, request.ID) is { IsObserver: true, Node: var observer })
+            view = await ChangeAsync(caller, new(0, MembershipAction.Promote) { Node = observer }, view, cancellation);
         while (Find(view, request.ID) is var node && view.Learners.Contains(node))
         {
             if (node.IsUnnamed || Environment.TickCount64 > end) throw EtcdErrors.LearnerNotReady;
@@ -88,7 +90,7 @@ internal sealed class MemberService(Backend backend)
         var end = Environment.TickCount64 + (long)Backend.ReadTimeout.TotalMilliseconds;
         while (Environment.TickCount64 < end
             && await backend.StatusAsync(cancellation) is var status
-            && (status.Sequencer != target || status.Mode != NodeMode.Alive))
+            && (status.Sequencer != target || !status.IsServing))
             await Task.Delay(Backend.RetryPause, cancellation);
         return new() { Header = await backend.HeaderAsync(cancellation) };
     }

@@ -52,6 +52,8 @@ public sealed class PoolSettingsSpec
     [InlineData(Joins + ", join = [nowhere]", "recoverkv.join: expected \"host:port\"")]
     [InlineData(Joins + ", node = \"d d\"", "recoverkv.node: expected up to 32")]
     [InlineData(Joins + ", spare = on", "A spare finds its cluster through")]
+    [InlineData(Joins + ", join = [\"[::1]:1\"], spare = on, observer = on", "cannot be an observer")]
+    [InlineData("members = [\"d@127.0.0.1:4054\"], observer = on", "An observer joins a running cluster")]
     [InlineData(Joins + ", zone = \"<east>\"", "recoverkv.zone")]
     [InlineData(Joins + ", auto-replace-after = on", "or off")]
     [InlineData(Joins + ", discovery.method = gossip", "list, dns or kubernetes-api")]

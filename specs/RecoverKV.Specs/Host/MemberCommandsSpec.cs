@@ -23,7 +23,7 @@ public sealed class MemberCommandsSpec
             text.Output);
         Assert.EndsWith(
             $$"""{"node":"n3","address":"{{cluster.ContactPoints[2]}}","role":"learner","inSync":false,"""
-            + "\"sequencer\":false,\"replaces\":null}\n",
+            + "\"sequencer\":false,\"replaces\":null,\"observer\":false}\n",
             json.Output);
         Assert.Equal(json, await CommandRun.OfAsync(cluster, "member list --json"));
     }

@@ -66,6 +66,14 @@ public sealed class ReplacementPolicySpec
     }
 
     [Fact]
+    public void An_observer_that_is_down_is_neither_replaced_nor_removed()
+    {
+        var view = Of("abc") with { Learners = [new NodeAddress("o", "o", 1, false) { IsObserver = true }] };
+        Assert.Null(Decide(0, view));
+        Assert.Null(Decide(1000, view));
+    }
+
+    [Fact]
     public void The_time_starts_again_after_a_sign_of_life_and_after_a_time_without_leading()
     {
         Decide(0, Of("ab"));

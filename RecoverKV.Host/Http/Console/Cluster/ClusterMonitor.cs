@@ -15,7 +15,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan OpenInterval = TimeSpan.FromMilliseconds(250);
 
-    // While a node is not ALIVE. It may be a ZOMBIE only for a moment.
+    // While a node recovers. It may be a ZOMBIE only for a moment.
     private static readonly TimeSpan RecoveryInterval = TimeSpan.FromMilliseconds(100);
 
     // A page counts as open for this long after its last request.
@@ -75,7 +75,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     }
 
     private static bool IsRecovering(NodeStatus node) =>
-        node is { Mode: not NodeMode.Alive, Figures: not { Standing: NodeStanding.Waiting or NodeStanding.Removed } };
+        node is { IsSettled: false, Figures: not { Standing: NodeStanding.Waiting or NodeStanding.Removed } };
 
     private async Task<IReadOnlyList<NodeStatus>> SampleAsync()
     {

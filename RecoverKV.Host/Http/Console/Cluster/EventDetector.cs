@@ -58,7 +58,10 @@ internal sealed class EventDetector
         if (before is null || !_seenRunning.Contains(now.Node)) return $"appeared as {mode}";
         if (before.Mode == NodeMode.Dead) return $"returned as {mode}";
         if (before.ProcessId != now.ProcessId) return $"restarted as {mode}";
+        if (now.IsSettled && now.Outside != before.Outside && StatusText.Serving(now) is { } serving)
+            return $"is {serving}";
         if (before.Mode != now.Mode) return $"became {mode}";
+        if (before.IsServing && !now.IsServing) return "stopped serving";
         var isNewReason = now.Reason is not null && WithoutDigits(now.Reason) != WithoutDigits(before.Reason);
         return isNewReason ? "reported" : null;
     }
@@ -72,7 +75,7 @@ internal sealed class EventDetector
     private static Tone ToneOf(NodeStatus node) => node switch
     {
         { Mode: NodeMode.Dead } => Tone.Bad,
-        { Mode: NodeMode.Alive, Reason: null } => Tone.Good,
+        { IsSettled: true, Reason: null } => Tone.Good,
         { Mode: NodeMode.Ready } => Tone.Info,
         _ => Tone.Warning,
     };

@@ -1,4 +1,3 @@
-using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.Http.WebConsole;
@@ -7,7 +6,7 @@ namespace RecoverKV.Host.Http.WebConsole;
 /// went.</summary>
 internal sealed class MembershipEvents
 {
-    private Dictionary<string, NodeStanding>? _before;
+    private Dictionary<string, string>? _before;
     private HashSet<string> _spares = [];
 
     /// <summary>The events that led to this sample.</summary>
@@ -15,15 +14,13 @@ internal sealed class MembershipEvents
     {
         // Without a view, as while all nodes are down, nothing is known about the membership.
         if (overview.Nodes.All(node => node.Epoch == 0)) return [];
-        var now = overview.Nodes.ToDictionary(node => node.Node, overview.StandingOf);
+        var now = overview.Nodes.ToDictionary(node => node.Node, overview.RoleOf);
         var before = _before ?? now;
         _before = now;
         return
         [
             .. from node in now.Keys.Union(before.Keys)
-               let text = Describe(
-                   before.GetValueOrDefault(node, NodeStanding.Removed),
-                   now.GetValueOrDefault(node, NodeStanding.Removed))
+               let text = Describe(before.GetValueOrDefault(node), now.GetValueOrDefault(node))
                where text is not null
                select new ClusterEvent(time, Tone.Info, $"{node} {text}"),
             .. DetectSpares(time, overview),
@@ -45,13 +42,14 @@ internal sealed class MembershipEvents
         ];
     }
 
-    private static string? Describe(NodeStanding before, NodeStanding now) => (before, now) switch
+    private static string? Describe(string? before, string? now) => (before, now) switch
     {
         _ when before == now => null,
-        (NodeStanding.Learner, NodeStanding.Member) => "was promoted to a member",
-        (_, NodeStanding.Member) => "was added as a member",
-        (_, NodeStanding.Learner) => "was added as a learner",
-        (NodeStanding.Member or NodeStanding.Learner, _) => "was removed",
+        ("learner" or "observer", "member") => "was promoted to a member",
+        ("observer", "learner") => "is being promoted",
+        (_, "member" or "learner") => $"was added as a {now}",
+        (_, "observer") => "was added as an observer",
+        ("member" or "learner" or "observer", _) => "was removed",
         _ => null,
     };
 }

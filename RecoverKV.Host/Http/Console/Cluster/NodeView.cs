@@ -3,10 +3,11 @@ using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host.Http.WebConsole;
 
-/// <summary>A node as the page shows it. A DEAD node has no lag, and a node of an older release has no usage.</summary>
+/// <summary>A node as the page shows it. A DEAD node has no lag, and a node of an older release has no usage.
+/// <c>Serving</c> has a text if the node serves from outside the in-sync set.</summary>
 internal sealed record NodeView(
     string Id, string Address, string Mode, bool IsSequencer, long Epoch, long Keys, long Revision, long? Lag,
-    string? Reason, NodeView.Resources? Usage, NodeStanding Standing)
+    string? Reason, NodeView.Resources? Usage, NodeStanding Standing, bool IsObserver, string? Serving)
 {
     /// <summary>Bytes against a quota, which is 0 if it is not known.</summary>
     public sealed record Amount(long Used, long Limit);
@@ -21,7 +22,7 @@ internal sealed record NodeView(
         node.Figures is not { } f ? null : new Resources(
             new Amount(f.MemoryBytes, f.MemoryQuota), new Amount(f.DiskBytes, f.DiskQuota), f.Watches, f.Leases,
             f.Connections, f.TransferProgress),
-        overview.StandingOf(node));
+        overview.StandingOf(node), overview.IsObserver(node), StatusText.Serving(node));
 
     /// <summary>Why a node is out of service or in trouble; null if it is not.</summary>
     public static string? ReasonOf(NodeStatus node) => string.IsNullOrEmpty(node.Reason) ? null

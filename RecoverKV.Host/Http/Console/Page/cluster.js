@@ -3,7 +3,7 @@
 import { Chart, chartSpan, linear, logarithmic } from "./chart.js";
 import { badge, bar, byId, fact, html, update } from "./dom.js";
 import { bytes, clock, count, duration, integer, rate } from "./format.js";
-import { drawTopology, modeTones } from "./topology.js";
+import { drawTopology, roleOf, stateOf, toneOf } from "./topology.js";
 
 const maxEvents = 200;
 
@@ -44,16 +44,20 @@ export const showDisconnected = () => setHealth("neutral", "Not connected", "Thi
 function showHealth(all) {
   const nodes = all.filter(node => node.standing === "member");
   const alive = nodes.filter(node => node.mode === "ALIVE").length;
-  const learners = all.filter(node => node.standing === "learner").length;
+  const outside = nodes.filter(node => node.serving).length;
+  const learners = all.filter(node => roleOf(node) === "learner").length;
+  const observers = all.filter(node => node.isObserver).length;
   const sequencer = nodes.find(node => node.isSequencer);
   const share = `${alive} of ${count(nodes.length, "member")} ALIVE`
-    + (learners > 0 ? `, ${count(learners, "learner")}` : "");
+    + (outside > 0 ? `, ${outside} serving outside the in-sync set` : "")
+    + (learners > 0 ? `, ${count(learners, "learner")}` : "")
+    + (observers > 0 ? `, ${count(observers, "observer")}` : "");
   const [tone, title, detail] =
     all.length === 0 ? ["neutral", "Starting", "Waiting for the node to start"]
     : nodes.length === 0 ? ["neutral", "Not a member", "This node waits to be added to a cluster"]
     : !sequencer ? ["bad", "No sequencer", `${share}; writes wait for an election`]
     : alive === 0 ? ["bad", "Unavailable", share]
-    : alive < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
+    : alive + outside < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
     : ["good", "Healthy", `${share}; ${sequencer.id} is the sequencer`];
   setHealth(tone, title, detail);
 }
@@ -77,13 +81,13 @@ const optional = (value, format) => (value == null ? "–" : format(value));
 function nodeRow(node) {
   const { usage } = node;
   const transfer = usage?.transferProgress;
-  return html("li", { "data-node": node.id, "data-mode": node.mode, "data-tone": modeTones[node.mode] },
+  return html("li", { "data-node": node.id, "data-mode": stateOf(node), "data-tone": toneOf(node) },
     html("div", {},
       html("div", { class: "name" },
         html("h3", {}, node.id),
-        badge(node.mode, modeTones[node.mode]),
+        badge(stateOf(node), toneOf(node)),
         node.isSequencer && badge("sequencer", "info"),
-        node.standing !== "member" && badge(node.standing, "neutral")),
+        node.standing !== "member" && badge(roleOf(node), "neutral")),
       html("p", { class: "address" }, node.address)),
     html("dl", {},
       fact("Lag", optional(node.lag, lag => (lag === "0" ? "none" : count(lag, "write")))),
@@ -93,6 +97,7 @@ function nodeRow(node) {
       fact("Watches", optional(usage?.watches, integer))),
     transfer != null
       && html("p", { class: "note" }, `Copying a checkpoint: ${Math.floor(100 * transfer)}%`, bar(transfer, "warning")),
+    node.serving && !node.isObserver && html("p", { class: "note" }, node.serving),
     node.reason && html("p", { class: "note" }, node.reason));
 }
 
