@@ -91,6 +91,33 @@ tests:
           - { labels: '{alertname="RecoverKVNodeDown"}', value: 1 }
           - { labels: '{alertname="RecoverKVLearnerNotPromoted"}', value: 1 }
 
+  - name: an observer and a member that serves from outside the in-sync set raise nothing, until that member stops
+    interval: 1m
+    input_series:
+      - series: recoverkv_is_sequencer{job="recoverkv", instance="a"}
+        values: 1x90
+      - series: recoverkv_learners{job="recoverkv", instance="a"}
+        values: 1x90
+      - series: recoverkv_observers{job="recoverkv", instance="a"}
+        values: 1x90
+      - series: recoverkv_member_lag_writes{job="recoverkv", instance="a", member="node3"}
+        values: 20000x90
+      - series: recoverkv_node_info{job="recoverkv", instance="far", node="node3"}
+        values: 1x90
+      - series: recoverkv_mode{job="recoverkv", instance="far", mode="zombie"}
+        values: 1x90
+      - series: recoverkv_serving{job="recoverkv", instance="far"}
+        values: 1x70 0x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 85m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNodeOutOfSync"}', value: 1 }
+          - { labels: '{alertname="RecoverKVMemberLagging"}', value: 1 }
+
   - name: a node that is left alone has no quorum
     interval: 1m
     input_series:

@@ -37,17 +37,24 @@ groups:
           action: Read the reason at the node's /readyz. Restore its network path to the other nodes, or start them.
           runbook: docs/recovery.md#symptoms-and-actions
 
+      # A member that serves from outside the in-sync set is healthy.
       - alert: RecoverKVNodeOutOfSync
-        expr: recoverkv_mode{mode="zombie"} == 1 unless on (job, instance) recoverkv_standing{standing="member"} == 0
+        expr: >-
+          recoverkv_mode{mode="zombie"} == 1
+          unless on (job, instance) recoverkv_standing{standing="member"} == 0
+          unless on (job, instance) recoverkv_serving == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is not in sync, so the cluster tolerates one failure less."
+          summary: "{{ $labels.instance }} is not in sync and does not serve."
           action: Wait if its gap shrinks or its transfer advances. Otherwise fix the cause that its /readyz names.
           runbook: docs/recovery.md#symptoms-and-actions
 
       - alert: RecoverKVMemberLagging
-        expr: recoverkv_member_lag_writes > 10000 and deriv(recoverkv_member_lag_writes[5m]) >= 0
+        expr: >-
+          recoverkv_member_lag_writes > 10000 and deriv(recoverkv_member_lag_writes[5m]) >= 0
+          unless on (job, member) label_replace(
+            recoverkv_node_info and on (job, instance) recoverkv_serving == 1, "member", "$1", "node", "(.*)")
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -55,8 +62,11 @@ groups:
           action: Start the member if it is down. Otherwise check its disk, CPU and network, or reduce the write load.
           runbook: docs/recovery.md#symptoms-and-actions
 
+      # The learners include the observers. A node of 0.2.0 does not report the latter.
       - alert: RecoverKVLearnerNotPromoted
-        expr: max by (job) (recoverkv_learners and on (job, instance) recoverkv_is_sequencer == 1) > 0
+        expr: >-
+          max by (job) ((recoverkv_learners - recoverkv_observers or recoverkv_learners)
+            and on (job, instance) recoverkv_is_sequencer == 1) > 0
         for: 1h
         labels: { severity: info }
         annotations:
@@ -95,7 +105,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 1% of {{ $labels.kind }} requests take more than 500 ms.
-          action: Compare the journal sync time, CPU and GC pauses of the nodes. Writes wait for the slowest one.
+          action: Compare the journal sync time, CPU and GC pauses of the nodes. Writes wait for the in-sync ones.
           runbook: docs/operations.md#requirements
 
   - name: recoverkv-resources
@@ -106,7 +116,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 1% of the journal syncs of {{ $labels.instance }} take more than 250 ms.
-          action: Move other I/O off the node's disk, or give it a faster one. It delays every write of the cluster.
+          action: Move other I/O off the node's disk, or give it a faster one. It delays writes while it is in-sync.
           runbook: docs/operations.md#requirements
 
       - alert: RecoverKVMemoryNearlyFull

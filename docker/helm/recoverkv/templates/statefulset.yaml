@@ -84,7 +84,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # A node is ready only while it is in-sync. An election is over before three probes have failed.
+          # A node is ready while it serves, in-sync or not. An election is over before three probes have failed.
           readinessProbe:
             httpGet: {path: /readyz, port: monitoring, scheme: {{ $scheme }}}
             periodSeconds: 2
