@@ -68,7 +68,7 @@ internal sealed class ReturnPolicy(ProtocolContext context, PaceMonitor pace)
             record.RetryAt = context.Now + ++record.FailedJoins * context.Options.Window;
 
             // A member that is too far away to join in time would otherwise be tried for ever.
-            if (record.FailedJoins > 1 && view.HasMember(node)) record.RunOnProbation ??= 0;
+            if (record.FailedJoins > 1 && view.HasMember(node)) record.RunOnProbation = 0;
         }
 
         foreach (var follower in previous?.Followers.InSync ?? [])
