@@ -118,7 +118,7 @@ internal sealed class NodeAccess : IExtension
     }
 
     /// <summary>Waits until <see cref="State"/> has every change that has been acknowledged. Returns false if the
-    /// replica cannot tell, because it has no read lease.</summary>
+    /// replica cannot tell, because it does not serve reads.</summary>
     public async Task<bool> RefreshAsync()
     {
         if (_context is not { Gateway: { IsCompletedSuccessfully: true } gateway }) return false;

@@ -219,7 +219,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan timeout, Cancellati
     private async Task AliveAsync()
     {
         if (!await AliveAsync(timeout))
-            throw new CheckFailedException($"not all servers are ALIVE after {Text(timeout)}");
+            throw new CheckFailedException($"not all servers serve after {Text(timeout)}");
     }
 
     /// <summary>Does something to the servers, which is to be undone at the end unless it was not allowed.</summary>

@@ -30,7 +30,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             ?? Path.Combine(Path.GetTempPath(), $"recoverkv-chaos-{Environment.ProcessId}-{Guid.NewGuid():N}"));
 
     /// <summary>How many nodes can be added to the first ones.</summary>
-    private int Outside => Wanted(FaultKind.AddNode) || Wanted(FaultKind.ReplaceNode) ? 2 : 0;
+    private int Outside =>
+        Wanted(FaultKind.AddNode) || Wanted(FaultKind.AddObserver) || Wanted(FaultKind.ReplaceNode) ? 2 : 0;
 
     public async Task<ChaosResult> RunAsync(CancellationToken cancellation)
     {

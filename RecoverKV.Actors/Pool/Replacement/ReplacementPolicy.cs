@@ -34,18 +34,21 @@ internal sealed class ReplacementPolicy(TimeSpan after)
         _started.RemoveWhere(s => !view.Learners.Any(learner => (learner.Node, learner.Replaces) == s));
         var free = spares.Where(spare => !view.Nodes.Concat(view.Learners).Any(
             node => node.Node == spare.Node || $"{node.Host}:{node.Port}" == spare.Address)).ToList();
-        return view.Learners.Select(learner => Cancel(view, learner, free.Count > 0)).FirstOrDefault(s => s is not null)
+        return view.Learners.Select(learner => Cancel(view, learner, running, free.Count > 0))
+                .FirstOrDefault(s => s is not null)
             ?? view.Nodes.Select(member => Replace(view, member, pool, free)).FirstOrDefault(s => s is not null);
     }
 
     /// <summary>This node is not the sequencer, so it does not know which members are absent.</summary>
     public void Pause() => _absences.Observe(default, []);
 
-    private ReplacementStep? Cancel(ClusterView view, NodeAddress learner, bool hasOtherSpare)
+    private ReplacementStep? Cancel(
+        ClusterView view, NodeAddress learner, IReadOnlySet<string> running, bool hasOtherSpare)
     {
         if (learner.Replaces is not { } member) return null;
         var isOwn = _started.Contains((learner.Node, member));
-        var reason = isOwn && view.Nodes.Any(node => node.Node == member && node.InSync) ? $"{member} is in-sync again"
+        var isBack = running.Contains(member) || view.Nodes.Any(node => node.Node == member && node.InSync);
+        var reason = isOwn && isBack ? $"{member} is back"
             : _absences.Lasts(learner.Node, after) && (isOwn || hasOtherSpare && _absences.Lasts(member, after))
                 ? $"{learner.Node} is unreachable"
             : null;

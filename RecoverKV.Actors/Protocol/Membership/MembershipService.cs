@@ -39,7 +39,8 @@ internal sealed class MembershipService(
     private MembershipVerdict Change(MembershipRequest request)
     {
         var (view, roster) = (log.View, Roster);
-        var (change, refusal) = new RosterEditor(view, roster, context.Options).Apply(request);
+        var excluded = leadership.Status?.Excluded ?? [];
+        var (change, refusal) = new RosterEditor(view, roster, context.Options, excluded).Apply(request);
         if (change is null && refusal is null) return Done;
         if (request.Version != roster.Version)
         {
@@ -63,8 +64,11 @@ internal sealed class MembershipService(
         if (!change.Members.Contains(context.Self))
             return HandOver(view.InSync.First(node => node != context.Self.Node));
         NodeId[] inSync = [.. change.Members.Where(view.IsInSync).Select(member => member.Node)];
+        // A distant member joins the set if the remaining members need it for a majority, and gets time to answer.
+        var joining = excluded.Where(node => change.Members.Any(member => member.Node == node))
+            .Take(change.Members.Length / 2 + 1 - inSync.Length).ToArray();
         change = change with { Roster = WithOwnAddress(change.Roster) with { Version = roster.Version + 1 } };
-        election.Canvass(new ElectionPurpose(inSync, Change: change));
+        election.Canvass(new ElectionPurpose([.. inSync, .. joining], JoinDelay: joining.Length, Change: change));
         return Wait("the members have not accepted the change yet");
     }
 
@@ -74,7 +78,12 @@ internal sealed class MembershipService(
         if (Roster.Find(to) is null) return RosterEditor.Unknown(to, Roster);
         return log.View.InSync.Contains(to)
             ? HandOver(to)
-            : new(MembershipStatus.Unsafe, $"{to} is not in-sync, so it cannot be the sequencer");
+            : new(
+                MembershipStatus.Unsafe,
+                $"{to} is not in-sync, so it cannot be the sequencer"
+                + (leadership.Status?.Excluded.Contains(to) == true
+                    ? "; if it is far away, raise recoverkv.tolerated-delay first"
+                    : ""));
     }
 
     private MembershipVerdict HandOver(NodeId to)

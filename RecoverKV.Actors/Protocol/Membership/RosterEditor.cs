@@ -9,7 +9,8 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="view">An active view that is not joint.</param>
 /// <param name="roster">Its roster, or the configured one.</param>
 /// <param name="options">The options of its sequencer.</param>
-internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions options)
+/// <param name="excluded">The members outside the in-sync set that could join it at once.</param>
+internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions options, NodeId[] excluded)
 {
     /// <summary>The most members and learners, without those that replace a member.</summary>
     public const int MaxNodes = 9;
@@ -122,13 +123,13 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
         if (!view.HasMember(node)) return Change(roster.Without(other => other == node));
         MemberId[] members = [.. view.Members.Where(member => member.Node != node)];
         if (members.Length == 0) return Refuse(MembershipStatus.Unsafe, $"{node} is the only member");
-        var inSync = members.Count(view.IsInSync);
+        var inSync = members.Count(member => view.IsInSync(member) || excluded.Contains(member.Node));
         if (inSync > members.Length / 2) return new Edit(new MembershipChange(view.Epoch, roster, members));
         return Refuse(
             MembershipStatus.Unsafe,
             $"removing {node} would cost the quorum: only {inSync} of the remaining {members.Length} members would be "
             + "in-sync; first bring back or remove "
-            + string.Join(", ", members.Select(member => member.Node).Except(view.InSync)));
+            + string.Join(", ", members.Select(member => member.Node).Except(view.InSync).Except(excluded)));
     }
 
     // A wrong address cuts a node off, so only a node that is of no use where it is gets another one.

@@ -32,9 +32,11 @@ internal sealed class PaceMonitor(ProtocolContext context)
     /// <summary>The mean delay of a node; null if it is not known.</summary>
     public TimeSpan? DelayOf(NodeId node) => _meters.GetValueOrDefault(node)?.Delay;
 
-    /// <summary>Whether a node is known to delay writes noticeably beyond a majority.</summary>
+    /// <summary>Whether a node is known to delay writes noticeably beyond a majority. An older node cannot serve
+    /// outside the in-sync set, so it must also exceed an eighth of the silence limit.</summary>
     public bool IsSlow(NodeId node) =>
-        DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options) && !context.HasBug(InjectedBugs.SlowMemberKept);
+        DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options) && !context.HasBug(InjectedBugs.SlowMemberKept)
+        && (!_older.Contains(node) || DelayOf(node) > _options.SilenceLimit / 8);
 
     /// <summary>Whether a node is known to add next to nothing to the delay of a majority. That takes all windows,
     /// because in a few of them a recurring pause looks like a single one.</summary>

@@ -63,6 +63,13 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     public bool MayJoin(LedView view, FollowerProgress follower, ReplicaStatus replica) =>
         HasCaughtUp(view, follower, replica) && returns.ExclusionOf(follower) == Exclusion.None;
 
+    /// <summary>The members that have caught up, but may not return.</summary>
+    public NodeId[] Excluded(LedView view, ReplicaStatus replica) => view.View.InSync.Length == view.View.Members.Length
+        ? []
+        : [.. view.View.Members.Select(view.Followers.Find).OfType<FollowerProgress>()
+            .Where(f => returns.ExclusionOf(f) != Exclusion.None && HasCaughtUp(view, f, replica))
+            .Select(f => f.Member.Node)];
+
     /// <summary>Asks the most advanced in-sync member to lead, and returns whether there is one. A view that is not
     /// open is not handed over, because only this sequencer knows which read leases it waits for.</summary>
     /// <param name="view">The active view.</param>

@@ -3,7 +3,10 @@ namespace RecoverKV.Actors.Protocol;
 /// <summary>A sequencer's state for one view. A view change replaces all of it. Not thread-safe.</summary>
 internal sealed class LedView
 {
+    private const int RecentRounds = 5;
+
     private readonly ProtocolContext _context;
+    private readonly Queue<Uid> _committedAtRounds = new();
 
     /// <summary>The state at the activation of a view.</summary>
     public LedView(ProtocolContext context, WriteQueue queue, SequencerInput.Lead lead, Uid committed, TimeSpan opensAt)
@@ -47,9 +50,12 @@ internal sealed class LedView
     /// <summary>R11: the digests that the replicas report.</summary>
     public DigestComparison Digests { get; }
 
-    /// <summary>R15: the commit point when the latest heartbeat round began. A replica that has it has no
-    /// lag.</summary>
-    public Uid CommittedAtLastRound { get; private set; }
+    /// <summary>R15: the commit point of a few heartbeat rounds ago. A replica that has it lags by no more than its
+    /// distance.</summary>
+    public Uid RecentlyCommitted => _committedAtRounds.Peek();
+
+    /// <summary>R8: the members that have caught up, but are kept out of the in-sync set.</summary>
+    public NodeId[] Excluded { get; set; } = [];
 
     /// <summary>Which disks keep writes from being committed, in words; null if none do.</summary>
     public string? StalledDisks { get; set; }
@@ -75,7 +81,8 @@ internal sealed class LedView
         var round = Grants.BeginRound();
         pace.BeginRound(this, round);
         var wantsSurvey = pace.WantsSurvey && Followers.AllSupport(Header.ReadIndexVersion);
-        CommittedAtLastRound = Batches.Committed;
+        _committedAtRounds.Enqueue(Batches.Committed);
+        if (_committedAtRounds.Count > RecentRounds) _committedAtRounds.Dequeue();
         var slice = Digests.BeginRound(round, Batches.Committed);
         foreach (var node in _context.Nodes)
         {

@@ -154,6 +154,12 @@ internal sealed class Sequencer
         view.AdvanceCommitted();
         RefuseIfBlocked(view);
         view.Batches.Resend();
+        if (_policy.Excluded(view, _replica) is var excluded && !excluded.AsSpan().SequenceEqual(view.Excluded))
+        {
+            view.Excluded = excluded;
+            ReportStatus(view);
+        }
+
         if (_replica.IsLeaving || _policy.TryHandOverToFaster(view, _replica)) return;
         if (!_policy.TryChangeView(view, _replica)) _promotions.TryAdvance(view, _replica);
     }
@@ -231,7 +237,10 @@ internal sealed class Sequencer
 
     private void ReportStatus(LedView view) => _context.TellReplica(new SequencerOutput.Status(
         view.Epoch, view.OpensAt, view.StalledDisks is not null, view.Followers.OlderMember is not null,
-        view.Followers.Versions, view.Followers.Shortages));
+        view.Followers.Versions, view.Followers.Shortages)
+    {
+        Excluded = view.Excluded,
+    });
 
     // Waiting clients are sent to the next sequencer, where a retry is safe (R9).
     private void Resign()

@@ -25,7 +25,11 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <param name="Shortages">The in-sync members that are out of space.</param>
     public sealed record Status(
         Epoch Epoch, TimeSpan OpensAt, bool IsBlocked, bool HasOlderMember, (NodeId Node, int Version)[] Versions,
-        MemberShortage[] Shortages) : SequencerOutput(Epoch);
+        MemberShortage[] Shortages) : SequencerOutput(Epoch)
+    {
+        /// <inheritdoc cref="LedView.Excluded"/>
+        public NodeId[] Excluded { get; init; } = [];
+    }
 
     /// <summary>The reply to <see cref="SequencerInput.Suspend"/>.</summary>
     /// <param name="Epoch">The epoch of the view that has ended.</param>

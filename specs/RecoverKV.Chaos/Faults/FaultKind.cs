@@ -32,6 +32,7 @@ internal enum FaultKind
     PacketLoss,
     ShortPauses,
     AddNode,
+    AddObserver,
     RemoveNode,
     ReplaceNode,
     MoveSequencer,
@@ -71,6 +72,7 @@ internal static class FaultKinds
         FaultKind.PacketLoss => "one node's links lose 20% of the packets for 15 s",
         FaultKind.ShortPauses => "one node pauses 0.7 s in every 3 s for 15 s",
         FaultKind.AddNode => "a node is added",
+        FaultKind.AddObserver => "an observer is added, serves for 10 s and is promoted",
         FaultKind.RemoveNode => "a member is removed",
         FaultKind.ReplaceNode => "a member is replaced",
         FaultKind.MoveSequencer => "the sequencer is moved",
@@ -79,7 +81,8 @@ internal static class FaultKinds
 
     /// <summary>Whether it is an operator's change of the cluster.</summary>
     public static bool IsChange(this FaultKind kind) =>
-        kind is FaultKind.AddNode or FaultKind.RemoveNode or FaultKind.ReplaceNode or FaultKind.MoveSequencer;
+        kind is FaultKind.AddNode or FaultKind.AddObserver or FaultKind.RemoveNode or FaultKind.ReplaceNode
+            or FaultKind.MoveSequencer;
 
     /// <summary>Whether it may strike during such a change. A node with a full disk may exit, and nobody would restart
     /// it.</summary>

@@ -9,6 +9,8 @@ namespace RecoverKV.Chaos.Membership;
 /// repeated until it succeeds, whatever faults strike meanwhile.</summary>
 internal sealed class MembershipChange : IAsyncDisposable
 {
+    private static readonly TimeSpan ObserverTime = TimeSpan.FromSeconds(10);
+
     private readonly ChaosCluster _cluster;
     private readonly ChaosNode? _leaver;
     private readonly ConcurrentQueue<ProbeResult> _probed = new();
@@ -52,6 +54,8 @@ internal sealed class MembershipChange : IAsyncDisposable
         if (!startsLate) node.Start();
         var detail = node.Name + (joinsItself ? " with --join" : "") + (keepsData ? " with its old data" : "")
             + (startsLate ? ", started late" : "");
+        if (kind == FaultKind.AddObserver)
+            return new(cluster, detail, ["member", "add", node.Name, node.Address, "--observer"]);
         return kind == FaultKind.AddNode
             ? new(cluster, detail, joinsItself ? null : ["member", "add", node.Name, node.Address])
             : new(cluster, $"{name} by {detail}", ["member", "replace", member.Name, node.Name, node.Address], member);
@@ -93,6 +97,14 @@ internal sealed class MembershipChange : IAsyncDisposable
     private async Task RunAsync()
     {
         if (_command is not null) await RepeatAsync(_command);
+        if (_command is [_, _, var observer, _, "--observer"])
+        {
+            // Meanwhile the clients of etcd's API read and watch there too.
+            await RepeatAsync(["status", observer]);
+            await Task.Delay(ObserverTime, _stop.Token);
+            await RepeatAsync(["member", "promote", observer]);
+        }
+
         if (_leaver is null) return;
         if (_command is [_, "replace", ..])
         {

@@ -277,6 +277,8 @@ internal sealed class TestCluster : IAsyncDisposable
               lease = 600ms
               heartbeat-interval = 60ms
               silence-limit = 600ms
+              # Specs that share a cluster must not inherit a verdict on delays from the faults of the one before.
+              tolerated-delay = 1s
               election-rank-delay = 60ms
               election-jitter = 60ms
               campaign-timeout = 600ms

@@ -174,7 +174,7 @@ public class NodeSettingsSpec
             "grpc.user", "actors.user",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
             "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
-            "zone", "discovery.method", "discovery.service", "discovery.kubernetes.url",
+            "observer", "zone", "discovery.method", "discovery.service", "discovery.kubernetes.url",
             "discovery.kubernetes.namespace"]).Order());
 
     [Fact]

@@ -84,13 +84,15 @@ public sealed class ReplacementPolicySpec
         Assert.NotNull(Decide(30, Of("ab")));
     }
 
-    [Fact]
-    public void A_member_that_is_in_sync_again_keeps_its_place()
+    [Theory]
+    [InlineData("abc", "near")]
+    [InlineData("ab", "c near")]
+    public void A_member_that_is_back_keeps_its_place_also_outside_the_in_sync_set(string inSync, string running)
     {
         StartReplacement();
-        Assert.Null(Decide(11, Of("ab", ("near", "c")), running: "c near"));
+        Assert.Null(Decide(11, Of("ab", ("near", "c")), running: "near"));
         Assert.Equal(
-            Conditional(MembershipAction.Remove, "near"), Decide(12, Of("abc", ("near", "c")), "near")?.Request);
+            Conditional(MembershipAction.Remove, "near"), Decide(12, Of(inSync, ("near", "c")), running)?.Request);
     }
 
     [Fact]

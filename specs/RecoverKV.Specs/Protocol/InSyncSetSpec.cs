@@ -111,12 +111,12 @@ public sealed class InSyncSetSpec
     }
 
     [Fact]
-    public void R8_a_replica_that_was_wanted_and_did_not_make_it_is_tried_again_after_a_growing_pause()
+    public void R8_a_replica_that_was_wanted_and_did_not_make_it_is_tried_again_and_then_must_keep_pace()
     {
         var kit = Sequencer(inSync: [1, 2], log: 5, options: Impatient);
         var since = kit.Now;
         var pauses = new List<TimeSpan>();
-        for (var epoch = 3; epoch <= 5; epoch++)
+        for (var epoch = 3; epoch <= 4; epoch++)
         {
             kit.RunUntil(Sends<Canvass>, contiguous: 5, 2, 3);
             pauses.Add(kit.Now - since);
@@ -129,7 +129,8 @@ public sealed class InSyncSetSpec
 
         Assert.InRange(pauses[0], TimeSpan.Zero, Ms(300));
         Assert.InRange(pauses[1], Ms(1000), Ms(1300));
-        Assert.InRange(pauses[2], Ms(2000), Ms(2300));
+        Assert.DoesNotContain(kit.Run(5000, contiguous: 5, 2, 3), Sends<Canvass>);
+        Assert.Contains(kit.Run(6000, contiguous: 5, 2, 3), Sends<Canvass>);
     }
 
     [Fact]

@@ -47,6 +47,17 @@ public sealed class ObserversSpec
     }
 
     [Fact]
+    public void A_distant_observer_is_promoted_while_writes_go_on()
+    {
+        var cluster = Observed(3);
+        cluster.Delay = (from, to) => from == 4 || to == 4 ? 120 : 0;
+        cluster.KeepWriting();
+        cluster.Wait(2000);
+        Assert.Equal(Done, cluster.Ask(Promote, "n4").Status);
+        cluster.Until(() => cluster.Members == "n1 n2 n3 n4", within: 10_000);
+    }
+
+    [Fact]
     public void An_observer_serves_under_the_next_sequencer()
     {
         var cluster = Observed(3);

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Contracts;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol;
@@ -196,6 +197,30 @@ public sealed class SlownessSpec
 
         version = Header.NewestVersion;
         cluster.Until(() => cluster.InSync == "n2 n3", within: 10_000);
+    }
+
+    [Fact]
+    public void A_distant_member_counts_when_a_near_one_is_removed()
+    {
+        var cluster = Writing(3);
+        Inject(cluster, Fault.Distance, node => node == 3);
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 10_000);
+        cluster.Wait(2000);
+        Assert.Equal(MembershipStatus.Done, cluster.Ask(MembershipAction.Remove, "n2").Status);
+        Assert.Equal(("n1 n3", "n1 n3"), (cluster.Members, cluster.InSync));
+    }
+
+    [Fact]
+    public void An_older_member_leaves_only_for_a_long_delay_because_it_cannot_serve_outside()
+    {
+        var cluster = Writing(3);
+        cluster.Tamper = (header, message) => message is HeartbeatAck ack && header.From == Member(3)
+            ? ack with { Version = Header.AccessVersion }
+            : message;
+        Inject(cluster, Fault.Distance, node => node == 3);
+        cluster.StaysInView(20_000);
+        cluster.Delay = (from, to) => from == 3 || to == 3 ? 100 : 0;
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 10_000);
     }
 
     private static LinkedCores Writing(int members, int? toleratedDelay = null)
