@@ -20,8 +20,12 @@ internal sealed class RunningUp : IAsyncDisposable
         _data = data;
         Contact = string.Join(',', Enumerable.Range(port, 3).Select(p => $"127.0.0.1:{p}"));
         GrpcPort = port + 3;
+        // On an overloaded machine, the default would move nodes and sequencers that a spec has placed.
         var start = ThisProgram.Start(
-            ["up", "--data", data, "--port", port.ToString(CultureInfo.InvariantCulture), .. options]);
+        [
+            "up", "--data", data, "--port", port.ToString(CultureInfo.InvariantCulture),
+            "--set", "recoverkv.tolerated-delay=1s", .. options,
+        ]);
         Process = new Process { StartInfo = start, EnableRaisingEvents = true };
         Process.OutputDataReceived += (_, line) =>
         {
