@@ -74,7 +74,7 @@ internal static class ChaosReport
         if (result.Kinds.Any(kind => kind.IsChange()))
         {
             Row(
-                "Nodes added, removed and replaced, and moves of the sequencer",
+                "Nodes added, observers promoted, nodes removed and replaced, and moves of the sequencer",
                 string.Join(", ", Enum.GetValues<FaultKind>().Where(kind => kind.IsChange())
                     .Select(kind => Number(result.Faults.Count(fault => fault.Kinds[0] == kind)))));
         }

@@ -77,6 +77,9 @@ internal static class Recovery
                 return $"{node.Id} knows of commits up to {core.Applied} of {cluster.Committed.Top}";
         }
 
+        // The final comparisons cover the nodes that are not members too.
+        if (cluster.Nodes.FirstOrDefault(node => node.Core is { IsPaused: true }) is { } applying)
+            return $"{applying.Id} is in the middle of a request";
         if (cluster.Committed.State.Leases.Values.FirstOrDefault() is { } lease)
             return $"lease {lease.Id} does not end";
         return cluster.Clients.FirstOrDefault(c => !c.IsDone) is { } client ? $"{client.Name} waits" : null;

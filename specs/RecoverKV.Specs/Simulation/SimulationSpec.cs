@@ -32,6 +32,8 @@ public class SimulationSpec
     [InlineData(4006)] // R4, R13: a lease that was granted between two views of one sequencer expired at once
     [InlineData(7209)] // R4, R9: a transaction that was sent again during its pause got an empty response
     [InlineData(3956)] // R4, R14: a watch of a future revision lost an earlier one to a compaction
+    [InlineData(11118)] // of the simulator: the run ended while an observer was in the middle of a request
+    [InlineData(1969)] // R8: a sequencer that kept pausing did not hand over
     public void Seeds_that_found_something_hold(int seed)
     {
         var result = SeedRunner.RunOne(Scenario.Draw((ulong)seed));
