@@ -13,7 +13,7 @@ internal sealed class LinkedCores
     private readonly PriorityQueue<(int From, Header Header, PeerMessage Message), (int DueAt, long Number)> _sent =
         new();
 
-    // The answers to Bob. Nobody waits for those to Ann, who is the background load.
+    // The responses to Bob. Ann is the background load, so her responses are ignored.
     private readonly Queue<Effect> _answers = new();
     private long _messages;
     private long _session;

@@ -6,7 +6,7 @@ using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Protocol;
 
-/// <summary>R15: an observer serves clients, and takes no part in commits or elections.</summary>
+/// <summary>R15: an observer serves clients, and counts for neither commits nor elections.</summary>
 public sealed class ObserversSpec
 {
     [Fact]
