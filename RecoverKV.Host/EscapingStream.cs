@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Output;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host;
 

@@ -36,7 +36,7 @@ internal sealed class Terminal
     /// <summary>Standard output without escaping, for the program's own colors and cursor movements.</summary>
     public TextWriter Screen { get; }
 
-    /// <summary>Standard error. It is not escaped: pass foreign text through <see cref="Failures.OneLine"/>.</summary>
+    /// <summary>Standard error. It is not escaped: pass foreign text through <see cref="FailureText.OneLine"/>.</summary>
     public TextWriter Error { get; }
 
     /// <summary>Writes a line of a node's log to standard error, and throws if that fails.</summary>

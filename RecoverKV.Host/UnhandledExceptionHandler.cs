@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using RecoverKV.Actors.Output;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host;
 
@@ -28,7 +29,7 @@ internal static class UnhandledExceptionHandler
         catch (Exception second) when (second is IOException or TypeLoadException or BadImageFormatException)
         {
             // Where no file can be opened, not even all of this program can be loaded.
-            StandardStream.WriteError(Failures.Prefix + Failures.CannotLoad);
+            StandardStream.WriteError(Failures.Prefix + FailureText.CannotLoad);
             return ExitCode.NotDone;
         }
     }

@@ -7,6 +7,7 @@ COPY global.json Directory.Build.props Directory.Packages.props .editorconfig ./
 COPY RecoverKV.Client/RecoverKV.Client.csproj RecoverKV.Client/
 COPY RecoverKV.Client.Akka/RecoverKV.Client.Akka.csproj RecoverKV.Client.Akka/
 COPY RecoverKV.Actors/RecoverKV.Actors.csproj RecoverKV.Actors/
+COPY RecoverKV.Server/RecoverKV.Server.csproj RecoverKV.Server/
 COPY RecoverKV.Host/RecoverKV.Host.csproj RecoverKV.Host/
 COPY packaging packaging
 RUN dotnet restore RecoverKV.Host --use-current-runtime -p:PublishReadyToRun=true
@@ -14,6 +15,7 @@ COPY hocon hocon
 COPY RecoverKV.Client RecoverKV.Client
 COPY RecoverKV.Client.Akka RecoverKV.Client.Akka
 COPY RecoverKV.Actors RecoverKV.Actors
+COPY RecoverKV.Server RecoverKV.Server
 COPY RecoverKV.Host RecoverKV.Host
 # The commit that `recoverkv --version` prints: --build-arg COMMIT=$(git rev-parse HEAD)
 ARG COMMIT=""

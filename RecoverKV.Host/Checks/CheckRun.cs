@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
 using RecoverKV.Client;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Checks;
 
@@ -62,11 +63,11 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan timeout, Cancellati
         }
         catch (RpcException e)
         {
-            return new CheckResult("", Verdict.Failed, $"{e.StatusCode}: {Failures.OneLine(e.Status.Detail)}");
+            return new CheckResult("", Verdict.Failed, $"{e.StatusCode}: {FailureText.OneLine(e.Status.Detail)}");
         }
         catch (Exception e) when (e is CheckFailedException or RecoverKvException and not AccessDeniedException)
         {
-            return new CheckResult("", Verdict.Failed, Failures.OneLine(e.Message));
+            return new CheckResult("", Verdict.Failed, FailureText.OneLine(e.Message));
         }
     }
 
@@ -275,7 +276,7 @@ internal sealed class CheckRun(ICheckedStore store, TimeSpan timeout, Cancellati
             or OperationCanceledException)
         {
             throw new CommandFailedException(
-                $"cannot return the servers to normal operation: {Failures.OneLine(e.Message)}");
+                $"cannot return the servers to normal operation: {FailureText.OneLine(e.Message)}");
         }
     }
 

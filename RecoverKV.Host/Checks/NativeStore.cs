@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Checks;
 

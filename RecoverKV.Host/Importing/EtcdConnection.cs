@@ -5,9 +5,9 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
-using RecoverKV.Host.Etcd;
-using RecoverKV.Host.Etcd.Api;
 using RecoverKV.Host.Records;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 

@@ -2,8 +2,9 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host.Etcd.Api;
 using RecoverKV.Host.Records;
+using RecoverKV.Server;
+using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Commands;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using RecoverKV.Host.Etcd.Api;
 using RecoverKV.Host.Records;
+using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 

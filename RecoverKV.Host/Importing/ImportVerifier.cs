@@ -1,8 +1,8 @@
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host.Etcd.Api;
 using RecoverKV.Host.Records;
+using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 

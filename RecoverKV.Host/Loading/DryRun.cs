@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host.Records;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Loading;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Records;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Loading;
 

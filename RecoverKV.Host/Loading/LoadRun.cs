@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using RecoverKV.Host.Records;
 using RecoverKV.Host.Records.Detection;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Loading;
 
@@ -50,7 +51,7 @@ internal sealed class LoadRun(Terminal terminal, InputOptions options, bool json
         long named = 0;
         var loader = new Loader(put, (line, error) =>
         {
-            if (named++ < NamedBadLines) _progress.WriteLine($"line {line}: {Failures.OneLine(error)}");
+            if (named++ < NamedBadLines) _progress.WriteLine($"line {line}: {FailureText.OneLine(error)}");
         });
         return await _progress.ShowAsync(
             stream.CanSeek ? stream.Length : null, _input.Position, () => loader.Loaded,

@@ -1,6 +1,8 @@
 using System.Globalization;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
+using RecoverKV.Server;
+using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.LocalCluster;
 
@@ -38,6 +40,6 @@ internal sealed class ChangeLog
             if (node.Outside is { } outside) line += $", {outside}";
         }
 
-        return node.Error is { } error ? $"{line}: {Failures.OneLine(error)}" : line;
+        return node.Error is { } error ? $"{line}: {FailureText.OneLine(error)}" : line;
     }
 }

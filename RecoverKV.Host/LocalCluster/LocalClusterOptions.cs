@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host.Certificates;
-using RecoverKV.Host.Grpc;
+using RecoverKV.Server.Grpc;
 
 namespace RecoverKV.Host.LocalCluster;
 

@@ -1,5 +1,6 @@
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
+using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.LocalCluster;
 

@@ -4,8 +4,9 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Output;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.ActorApi;
-using RecoverKV.Host.Grpc;
+using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Store;
 using Spectre.Console;
 
 namespace RecoverKV.Host.LocalCluster;
@@ -99,7 +100,7 @@ internal sealed class Runner
         PortSetting = "--grpc-port (0 disables gRPC)",
         Contact = [.. _cluster.Nodes.Select(n => n.Address)],
         Servers = new ServerNames(() => _cluster.Options.GrpcServers),
-        Tls = OwnNode.Tls(settings),
+        Tls = NodeStore.Tls(settings),
         User = settings.Grpc.User,
         Secret = ClusterSecret.ForDelegation(settings),
         ChaosSecret = _options.ChaosSecret,

@@ -1,5 +1,6 @@
 using System.Buffers;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Records;
 
@@ -29,7 +30,7 @@ internal sealed class RecordWriter(Terminal terminal, Stream output, Func<ScanIt
         {
             if (write(item, buffer) is not { } error) Written++;
             else if (Refused++ < NamedRefusals)
-                Report($"key {Failures.OneLine(item.Key.ToString())}: {error}");
+                Report($"key {FailureText.OneLine(item.Key.ToString())}: {error}");
             if (buffer.WrittenCount < FlushBytes) continue;
             await output.WriteAsync(buffer.WrittenMemory);
             buffer.ResetWrittenCount();

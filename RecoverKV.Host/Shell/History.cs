@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Storage;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Shell;
 
@@ -64,7 +65,7 @@ internal sealed class History
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _warn($"cannot use the history file: {Failures.OneLine(e.Message)}");
+            _warn($"cannot use the history file: {FailureText.OneLine(e.Message)}");
         }
     }
 }

@@ -1,3 +1,5 @@
+using RecoverKV.Server;
+
 namespace RecoverKV.Host.Shell;
 
 /// <summary>Runs the lines of a shell. Its exit code is that of the last line that was not done, else 0.</summary>
@@ -14,7 +16,7 @@ internal sealed class Interpreter(Terminal terminal, Func<IReadOnlyList<string>,
     /// <summary>Says why a line is not run.</summary>
     public void Refuse(string why)
     {
-        terminal.Error.WriteLine($"recoverkv: {Failures.OneLine(why)}");
+        terminal.Error.WriteLine($"recoverkv: {FailureText.OneLine(why)}");
         ExitCode = Host.ExitCode.Usage;
     }
 

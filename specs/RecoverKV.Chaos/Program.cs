@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using RecoverKV.Chaos.Coordination;
+using RecoverKV.Chaos.CrashPoints;
 using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.Figures;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Membership;
-using RecoverKV.Chaos.CrashPoints;
 using RecoverKV.Chaos.Size;
 using RecoverKV.Simulation;
 using RecoverKV.Simulation.Linearizability;

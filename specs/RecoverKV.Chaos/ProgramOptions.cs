@@ -1,6 +1,6 @@
 using System.CommandLine;
-using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.CrashPoints;
+using RecoverKV.Chaos.Faults;
 
 namespace RecoverKV.Chaos;
 

@@ -5,7 +5,7 @@ using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;
 using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.ActorApi;
+using RecoverKV.Server.ActorApi;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Fuzz;

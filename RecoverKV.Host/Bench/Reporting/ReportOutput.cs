@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Bench.Reporting;
 
@@ -22,7 +23,7 @@ internal static class ReportOutput
         if (json == "-") terminal.Out.WriteLine(Json(report));
         else ReportTable.Write(terminal, report);
         if (Complaint(report) is { } complaint)
-            terminal.Error.WriteLine($"{Failures.Prefix}{Failures.OneLine(complaint)}");
+            terminal.Error.WriteLine($"{Failures.Prefix}{FailureText.OneLine(complaint)}");
         if (!report.Check.Holds) return ExitCode.Negative;
         return report.Errors > 0 ? ExitCode.NotDone : ExitCode.Done;
     }

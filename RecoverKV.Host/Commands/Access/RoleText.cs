@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using RecoverKV.Client;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -11,7 +12,7 @@ internal static class RoleText
     public static string Of(RoleInfo role, ByteForm form) => string.Join(
         '\n',
         role.Permissions.Select(permission => $"  {Of(permission.Type),-9}  {Of(permission.Range, form)}")
-            .Prepend(Failures.OneLine($"Role {role.Name}")));
+            .Prepend(FailureText.OneLine($"Role {role.Name}")));
 
     /// <summary>A kind of permission, as the command line names it.</summary>
     public static string Of(PermissionType type) => type switch

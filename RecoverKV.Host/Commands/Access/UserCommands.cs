@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Server;
 using static RecoverKV.Host.Commands.AccessText;
 
 namespace RecoverKV.Host.Commands;
@@ -73,7 +74,7 @@ internal static class UserCommands
                 details.Add(await RoleCommands.GetAsync(client, role, cancellation));
             string[] lines =
             [
-                Failures.OneLine($"User: {user.Name}"), Failures.OneLine($"Roles: {string.Join(' ', user.Roles)}"),
+                FailureText.OneLine($"User: {user.Name}"), FailureText.OneLine($"Roles: {string.Join(' ', user.Roles)}"),
                 .. details.Select(role => $"\n{RoleText.Of(role, ByteForm.Text)}"),
             ];
             JsonOutput.Print(context.Terminal, parsed, string.Join('\n', lines), json =>

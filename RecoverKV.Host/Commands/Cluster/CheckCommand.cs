@@ -3,7 +3,8 @@ using System.Text.Json;
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Host.Checks;
-using RecoverKV.Host.Grpc;
+using RecoverKV.Server;
+using RecoverKV.Server.Grpc;
 
 namespace RecoverKV.Host.Commands;
 
@@ -64,7 +65,7 @@ internal static class CheckCommand
             {
                 // The table comes at the end; who waits at a terminal sees how far it is.
                 if (terminal.ErrorIsTerminal)
-                    terminal.Error.WriteLine($"{++number}. {result.Name}: {Failures.OneLine(result.Seen)}");
+                    terminal.Error.WriteLine($"{++number}. {result.Name}: {FailureText.OneLine(result.Seen)}");
             });
             if (JsonOutput.IsRequested(parsed)) WriteJson(terminal, results);
             else CheckTable.Write(terminal, results);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -26,7 +27,7 @@ internal static class CheckpointCommand
                     try
                     {
                         var message = await client.CheckpointAsync(name, cancellation);
-                        JsonOutput.Print(context.Terminal, parsed, Failures.OneLine($"{name}: {message}"), json =>
+                        JsonOutput.Print(context.Terminal, parsed, FailureText.OneLine($"{name}: {message}"), json =>
                         {
                             json.WriteString("node", name);
                             json.WriteString("message", message);
@@ -34,7 +35,7 @@ internal static class CheckpointCommand
                     }
                     catch (NotDoneException e) when (nodes.Length > 1 && e is not AccessDeniedException)
                     {
-                        context.Terminal.Error.WriteLine($"recoverkv: not applied: {Failures.OneLine(e.Message)}");
+                        context.Terminal.Error.WriteLine($"recoverkv: not applied: {FailureText.OneLine(e.Message)}");
                         code = ExitCode.NotDone;
                     }
                 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -131,7 +132,7 @@ internal static class MemberCommands
                     ? $"Removed {node}. It can be stopped now."
                     : $"Nothing to remove: the cluster has no node {node}. Its nodes are "
                         + $"{string.Join(", ", before.Members.Select(member => member.Name))}.";
-                JsonOutput.Print(context.Terminal, parsed, Failures.OneLine(text), json =>
+                JsonOutput.Print(context.Terminal, parsed, FailureText.OneLine(text), json =>
                 {
                     json.WriteString("node", node);
                     json.WriteBoolean("removed", isListed);
@@ -152,7 +153,7 @@ internal static class MemberCommands
                 var after = await client.UpdateMemberAsync(node, parsed.GetRequiredValue(address), null, cancellation);
                 var member = Promotion.Find(after, node);
                 JsonOutput.Print(
-                    context.Terminal, parsed, Failures.OneLine($"The address of {node} is {member.Address}."),
+                    context.Terminal, parsed, FailureText.OneLine($"The address of {node} is {member.Address}."),
                     json => json.WriteMember(member));
                 return ExitCode.Done;
             });

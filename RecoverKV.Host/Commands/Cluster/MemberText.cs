@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RecoverKV.Client;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -11,7 +12,7 @@ internal static class MemberText
     /// <summary>A table with one line per node.</summary>
     public static string Table(IEnumerable<ClusterMember> members)
     {
-        List<string[]> rows = [Heading, .. members.Select(member => Array.ConvertAll(Row(member), Failures.OneLine))];
+        List<string[]> rows = [Heading, .. members.Select(member => Array.ConvertAll(Row(member), FailureText.OneLine))];
         return string.Concat(rows.Select(row =>
             string.Join("  ", row.Select((cell, i) => cell.PadRight(rows.Max(r => r[i].Length)))).TrimEnd() + "\n"));
     }
@@ -32,7 +33,7 @@ internal static class MemberText
     public static string StartCommand(ClusterMember added, ClusterMembership cluster)
     {
         var contacts = cluster.Members.Where(member => member.IsInSync && member != added).DefaultIfEmpty(added);
-        return Failures.OneLine(
+        return FailureText.OneLine(
             $"recoverkv node --name {Quote(added.Name)} --address {Quote(added.Address)} "
             + $"--join {Quote(string.Join(',', contacts.Select(member => member.Address)))}"
             + (added.IsObserver ? " --observer" : ""));
@@ -45,7 +46,7 @@ internal static class MemberText
             + $"  {startCommand}\n";
 
     /// <summary>What a node is after a change.</summary>
-    public static string State(ClusterMember member) => Failures.OneLine(member switch
+    public static string State(ClusterMember member) => FailureText.OneLine(member switch
     {
         { IsLearner: false } => $"{member.Name} is already a member.",
         { IsObserver: true } => $"{member.Name} is an observer. `member promote` makes it a member.",
@@ -54,7 +55,7 @@ internal static class MemberText
     });
 
     /// <summary>What <c>--wait</c> has waited for.</summary>
-    public static string Arrived(ClusterMember member) => Failures.OneLine(member switch
+    public static string Arrived(ClusterMember member) => FailureText.OneLine(member switch
     {
         { IsObserver: true } => $"{member.Name} is serving as an observer.",
         { IsInSync: false } => $"{member.Name} is a member, and is serving outside the in-sync set.",

@@ -5,11 +5,12 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client.Network;
-using RecoverKV.Host.ActorApi;
-using RecoverKV.Host.Etcd;
-using RecoverKV.Host.Grpc;
-using RecoverKV.Host.Http;
-using RecoverKV.Host.Monitoring;
+using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Http;
+using RecoverKV.Server.Monitoring;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Host.Commands;
 
@@ -65,7 +66,7 @@ internal static class NodeCommand
         GcTuner.Start();
         var isExported = settings.Http.Enabled || settings.Otlp.Endpoint is not null;
         using var meter = isExported ? new Meter(MetricsExport.MeterName) : null;
-        var own = new OwnNode(settings, new NodeMetrics(meter));
+        var own = new NodeStore(settings, new NodeMetrics(meter));
         using var export = meter is null ? null : new MetricsExport(own, meter);
         // It outlives the node's last moments, in which its calls go to other nodes.
         await using var grpc = settings.Grpc.Enabled ? await NodeEndpoint.StartAsync(own, log.For("gRPC")) : null;
@@ -76,7 +77,7 @@ internal static class NodeCommand
             report(new LoggedEvent(LogEvents.NodeRestarting, "restarting the node"));
     }
 
-    private static async Task<IAsyncDisposable?> ServeActorsAsync(Terminal terminal, OwnNode own, NodeLogger log)
+    private static async Task<IAsyncDisposable?> ServeActorsAsync(Terminal terminal, NodeStore own, NodeLogger log)
     {
         var settings = own.Settings;
         try
@@ -86,31 +87,31 @@ internal static class NodeCommand
             if (settings.ActorApi.Port == 0) terminal.Out.WriteLine($"actor API at {endpoint.StorePath}");
             return endpoint;
         }
-        catch (CommandFailedException e) when (settings.ActorApi.IsOptional)
+        catch (NodeFailedException e) when (settings.ActorApi.IsOptional)
         {
             return RunWithout("the actor API", e, log);
         }
     }
 
-    private static async Task<IAsyncDisposable?> ServeEtcdAsync(OwnNode own, NodeLogger log)
+    private static async Task<IAsyncDisposable?> ServeEtcdAsync(NodeStore own, NodeLogger log)
     {
         try
         {
             return await EtcdEndpoint.StartAsync(own, log.For("etcd API"));
         }
-        catch (CommandFailedException e) when (own.Settings.Etcd.IsOptional)
+        catch (NodeFailedException e) when (own.Settings.Etcd.IsOptional)
         {
             return RunWithout("etcd's API", e, log);
         }
     }
 
-    private static async Task<IAsyncDisposable?> ServeHttpAsync(OwnNode own, MetricsExport export, NodeLogger log)
+    private static async Task<IAsyncDisposable?> ServeHttpAsync(NodeStore own, MetricsExport export, NodeLogger log)
     {
         try
         {
             return await HttpEndpoint.StartAsync(own, log.For("HTTP"), export);
         }
-        catch (CommandFailedException e) when (own.Settings.Http.IsOptional)
+        catch (NodeFailedException e) when (own.Settings.Http.IsOptional)
         {
             return RunWithout("the HTTP port", e, log);
         }
@@ -123,7 +124,7 @@ internal static class NodeCommand
         return null;
     }
 
-    private static async Task<NodeExit> RunOnceAsync(OwnNode own, NodeLogger log, CancellationToken interrupt)
+    private static async Task<NodeExit> RunOnceAsync(NodeStore own, NodeLogger log, CancellationToken interrupt)
     {
         RecoverKvNode started;
         try

@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -67,7 +68,7 @@ internal sealed class Promotion(RecoverKvClient client, Terminal terminal, strin
 
     private void Report(string progress)
     {
-        if (progress != _reported) terminal.Error.WriteLine(Failures.OneLine($"{node}: {progress}"));
+        if (progress != _reported) terminal.Error.WriteLine(FailureText.OneLine($"{node}: {progress}"));
         _reported = progress;
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -17,7 +18,7 @@ internal static class SequencerCommands
                 var name = parsed.GetRequiredValue(node);
                 await client.MoveSequencerAsync(name, cancellation);
                 JsonOutput.Print(
-                    context.Terminal, parsed, Failures.OneLine($"The sequencer is {name}."),
+                    context.Terminal, parsed, FailureText.OneLine($"The sequencer is {name}."),
                     json => json.WriteString("sequencer", name));
                 return ExitCode.Done;
             });

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.Commands;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Host.Grpc;
 using RecoverKV.Host.LocalCluster;
+using RecoverKV.Server.Grpc;
 
 namespace RecoverKV.Host.Commands;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -18,7 +19,7 @@ internal static class LockCommand
         {
             var which = ProgramArguments.Before(parsed, name)
                 ?? throw new UsageException("lock: expected NAME before --");
-            return runner.Read(parsed, $"the lock {Failures.OneLine(which)}", async (client, options, cancellation) =>
+            return runner.Read(parsed, $"the lock {FailureText.OneLine(which)}", async (client, options, cancellation) =>
             {
                 var held = await client.LockAsync(which, options, cancellation);
                 return new Held(held.Token, held.Key, held, held.Lost);

@@ -5,6 +5,7 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Host.Loading;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 

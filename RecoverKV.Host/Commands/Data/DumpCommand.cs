@@ -4,6 +4,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Loading;
 using RecoverKV.Host.Records;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 

@@ -3,6 +3,7 @@ using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Records;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 

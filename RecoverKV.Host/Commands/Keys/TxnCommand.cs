@@ -2,6 +2,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Shell;
 using RecoverKV.Host.Transactions;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -19,7 +20,7 @@ internal static class TxnCommand
                 var terminal = context.Terminal;
                 using var lines = new InputLines(terminal.Input);
                 var reader = new TransactionReader(
-                    lines, form, terminal.InputIsTerminal ? t => terminal.Error.WriteLine(Failures.OneLine(t)) : null,
+                    lines, form, terminal.InputIsTerminal ? t => terminal.Error.WriteLine(FailureText.OneLine(t)) : null,
                     terminal.Error.WriteLine);
                 var transaction = await reader.ReadAsync(cancellation);
                 var result = await client.TransactAsync(transaction, cancellation);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -58,7 +59,7 @@ internal sealed class KeyArguments
     public ByteForm FormOf(ParseResult parsed) => _form.Read(parsed);
 
     /// <summary>The key as it was given, to be named in a line.</summary>
-    public string Name(ParseResult parsed) => Failures.OneLine(parsed.GetRequiredValue(_key));
+    public string Name(ParseResult parsed) => FailureText.OneLine(parsed.GetRequiredValue(_key));
 
     /// <summary>The key.</summary>
     /// <exception cref="UsageException">It has another form.</exception>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Unicode;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
@@ -60,7 +61,7 @@ internal static class PasswordInput
         Console.TreatControlCAsInput = true;
         try
         {
-            terminal.Error.Write($"{Failures.OneLine(prompt)}: ");
+            terminal.Error.Write($"{FailureText.OneLine(prompt)}: ");
             return ReadKeys() is { Length: > 0 } typed
                 ? Checked(typed)
                 : throw new UsageException("the password is empty");

@@ -1,3 +1,5 @@
+using RecoverKV.Server;
+
 namespace RecoverKV.Host.Commands;
 
 /// <summary>A watch has no deadline, so it would wait silently if the client could reach a contact point but none of
@@ -14,7 +16,7 @@ internal static class UnreachableWarning
         if (await Task.WhenAny(running, Task.Delay(Delay, CancellationToken.None)) != running
             && client.WhyNoNodeIsReachable is { } why)
         {
-            await terminal.Error.WriteLineAsync($"{Failures.Prefix}warning: {Failures.OneLine(why)}");
+            await terminal.Error.WriteLineAsync($"{Failures.Prefix}warning: {FailureText.OneLine(why)}");
         }
 
         return await running;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 

@@ -1,7 +1,7 @@
 using RecoverKV.Chaos.Load;
 using RecoverKV.Client;
-using RecoverKV.Client.Coordination;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Coordination;
 
 namespace RecoverKV.Chaos.Coordination;
 

@@ -43,9 +43,9 @@ internal sealed class EtcdChannels(string[] endpoints) : IDisposable
     }
 
     /// <summary>Opens a watch stream at the next node.</summary>
-    public AsyncDuplexStreamingCall<IMessage, Host.Etcd.Api.WatchResponse> Watch(CallOptions options) =>
+    public AsyncDuplexStreamingCall<IMessage, Server.Etcd.Api.WatchResponse> Watch(CallOptions options) =>
         _channels[Next()].CreateCallInvoker().AsyncDuplexStreamingCall(
-            Method<Host.Etcd.Api.WatchResponse>(MethodType.DuplexStreaming, "Watch", "Watch"), null, options);
+            Method<Server.Etcd.Api.WatchResponse>(MethodType.DuplexStreaming, "Watch", "Watch"), null, options);
 
     public void Dispose()
     {

@@ -4,7 +4,7 @@ using RecoverKV.Chaos.Load;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Linearizability;
-using Api = RecoverKV.Host.Etcd.Api;
+using Api = RecoverKV.Server.Etcd.Api;
 using Version = RecoverKV.Client.Contracts.Version;
 
 namespace RecoverKV.Chaos.Etcd;

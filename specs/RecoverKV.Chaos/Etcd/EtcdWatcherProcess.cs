@@ -3,7 +3,7 @@ using Google.Protobuf.Collections;
 using Grpc.Core;
 using RecoverKV.Chaos.Coordination;
 using RecoverKV.Chaos.Load;
-using Api = RecoverKV.Host.Etcd.Api;
+using Api = RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Chaos.Etcd;
 

@@ -4,7 +4,7 @@ using Akka.Persistence;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Replica;
-using RecoverKV.Host.ActorApi;
+using RecoverKV.Server.ActorApi;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
 

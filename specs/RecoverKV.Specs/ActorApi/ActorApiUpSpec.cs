@@ -6,8 +6,8 @@ using Akka.Actor;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Host;
-using RecoverKV.Host.ActorApi;
 using RecoverKV.Host.LocalCluster;
+using RecoverKV.Server.ActorApi;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.ActorApi;

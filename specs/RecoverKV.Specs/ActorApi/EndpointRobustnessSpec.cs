@@ -6,7 +6,7 @@ using Akka.TestKit.TestActors;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;
 using RecoverKV.Client.Network;
-using RecoverKV.Host.ActorApi;
+using RecoverKV.Server.ActorApi;
 using static RecoverKV.Specs.Network.AkkaFrames;
 using Watch = RecoverKV.Client.Akka.Watch;
 

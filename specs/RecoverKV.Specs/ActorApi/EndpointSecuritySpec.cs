@@ -4,12 +4,13 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Configuration;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Network;
 using RecoverKV.Host;
-using RecoverKV.Host.ActorApi;
+using RecoverKV.Server.ActorApi;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.ActorApi;
@@ -57,7 +58,7 @@ public sealed class EndpointSecuritySpec : IDisposable
             await system.ActorSelection(node.Endpoint.StorePath).Ask(new Put("k", "v"), ServingNode.Limit));
 
         var second = Load($"actors {{ enabled = on, port = {node.Endpoint.Port} }}");
-        var failure = await Assert.ThrowsAsync<CommandFailedException>(
+        var failure = await Assert.ThrowsAsync<NodeFailedException>(
             () => ActorEndpoint.StartAsync(second, _ => { }));
         Assert.Contains($"127.0.0.1:{node.Endpoint.Port} is in use", failure.Message, StringComparison.Ordinal);
     }

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Host.ActorApi;
+using RecoverKV.Server.ActorApi;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Network;
 

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.History;
-using RecoverKV.Host.Etcd;
+using RecoverKV.Server.Etcd;
 using RecoverKV.Simulation.Linearizability;
 
 namespace RecoverKV.Specs.Chaos;

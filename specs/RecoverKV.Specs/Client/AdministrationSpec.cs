@@ -4,6 +4,7 @@ using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
+using RecoverKV.Server;
 
 namespace RecoverKV.Specs.Client;
 

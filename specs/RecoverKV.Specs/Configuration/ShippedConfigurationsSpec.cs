@@ -3,7 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 using RecoverKV.Host.Certificates;
-using RecoverKV.Host.Grpc;
+using RecoverKV.Server.Grpc;
 using RecoverKV.Specs.Host.Original;
 using RecoverKV.Specs.Network;
 using RecoverKV.Specs.Storage;

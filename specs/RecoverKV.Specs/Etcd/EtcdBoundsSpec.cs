@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Specs.Etcd;
 

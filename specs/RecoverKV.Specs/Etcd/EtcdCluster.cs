@@ -41,7 +41,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     {
         using var client = new EtcdClient(Ports[0]);
         var leader = (await client.StatusAsync()).Leader;
-        return Enumerable.Range(0, 3).Single(i => RecoverKV.Host.Etcd.Backend.MemberId($"node{i + 1}") == leader);
+        return Enumerable.Range(0, 3).Single(i => RecoverKV.Server.Etcd.Backend.MemberId($"node{i + 1}") == leader);
     }
 
     /// <summary>Kills a node. <c>up</c> starts it again.</summary>

@@ -1,4 +1,4 @@
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Grpc.Core;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd;

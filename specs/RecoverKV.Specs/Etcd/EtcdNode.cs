@@ -1,7 +1,8 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
-using RecoverKV.Host.Etcd;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Store;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Network;
 
@@ -25,7 +26,7 @@ internal sealed class EtcdNode : IAsyncDisposable
 
     public RecoverKvNode Run { get; private set; } = null!;
 
-    public OwnNode Own { get; private set; } = null!;
+    public NodeStore Own { get; private set; } = null!;
 
     public EtcdEndpoint Endpoint { get; private set; } = null!;
 
@@ -48,7 +49,7 @@ internal sealed class EtcdNode : IAsyncDisposable
               {{settings}}
             }
             """));
-        var own = node.Own = new OwnNode(loaded);
+        var own = node.Own = new NodeStore(loaded);
         node.Endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
         if (early is not null) await early(node.Client);
         own.Attach(node.Run = await node._nodes.StartAsync(loaded));

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd;

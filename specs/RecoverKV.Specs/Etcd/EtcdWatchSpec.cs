@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd;

@@ -1,6 +1,6 @@
 using Grpc.Core;
-using RecoverKV.Host.Etcd;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd;

@@ -1,7 +1,7 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.ActorApi;
+using RecoverKV.Server.ActorApi;
 using RecoverKV.Specs.ActorApi;
 using static RecoverKV.Specs.Fronts.NodeWithUsers;
 

@@ -5,6 +5,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 using RecoverKV.Host.Certificates;
+using RecoverKV.Server.Store;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Fronts;
@@ -38,7 +39,7 @@ public sealed class NodeWithUsers : IAsyncLifetime
         _certificates.MakeNode(Principal.Root, ["127.0.0.1"], days: 1);
         _node = await _nodes.StartAsync(Settings(""));
         var own = Own("");
-        Root = await RecoverKvClient.ConnectAsync(OwnNode.Contact(own.Settings), own.ClientOptions(Principal.Node));
+        Root = await RecoverKvClient.ConnectAsync(NodeStore.Contact(own.Settings), own.ClientOptions(Principal.Node));
         await AddUserAsync(Root, Nobody);
         await EnableAsync(Root);
         Lease = (await Root.SubmitAsync(new GrantLease(0, 3_600_000), null)).Uid;
@@ -65,9 +66,9 @@ public sealed class NodeWithUsers : IAsyncLifetime
     }
 
     /// <summary>The node as a front with these further settings sees it.</summary>
-    internal OwnNode Own(string settings)
+    internal NodeStore Own(string settings)
     {
-        var own = new OwnNode(Settings(settings));
+        var own = new NodeStore(Settings(settings));
         own.Attach(_node);
         return own;
     }

@@ -3,13 +3,13 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
-using RecoverKV.Host.ActorApi;
+using RecoverKV.Server.ActorApi;
 using RecoverKV.Specs.ActorApi;
 using RecoverKV.Specs.Etcd;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Host.Original;
 using RecoverKV.Specs.Monitoring;
-using Api = RecoverKV.Host.Etcd.Api;
+using Api = RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Specs.Fronts;
 

@@ -2,6 +2,7 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host;
+using RecoverKV.Server;
 
 namespace RecoverKV.Specs.Host;
 
@@ -28,7 +29,7 @@ public sealed class FailuresSpec
             new NotDoneException("no", new IOException("Too many open files")), 3,
             "too many open files: raise the limit of this process (ulimit -n)"
         },
-        { new FileNotFoundException("Could not load file or assembly 'System.X'"), 3, Failures.CannotLoad },
+        { new FileNotFoundException("Could not load file or assembly 'System.X'"), 3, FailureText.CannotLoad },
         { new ArgumentException("odd\e[2J"), 3, "unexpected ArgumentException: odd\\x1b[2J" },
     };
 

@@ -1,6 +1,7 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
+using RecoverKV.Server;
 using RecoverKV.Specs.Client;
 
 namespace RecoverKV.Specs.Host;

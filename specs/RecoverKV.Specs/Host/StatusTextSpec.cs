@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
+using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Specs.Host;
 

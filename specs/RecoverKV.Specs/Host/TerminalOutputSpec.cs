@@ -4,6 +4,8 @@ using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 using RecoverKV.Host.Commands;
 using RecoverKV.Host.LocalCluster;
+using RecoverKV.Server;
+using RecoverKV.Server.Monitoring;
 using RecoverKV.Specs.Client;
 using Spectre.Console;
 

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
-using RecoverKV.Host.Grpc;
 using RecoverKV.Host.LocalCluster;
+using RecoverKV.Server.Grpc;
 using RecoverKV.Specs.Storage;
 
 namespace RecoverKV.Specs.Host;

@@ -28,7 +28,7 @@ public sealed partial class LogEventsSpec
     [Fact]
     public void The_node_logs_every_event_of_the_catalogue_and_none_without_an_id()
     {
-        string[] projects = ["RecoverKV.Actors", "RecoverKV.Host"];
+        string[] projects = ["RecoverKV.Actors", "RecoverKV.Server", "RecoverKV.Host"];
         var source = string.Concat(projects
             .SelectMany(p => Directory.GetFiles(Path.Combine(Repository.Root, p), "*.cs", SearchOption.AllDirectories))
             .Select(File.ReadAllText));

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using RecoverKV.Host.Etcd;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Specs.Etcd;
 
 namespace RecoverKV.Specs.Monitoring;

@@ -3,8 +3,9 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
-using RecoverKV.Host.Http;
-using RecoverKV.Host.Monitoring;
+using RecoverKV.Server.Http;
+using RecoverKV.Server.Monitoring;
+using RecoverKV.Server.Store;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Monitoring;
@@ -16,14 +17,14 @@ internal sealed class ProbedNode : IAsyncDisposable
     private readonly int[] _ports = Ports.Take(3);
     private readonly Meter _meter = new(MetricsExport.MeterName);
     private readonly (bool HasPeer, string Settings) _options;
-    private readonly OwnNode _own;
+    private readonly NodeStore _own;
     private readonly MetricsExport _export;
     private HttpEndpoint? _endpoint;
 
     private ProbedNode(bool hasPeer, string settings)
     {
         _options = (hasPeer, settings);
-        _own = new OwnNode(SettingsOf("a"));
+        _own = new NodeStore(SettingsOf("a"));
         _export = new MetricsExport(_own, _meter);
     }
 

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
-using RecoverKV.Host.Http;
+using RecoverKV.Server.Http;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Monitoring;

@@ -1,8 +1,8 @@
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
-using RecoverKV.Host.ActorApi;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Specs.ActorApi;
 using RecoverKV.Specs.Etcd;
 using RecoverKV.Specs.Host.Original;

@@ -4,7 +4,8 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Host;
-using RecoverKV.Host.Grpc;
+using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Specs.Network;
 
@@ -18,7 +19,7 @@ internal sealed class RunningNodes : IAsyncDisposable
 
     public async Task<RecoverKvNode> StartAsync(NodeSettings settings, NameResolver? resolver = null)
     {
-        var own = new OwnNode(settings);
+        var own = new NodeStore(settings);
         if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(own, _ => { }));
         var node = await RecoverKvNode.StartAsync(settings, resolver ?? NameResolver.System, null, default);
         _running.Add(node);

@@ -4,6 +4,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
+using RecoverKV.Server;
 using RecoverKV.Specs.Fronts;
 using RecoverKV.Specs.Network;
 

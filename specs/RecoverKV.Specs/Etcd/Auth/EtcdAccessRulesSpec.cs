@@ -3,8 +3,8 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
-using RecoverKV.Host.Etcd;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd.Auth;

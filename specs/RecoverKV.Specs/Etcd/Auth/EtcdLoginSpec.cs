@@ -3,8 +3,8 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.Etcd;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.Auth.SecuredEtcdNode;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
@@ -48,7 +48,7 @@ public sealed class EtcdLoginSpec(SecuredEtcdNode secured) : IClassFixture<Secur
         using var renewals = user.Stream<LeaseKeepAliveResponse>("etcdserverpb.Lease/LeaseKeepAlive");
         using var watch = user.Stream<WatchResponse>("etcdserverpb.Watch/Watch");
         await renewals.AskAsync(renewal);
-        await watch.AskAsync(new RecoverKV.Host.Etcd.Api.WatchRequest { CreateRequest = new() { Key = B("c") } });
+        await watch.AskAsync(new RecoverKV.Server.Etcd.Api.WatchRequest { CreateRequest = new() { Key = B("c") } });
 
         await secured.Root.CallAsync<AuthUserChangePasswordResponse>(
             $"{Service}/UserChangePassword", new AuthUserChangePasswordRequest { Name = "changed", Password = "new" });
@@ -111,7 +111,7 @@ public sealed class EtcdLoginSpec(SecuredEtcdNode secured) : IClassFixture<Secur
             var before = own.Node.Endpoint.Clients.Count;
             await own.Node.Client.With("made-up").PutAsync("k");
             using var watch = own.Node.Client.Stream<WatchResponse>("etcdserverpb.Watch/Watch");
-            await watch.AskAsync(new RecoverKV.Host.Etcd.Api.WatchRequest { CreateRequest = new() { Key = B("w") } });
+            await watch.AskAsync(new RecoverKV.Server.Etcd.Api.WatchRequest { CreateRequest = new() { Key = B("w") } });
             await own.Root.PutAsync("k");
             Assert.Equal((0, 1), (before, own.Node.Endpoint.Clients.Count));
 

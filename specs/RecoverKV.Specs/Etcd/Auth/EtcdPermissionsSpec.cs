@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using RecoverKV.Client;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.Auth.SecuredEtcdNode;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 

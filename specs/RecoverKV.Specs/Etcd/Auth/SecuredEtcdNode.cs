@@ -2,6 +2,7 @@ using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Specs.Etcd.Auth;
 

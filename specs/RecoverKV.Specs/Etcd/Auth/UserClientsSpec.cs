@@ -1,13 +1,14 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Specs.Etcd.Auth;
 
 /// <summary>The clients of a front's users are bounded in number, and no call notices that.</summary>
 public sealed class UserClientsSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcdNode>
 {
-    private OwnNode Own => shared.Node.Own;
+    private NodeStore Own => shared.Node.Own;
 
     [Fact]
     public async Task More_users_than_places_all_succeed_and_leave_nothing_behind()

@@ -1,7 +1,8 @@
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
-using RecoverKV.Host.Etcd;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Api;
+using RecoverKV.Server.Store;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Etcd.Migration;
@@ -36,7 +37,7 @@ internal sealed class DirectoryNode : IAsyncDisposable
               {{settings}}
             }
             """)));
-        var own = new OwnNode(node.Settings);
+        var own = new NodeStore(node.Settings);
         node._endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
         own.Attach(await node._nodes.StartAsync(node.Settings));
         await node.Client.WaitUntilReadyAsync();

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Grpc.Core;
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Specs.Host;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 

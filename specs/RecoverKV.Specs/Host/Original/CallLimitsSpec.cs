@@ -6,7 +6,7 @@ using Grpc.Core;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
-using RecoverKV.Host.Grpc;
+using RecoverKV.Server.Grpc;
 using RecoverKV.Specs.Client;
 using RecoverKV.Specs.Host.Original.Wire;
 using RecoverKV.Specs.Network;

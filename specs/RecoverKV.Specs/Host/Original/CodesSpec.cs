@@ -1,7 +1,8 @@
 using Grpc.Core;
+using RecoverKV.Actors;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
-using RecoverKV.Host.Grpc;
+using RecoverKV.Server.Grpc;
 using RecoverKV.Specs.Client;
 using RecoverKV.Specs.Storage;
 
@@ -221,7 +222,7 @@ public sealed class CodesSpec : IAsyncLifetime
     public async Task A_port_in_use_is_one_clear_line()
     {
         var port = await StartAsync();
-        var failure = await Assert.ThrowsAsync<CommandFailedException>(() => StartAsync(port));
+        var failure = await Assert.ThrowsAsync<NodeFailedException>(() => StartAsync(port));
         Assert.Equal(
             $"localhost:{port} is in use: stop the process that listens on it, "
             + "or choose another gRPC port with --some-option",

@@ -8,7 +8,8 @@ using Grpc.Health.V1;
 using Grpc.Reflection.V1;
 using RecoverKV.Client;
 using RecoverKV.Host;
-using RecoverKV.Host.Grpc.Wire;
+using RecoverKV.Server;
+using RecoverKV.Server.Grpc.Wire;
 
 namespace RecoverKV.Specs.Host.Original;
 
@@ -121,7 +122,7 @@ public sealed class UpGrpcSpec : IAsyncLifetime
         await call.RequestStream.CompleteAsync();
 
         // Bytes that are no text stay as they are.
-        var bytes = new RecoverKV.Host.Grpc.Wire.RecoverKV.RecoverKVClient(client.Channel);
+        var bytes = new RecoverKV.Server.Grpc.Wire.RecoverKV.RecoverKVClient(client.Channel);
         var (one, other) = (ByteString.CopyFrom(0xff, 0), ByteString.CopyFrom(0xfe, 0));
         foreach (var odd in new[] { one, other })
         {

@@ -1,5 +1,5 @@
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.Http.WebConsole;
+using RecoverKV.Server.Http.WebConsole;
 
 namespace RecoverKV.Specs.Http.WebConsole;
 

@@ -4,7 +4,8 @@ using System.Text.Json.Nodes;
 using CsCheck;
 using RecoverKV.Client;
 using RecoverKV.Host;
-using RecoverKV.Host.Http.WebConsole;
+using RecoverKV.Server;
+using RecoverKV.Server.Http.WebConsole;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Http.WebConsole;

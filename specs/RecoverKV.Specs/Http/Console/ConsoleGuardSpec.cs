@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text;
-using RecoverKV.Host.Http.WebConsole;
+using RecoverKV.Server.Http.WebConsole;
 
 namespace RecoverKV.Specs.Http.WebConsole;
 

@@ -6,7 +6,8 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
-using RecoverKV.Host.Http;
+using RecoverKV.Server.Http;
+using RecoverKV.Server.Store;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Network;
 
@@ -42,7 +43,7 @@ public sealed class ConsoleNode : IAsyncLifetime
 
         async Task<HttpClient> ServeAsync(int port, string settings)
         {
-            var own = new OwnNode(Settings($"http {{ enabled = on, port = {port}, {settings} }}"));
+            var own = new NodeStore(Settings($"http {{ enabled = on, port = {port}, {settings} }}"));
             own.Attach(node);
             _endpoints.Add(await HttpEndpoint.StartAsync(own, _ => { }));
             return new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}/") };

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using System.Threading.Channels;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host.Http.WebConsole;
+using RecoverKV.Server.Http.WebConsole;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Http.WebConsole;

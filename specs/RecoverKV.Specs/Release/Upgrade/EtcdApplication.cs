@@ -1,4 +1,4 @@
-using RecoverKV.Host.Etcd.Api;
+using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Specs.Etcd;
 using RecoverKV.Specs.Monitoring;
 

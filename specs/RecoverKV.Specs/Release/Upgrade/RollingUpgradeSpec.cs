@@ -8,7 +8,7 @@ using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Network;
 using Xunit.Abstractions;
-using Api = RecoverKV.Host.Etcd.Api;
+using Api = RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Specs.Release;
 

@@ -1,0 +1,224 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Akka.Actor;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Server.ActorApi;
+
+/// <summary>
+/// The port of a node's remote actor API. It accepts connections, checks their certificates and their Akka handshake,
+/// and passes them to an actor system in which no replica lives. Thread-safe.
+/// </summary>
+/// <remarks>
+/// The actor system starts with the first client, so an unused endpoint costs a node neither start-up time nor memory.
+/// If the system ever terminates, the next client starts a new one.
+/// </remarks>
+internal sealed class ActorEndpoint : IAsyncDisposable
+{
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(100);
+
+    private readonly NodeSettings _settings;
+    private readonly NodeMetrics _metrics;
+    private readonly List<Socket> _listeners;
+    private readonly Address _address;
+    private readonly NodeCredentials? _credentials;
+    private readonly RateLimitedLog _warnings;
+    private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfThisProcess();
+    private readonly PendingHandshakes _handshakes;
+    private readonly ByteBudget _partialFrames;
+    private readonly Lock _gate = new();
+    private Task<EndpointSystem>? _system;
+    private volatile bool _isDisposed;
+
+    private ActorEndpoint(
+        NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<LoggedEvent> log,
+        NodeMetrics metrics)
+    {
+        (_settings, _listeners, _credentials, _metrics) = (settings, listeners, credentials, metrics);
+        var api = settings.ActorApi;
+        Port = ((IPEndPoint)listeners[0].LocalEndPoint!).Port;
+        _address = new Address(
+            api.Tls ? "ssl.tcp" : "tcp", EndpointSystem.Name, api.PublicHost,
+            api.PublicPort > 0 ? api.PublicPort : Port);
+        StorePath = StorePathOf(api.Tls, api.PublicHost, _address.Port!.Value);
+        _warnings = new RateLimitedLog(log);
+        _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
+        _partialFrames = new ByteBudget(Math.Max(32L * 1024 * 1024, 4L * settings.FrameSize));
+        // The node itself reports what happens to the certificate files.
+        _ = credentials?.WatchAsync(static _ => { }, () => _isDisposed);
+        foreach (var listener in listeners) _ = AcceptAsync(listener);
+    }
+
+    /// <summary>The port that the endpoint listens on.</summary>
+    public int Port { get; }
+
+    /// <summary>The path of the store actor, as clients select it.</summary>
+    public string StorePath { get; }
+
+    /// <summary>Returns the path of the store actor at this address.</summary>
+    public static string StorePathOf(bool tls, string host, int port) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"akka.{(tls ? "ssl.tcp" : "tcp")}://{EndpointSystem.Name}@{host}:{port}/user/{EndpointSystem.StoreName}");
+
+    /// <summary>Starts to listen. The node need not be running yet.</summary>
+    /// <param name="settings">The settings of the node.</param>
+    /// <param name="log">Receives warnings, at most one in ten seconds.</param>
+    /// <param name="metrics">Counts the requests and connections.</param>
+    /// <exception cref="NodeFailedException">The endpoint cannot listen on its address.</exception>
+    public static async Task<ActorEndpoint> StartAsync(
+        NodeSettings settings, Action<LoggedEvent> log, NodeMetrics? metrics = null)
+    {
+        var api = settings.ActorApi;
+        var credentials = api.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
+        List<Socket> listeners = [];
+        try
+        {
+            var port = api.Port;
+            foreach (var address in await ListenAddresses.OfAsync(api.Host, NameResolver.System))
+            {
+                var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                listeners.Add(listener);
+                if (address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;
+                listener.Bind(new IPEndPoint(address, port));
+                listener.Listen();
+                port = ((IPEndPoint)listener.LocalEndPoint!).Port;
+            }
+
+            return new ActorEndpoint(settings, listeners, credentials, log, metrics ?? new NodeMetrics());
+        }
+        catch (SocketException e)
+        {
+            listeners.ForEach(listener => listener.Dispose());
+            var place = string.Create(CultureInfo.InvariantCulture, $"{api.Host}:{api.Port}");
+            throw new NodeFailedException(e.SocketErrorCode == SocketError.AddressAlreadyInUse
+                ? $"{place} is in use: stop the process that listens on it, or choose another port for the actor API "
+                    + "with recoverkv.actors.port"
+                : $"the actor API cannot listen on {place}: {e.Message}");
+        }
+    }
+
+    /// <summary>Returns the running actor system, and starts one if there is none.</summary>
+    public Task<EndpointSystem> SystemAsync()
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (_system is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.HasEnded: true })
+                _system = Task.Run(() => EndpointSystem.StartAsync(_settings, _address, _warnings, _metrics));
+            return _system;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        Task<EndpointSystem>? last;
+        lock (_gate) (_isDisposed, last) = (true, _system);
+        _listeners.ForEach(listener => listener.Dispose());
+        _handshakes.Close();
+        if (last is null) return;
+        await ((Task)last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (last.IsCompletedSuccessfully) await (await last).StopAsync();
+    }
+
+    private async Task AcceptAsync(Socket listener)
+    {
+        while (!_isDisposed)
+        {
+            try
+            {
+                _ = ServeAsync(await listener.AcceptAsync());
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                if (_isDisposed) return;
+                _warnings.Add(LogEvents.AcceptFailed, $"Cannot accept connections: {e.Message}");
+                await Task.Delay(AcceptRetry);
+            }
+        }
+    }
+
+    private async Task ServeAsync(Socket socket)
+    {
+        // The replica needs file descriptors for its journal and its peers.
+        if (!_descriptors.MayKeep(socket, isPeer: false))
+        {
+            socket.Dispose();
+            WarnOfTooManyConnections();
+            return;
+        }
+
+        var client = await _handshakes.ListenAsync(
+            socket, timeout => ShakeHandsAsync(socket, timeout), WarnOfTooManyConnections);
+        if (client is null) return;
+        try
+        {
+            if (await (await SystemAsync()).Connections.TryAddAsync(client)) return;
+        }
+        catch (Exception e)
+        {
+            if (!_isDisposed)
+                _warnings.Add(LogEvents.EndpointError, $"Cannot serve {client.From}: {FailureText.Describe(e)}");
+        }
+
+        await client.Stream.DisposeAsync();
+    }
+
+    private void WarnOfTooManyConnections() => _warnings.Add(
+        LogEvents.TooManyConnections,
+        $"Too many connections; closing some. This process is limited to {_descriptors.Limit} open files (ulimit -n).");
+
+    /// <summary>Returns the connection once it has proven to be an Akka.Remote client, or null to refuse it.</summary>
+    private async Task<AcceptedClient?> ShakeHandsAsync(Socket socket, CancellationToken timeout)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        socket.NoDelay = true;
+        var from = (IPEndPoint)socket.RemoteEndPoint!;
+        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        AcceptedClient? client = null;
+        try
+        {
+            if (_credentials is not null)
+            {
+                var secured = await _credentials.Current.AcceptAsync(stream, timeout);
+                secured.Certificate?.Dispose();
+                stream = secured.Stream;
+                if (secured.Objection is { } objection) throw new InvalidDataException(objection);
+            }
+
+            var incoming = new FrameReader(RemoteFrames.MaxHandshakeLength, _partialFrames);
+            if (await Handshake.ReceiveAsync(stream, incoming, timeout) is not { } handshake) return null;
+            return client = new AcceptedClient(
+                socket, stream, incoming, from, handshake, RemoteFrames.OriginOf(handshake));
+        }
+        catch (Exception e) when (e is InvalidDataException or FormatException or IOException { InnerException: null })
+        {
+            var expected = _credentials is null ? "Akka.Remote without TLS" : "Akka.Remote with mutual TLS";
+            _warnings.Add(
+                LogEvents.ConnectionRejected,
+                $"Rejected {from}: {e.Message.TrimEnd('.')}. This port expects {expected}.");
+            return null;
+        }
+        finally
+        {
+            if (client is null) await stream.DisposeAsync();
+        }
+    }
+}
+
+/// <summary>A connection that has passed the TLS check and sent Akka's handshake.</summary>
+/// <param name="Socket">The connection.</param>
+/// <param name="Stream">Its bytes, decrypted.</param>
+/// <param name="Incoming">What has arrived after the handshake.</param>
+/// <param name="From">Where it comes from.</param>
+/// <param name="Handshake">The first frame. It is the same for every connection of one actor system.</param>
+/// <param name="Origin">The address that the client's actor system claims, as <c>system@host:port</c>.</param>
+internal sealed record AcceptedClient(
+    Socket Socket, Stream Stream, FrameReader Incoming, IPEndPoint From, byte[] Handshake, string Origin);

@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Remote.Transport;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Server.ActorApi;
+
+/// <summary>The open connections of the endpoint's actor system, and the memory that their unsent replies share. The
+/// transport, the serializers and the logger find it in the system's setup. Thread-safe.</summary>
+/// <param name="address">The address of the actor system, without Akka's protocol prefix.</param>
+/// <param name="frameSize">The largest frame in either direction.</param>
+/// <param name="warnings">Where to report what clients do wrong.</param>
+/// <param name="metrics">Counts the connections.</param>
+internal sealed class ClientConnections(Address address, int frameSize, RateLimitedLog warnings, NodeMetrics metrics)
+    : Setup
+{
+    private const int MaxConnections = 1000;
+    private const long CongestedBytes = 16 * 1024 * 1024;
+
+    // Time for Akka to drop the association of a closed connection.
+    private static readonly TimeSpan Replacement = TimeSpan.FromMilliseconds(100);
+
+    private readonly ConcurrentDictionary<string, ClientConnection> _byOrigin = [];
+    private readonly ByteBudget _unsent = new(4 * CongestedBytes + 3L * frameSize);
+    private Strand? _strand;
+    private volatile bool _isClosed;
+
+    public Address Address => address;
+
+    public int FrameSize => frameSize;
+
+    public RateLimitedLog Warnings => warnings;
+
+    /// <summary>Akka completes it when it is ready for connections.</summary>
+    public TaskCompletionSource<IAssociationEventListener> Listener { get; } =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Whether so many replies are unsent that large ones should be refused.</summary>
+    public bool IsCongested => _unsent.Taken > CongestedBytes;
+
+    /// <summary>The unsent bytes of one connection above which it is closed.</summary>
+    public long MaxUnreadBytes => 2 * CongestedBytes + frameSize;
+
+    /// <summary>Whether the actor system has stopped taking connections.</summary>
+    public bool IsClosed => _isClosed;
+
+    public static ClientConnections Of(ActorSystem system) => system.Settings.Setup.Get<ClientConnections>().Value;
+
+    /// <summary>Starts to serve connections on the strand of the actor system.</summary>
+    public void Open(Strand strand)
+    {
+        // A burst of requests must not hold up the thread that also reads the replica's sockets.
+        strand.BorrowsThreads = false;
+        _strand = strand;
+        _ = SweepAsync();
+    }
+
+    /// <summary>Passes a connection to Akka. Returns false if it is refused.</summary>
+    public async Task<bool> TryAddAsync(AcceptedClient client)
+    {
+        var listener = await Listener.Task;
+        if (_byOrigin.TryGetValue(client.Origin, out var old) && old.Client.Handshake.SequenceEqual(client.Handshake))
+        {
+            // The same actor system has given up a connection that still looks open here.
+            old.Close();
+            await Task.Delay(Replacement);
+        }
+
+        if (_byOrigin.Count >= MaxConnections) return Refuse(client, $"{MaxConnections} clients are connected");
+        client.Incoming.MaxLength = frameSize;
+        client.Incoming.Skipping = length => warnings.Add(
+            LogEvents.ClientMessageDropped,
+            $"Dropped a message of {length} bytes from {client.From}; at most {frameSize} are allowed.");
+        var link = new FrameLink(client.Socket, client.Stream, _strand!, client.Incoming, budget: _unsent);
+        var connection = new ClientConnection(client, link, address, this);
+        // Akka routes replies by this address, so two clients with the same one would get each other's.
+        if (!_byOrigin.TryAdd(client.Origin, connection))
+            return Refuse(client, $"another actor system with the address {client.Origin} is connected");
+        metrics.Connected(Front.Actor);
+        listener.Notify(new InboundAssociation(connection));
+        _ = connection.StartAsync();
+        if (_isClosed) connection.Close();
+        return true;
+    }
+
+    public void Remove(ClientConnection connection)
+    {
+        if (_byOrigin.TryRemove(KeyValuePair.Create(connection.Client.Origin, connection)))
+            metrics.Disconnected(Front.Actor);
+    }
+
+    /// <summary>Closes the connection of the actor system with this address, if there is one.</summary>
+    public void Close(Address client) =>
+        _byOrigin.GetValueOrDefault(RemoteFrames.OriginOf(client.System, client.Host, client.Port))?.Close();
+
+    /// <summary>Closes all connections, and those that are added later.</summary>
+    public void Close()
+    {
+        _isClosed = true;
+        foreach (var connection in _byOrigin.Values) connection.Close();
+    }
+
+    private bool Refuse(AcceptedClient client, string reason)
+    {
+        warnings.Add(LogEvents.ConnectionRejected, $"Rejected {client.From}: {reason}.");
+        return false;
+    }
+
+    private async Task SweepAsync()
+    {
+        while (!_isClosed)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1));
+            foreach (var connection in _byOrigin.Values) connection.Sweep(Environment.TickCount64);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using Akka.Actor;
+using Akka.Dispatch;
+using Akka.Event;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
+
+namespace RecoverKV.Server.ActorApi;
+
+/// <summary>Passes the log of the endpoint's actor system to its sanitized, rate-limited warnings. Clients that come
+/// and go are not worth a line.</summary>
+internal sealed class EndpointLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
+{
+    /// <summary>Called by Akka.</summary>
+    public EndpointLogger()
+    {
+        var warnings = ClientConnections.Of(Context.System).Warnings;
+        Receive<InitializeLogger>(_ => Sender.Tell(new LoggerInitialized()));
+        Receive<LogEvent>(e =>
+        {
+            var text = $"{e.Message}";
+            // Both explain why a client gets no reply: it uses another address of this node, or another serializer.
+            if (text.Contains("for non-local recipient", StringComparison.Ordinal)
+                || text.StartsWith("Deserialization failed", StringComparison.Ordinal))
+                warnings.Add(LogEvents.ClientMessageDropped, text);
+            else if (e is Error && !StderrLogger.IsAboutConnections(e))
+                warnings.Add(LogEvents.EndpointError, $"{text} {e.Cause?.Message}");
+        });
+    }
+}

@@ -1,0 +1,109 @@
+using Grpc.Core;
+using RecoverKV.Actors.Access;
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>The client of one call. Requests that are made through it are that client's own, so the node checks them.
+/// Thread-safe.</summary>
+/// <remarks>While authentication is disabled, its credentials are ignored and all callers share the anonymous
+/// connections. A request that is refused because authentication has just been enabled has changed nothing, so it is
+/// repeated with the credentials.</remarks>
+/// <param name="backend">The cluster.</param>
+/// <param name="credentials">What the client has presented.</param>
+/// <param name="known">The principal, if the credentials do not decide it.</param>
+internal sealed class Caller(Backend backend, CallerCredentials credentials, Principal? known = null)
+{
+    // No key is in it, so its only result is the revision.
+    private static readonly KeyRange NoKeys = KeyRange.OfBounds(new byte[1], new byte[1]);
+
+    private volatile Principal? _principal = known;
+
+    /// <summary>Where it is.</summary>
+    public Origin Origin => credentials.Origin;
+
+    /// <summary>The principal of its latest request.</summary>
+    public Principal Principal => _principal ?? Principal.Anonymous;
+
+    /// <summary>Fails unless it meets a requirement.</summary>
+    /// <param name="requirement">Anything but permissions on keys.</param>
+    /// <param name="action">What it asks for, as a verb phrase for the audit log.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task RequireAsync(Requirement requirement, string action, CancellationToken cancellation) =>
+        await RunAsync(
+            async (backend, principal, action, cancellation) =>
+            {
+                await backend.Logins.RequireAsync(principal, requirement, action, Origin, cancellation);
+                return principal;
+            },
+            action, cancellation);
+
+    /// <summary>One page of a scan on this node.</summary>
+    /// <exception cref="RpcException">The scan is refused, its revision is not available, or the node has no read
+    /// lease.</exception>
+    public ValueTask<ScanReply> ScanAsync(ScanRequest request, CancellationToken cancellation) => RunAsync(
+        static (backend, principal, request, cancellation) => backend.ScanAsync(principal, request, cancellation),
+        request, cancellation);
+
+    /// <summary>The revision that a read of this consistency would see now.</summary>
+    public Task<long> RevisionAsync(ReadConsistency consistency, CancellationToken cancellation) =>
+        RevisionAsync(NoKeys, consistency, cancellation);
+
+    /// <summary>The same, unless the caller may not read this range.</summary>
+    public async Task<long> RevisionAsync(
+        KeyRange range, ReadConsistency consistency, CancellationToken cancellation) =>
+        (await ScanAsync(new ScanRequest(0, consistency, default, 1, Range: range), cancellation)).Revision;
+
+    /// <summary>Fails unless the caller may read these ranges, which its own requests may not have touched.</summary>
+    public async Task CheckReadsAsync(IEnumerable<KeyRange> ranges, CancellationToken cancellation)
+    {
+        if (!backend.IsAuthEnabled) return;
+        foreach (var range in ranges) await RevisionAsync(range, ReadConsistency.Stale, cancellation);
+    }
+
+    /// <summary>A lease without its keys, which any user may see; null if there is none. The native request includes
+    /// the keys, so it would need the permission to read them.</summary>
+    public async Task<LeaseState?> LeaseWithoutKeysAsync(long id, CancellationToken cancellation)
+    {
+        var isChecked = backend.IsAuthEnabled;
+        if (isChecked) await RequireAsync(Requirement.User, "show a lease", cancellation);
+        var lease = await (isChecked ? backend.Itself : this)
+            .CallAsync(client => client.GetLeaseAsync(id, cancellation), cancellation);
+        return lease is null ? null : lease with { Keys = [], MoreKeys = false };
+    }
+
+    /// <summary>Reads users or roles.</summary>
+    public ValueTask<AccessReply> AskAsync(AccessQuestion question, string name, CancellationToken cancellation) =>
+        RunAsync(
+            static (backend, principal, request, cancellation) => backend.AskAsync(principal, request, cancellation),
+            new AccessRequest(0, question, name), cancellation);
+
+    /// <summary>Executes a command exactly once, or fails with the error that etcd would report.</summary>
+    public ValueTask<WriteResult> WriteAsync(Client.Contracts.Command command, CancellationToken cancellation) =>
+        CallAsync(client => client.ExecuteAsync(command, cancellation), cancellation);
+
+    /// <summary>Makes a call of the native client, and translates its failure.</summary>
+    public ValueTask<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation) => RunAsync(
+        static (backend, principal, call, cancellation) => backend.CallAsync(principal, call, cancellation),
+        call, cancellation);
+
+    private async ValueTask<Principal> VerifyAsync() => _principal = await backend.Logins.PrincipalAsync(credentials);
+
+    private async ValueTask<TReply> RunAsync<TRequest, TReply>(
+        Func<Backend, Principal, TRequest, CancellationToken, ValueTask<TReply>> send, TRequest request,
+        CancellationToken cancellation)
+    {
+        var principal = _principal ?? (backend.IsAuthEnabled ? await VerifyAsync() : Principal.Anonymous);
+        try
+        {
+            return await send(backend, principal, request, cancellation);
+        }
+        catch (RpcException e) when (principal == Principal.Anonymous && credentials.NamesUser
+            && e.Is(EtcdErrors.UserEmpty))
+        {
+            return await send(backend, await VerifyAsync(), request, cancellation);
+        }
+    }
+}

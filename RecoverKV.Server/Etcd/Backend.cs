@@ -1,0 +1,258 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using System.Text;
+using Grpc.Core;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Store;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>
+/// The cluster, as the services of etcd's API use it. Reads and watches go straight to the gateway of this node. Writes
+/// and keep-alives must reach the sequencer, so they go through a native client, whose session makes each write take
+/// effect once across a fail-over. That client uses a socket only if the sequencer is on another node. Services
+/// make their requests through a <see cref="Caller"/>. Thread-safe.
+/// </summary>
+internal sealed class Backend(NodeStore own) : IAsyncDisposable
+{
+    /// <summary>For how long a read waits for this node's read lease, which covers an election. After that the client
+    /// is better served by another node.</summary>
+    public static readonly TimeSpan ReadTimeout = GatewayLink.Timeout;
+
+    /// <summary>The pause before a request that this node has refused is sent again.</summary>
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
+
+    private const long StatusMaxAgeMilliseconds = 200;
+
+    private readonly RequestLimits _limits = LimitsOf(own.Settings);
+    private readonly RequestLimits _smallLimits = LimitsOf(own.Settings.WithLimits(areSmall: true));
+    private readonly GatewayLink _gateway = new(own, Principal.Node);
+    private volatile CachedStatus? _status;
+    private volatile ViewFacts? _facts;
+
+    private sealed record CachedStatus(NodeStatus Status, long Until);
+
+    // What every call needs from the node's view.
+    private sealed record ViewFacts(ClusterView? View, RequestLimits Limits, ulong MemberId, NodeAddress? AsLearner);
+
+    /// <summary>The settings of the node.</summary>
+    public NodeSettings Settings => own.Settings;
+
+    /// <summary>Counts the calls and connections.</summary>
+    public NodeMetrics Metrics => own.Metrics;
+
+    /// <summary>The connections of the callers.</summary>
+    public UserClients Clients { get; } = new(own);
+
+    /// <summary>Checks passwords, tokens and access rules.</summary>
+    public Logins Logins => LazyInitializer.EnsureInitialized(ref field, () => new Logins(this));
+
+    /// <summary>The node as a caller, for reads whose results the client either does not get or has a right
+    /// to.</summary>
+    public Caller Itself => field ??= new Caller(this, default, Principal.Node);
+
+    /// <summary>Whether authentication is enabled, as far as this node knows.</summary>
+    public bool IsAuthEnabled => Node is { Access.State.IsEnabled: true };
+
+    /// <summary>The memory that calls may hold.</summary>
+    public CallBudget Budget { get; } = new(own.Settings.Quota.Memory);
+
+    /// <inheritdoc cref="NodeStore.View"/>
+    public ClusterView? View => own.View;
+
+    /// <inheritdoc cref="NodeStore.Removed"/>
+    public CancellationToken Removed => own.Removed;
+
+    /// <summary>Whether this node is a learner, which includes an observer.</summary>
+    public bool IsLearner => Facts.AsLearner is not null;
+
+    /// <summary>Whether this node is a learner that waits for its promotion, and so does not serve.</summary>
+    public bool AwaitsPromotion => Facts.AsLearner is { IsObserver: false };
+
+    /// <summary>The cluster's current limits of requests.</summary>
+    public RequestLimits Limits => Facts.Limits;
+
+    /// <summary>Larger than any valid request, so that one that is slightly too large gets etcd's own error.</summary>
+    public int MaxMessageBytes => Limits.Request + 512 * 1024;
+
+    /// <summary>Whether no node of 0.1.1 can be a member: the cluster has the large default limits, or its membership
+    /// has changed.</summary>
+    public bool IsNewCluster =>
+        View is { MembershipVersion: > 0 } || (Node is not { HasSmallLimits: true } && _limits != _smallLimits);
+
+    /// <summary>The current run of the node; null before the first.</summary>
+    public RecoverKvNode? Node => own.Current;
+
+    private ViewFacts Facts
+    {
+        get
+        {
+            var view = own.View;
+            return _facts is { } facts && ReferenceEquals(facts.View, view) ? facts : _facts = FactsOf(view);
+        }
+    }
+
+    /// <summary>The id that etcd's clients know a node by, unless they reserved its address.</summary>
+    public static ulong MemberId(string node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(node));
+
+    /// <summary>The id that etcd's clients know a node by.</summary>
+    public static ulong MemberId(NodeAddress node) =>
+        node.ReservedId != 0 ? (ulong)node.ReservedId : MemberId(node.Node);
+
+    /// <summary>The id of the node that has this name in this node's view.</summary>
+    public ulong MemberIdOf(string name) =>
+        View?.AllNodes.FirstOrDefault(node => node.Node == name) is { } listed ? MemberId(listed) : MemberId(name);
+
+    /// <summary>The status of this node now.</summary>
+    public async Task<NodeStatus> StatusAsync(CancellationToken cancellation)
+    {
+        // The port opens before the node has started.
+        await own.Started.WaitAsync(ReadTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await LearnClusterAsync() ?? throw EtcdErrors.NoLeader;
+    }
+
+    /// <summary>The status of this node a moment ago.</summary>
+    public ValueTask<NodeStatus> RecentStatusAsync(CancellationToken cancellation)
+    {
+        var now = Environment.TickCount64;
+        if (_status is not { } cached || now >= cached.Until + StatusMaxAgeMilliseconds)
+            return new(StatusAsync(cancellation));
+        if (now < cached.Until) return new(cached.Status);
+        // Under load one call refreshes it, and the others go on meanwhile.
+        _status = cached with { Until = now + StatusMaxAgeMilliseconds };
+        return new(StatusAsync(cancellation));
+    }
+
+    /// <summary>
+    /// The header of a response. It never fails or waits, because the response may be that of a write.
+    /// </summary>
+    public Api.ResponseHeader Header(long revision)
+    {
+        var status = _status?.Status;
+        return new Api.ResponseHeader
+        {
+            ClusterId = status is null ? 0 : BinaryPrimitives.ReadUInt64BigEndian(status.Cluster.ToByteArray(true)),
+            MemberId = Facts.MemberId,
+            Revision = revision,
+            RaftTerm = (ulong)(status?.Epoch ?? 0),
+        };
+    }
+
+    /// <summary>The header of a response that has no revision of its own.</summary>
+    public async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
+        Header((await StatusAsync(cancellation)).Revision);
+
+    /// <inheritdoc cref="Caller.ScanAsync"/>
+    public async ValueTask<ScanReply> ScanAsync(
+        Principal principal, ScanRequest request, CancellationToken cancellation)
+    {
+        // The health checks must not wait for a place among the users' clients.
+        using var client = principal == Principal.Node ? null : await BorrowAsync(principal, cancellation);
+        var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
+        do
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var page = await (client?.Gateway ?? _gateway).ScanAsync(request);
+            switch (page?.Status)
+            {
+                case ReadStatus.Done:
+                    if (_status is null) await LearnClusterAsync();
+                    return page;
+                case ReadStatus.Compacted: throw EtcdErrors.Compacted;
+                case ReadStatus.RevisionUnknown: throw EtcdErrors.Future;
+                case ReadStatus.Invalid: throw EtcdErrors.Of(page.Error, page.Text);
+            }
+
+            await Task.Delay(RetryPause, cancellation);
+        }
+        while (Environment.TickCount64 < end);
+
+        throw EtcdErrors.NoLeader;
+    }
+
+    /// <inheritdoc cref="Caller.AskAsync"/>
+    public async ValueTask<AccessReply> AskAsync(
+        Principal principal, AccessRequest request, CancellationToken cancellation)
+    {
+        using var client = principal == Principal.Node ? null : await BorrowAsync(principal, cancellation);
+        var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
+        do
+        {
+            var reply = await (client?.Gateway ?? _gateway).AskAsync(request);
+            if (reply is { Status: ReadStatus.Done }) return reply;
+            if (reply is { Status: ReadStatus.Invalid }) throw EtcdErrors.Of(reply.Error, reply.Text);
+            await Task.Delay(RetryPause, cancellation);
+        }
+        while (Environment.TickCount64 < end);
+
+        throw EtcdErrors.NoLeader;
+    }
+
+    /// <inheritdoc cref="Caller.CallAsync"/>
+    public async ValueTask<T> CallAsync<T>(
+        Principal principal, Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
+    {
+        try
+        {
+            using var client = await BorrowAsync(principal, cancellation);
+            var result = principal == Principal.Anonymous
+                ? await call(await client.GetAsync(cancellation))
+                : await client.CallAsync(call, cancellation);
+            if (_status is null) await LearnClusterAsync();
+            return result;
+        }
+        catch (RecoverKvException e)
+        {
+            throw EtcdErrors.Of(e);
+        }
+        catch (ObjectDisposedException)
+        {
+            throw EtcdErrors.NoLeader;
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        _gateway.Dispose();
+        return Clients.DisposeAsync();
+    }
+
+    private async ValueTask<UserClient> BorrowAsync(Principal principal, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Clients.BorrowAsync(principal, cancellation);
+        }
+        catch (ObjectDisposedException)
+        {
+            throw EtcdErrors.NoLeader;
+        }
+    }
+
+    // Headers take the cluster id from the status. A call that began before the node had a view must ask again.
+    private async Task<NodeStatus?> LearnClusterAsync()
+    {
+        var status = await _gateway.StatusAsync();
+        if (status is { Epoch: > 0 })
+            _status = new CachedStatus(status, Environment.TickCount64 + StatusMaxAgeMilliseconds);
+        return status;
+    }
+
+    private ViewFacts FactsOf(ClusterView? view)
+    {
+        var self = Settings.Self.Node.Name;
+        var limits = view is null
+            ? _limits
+            : _limits with { Request = view.MaxWriteBytes, Key = view.MaxKeyBytes, Value = view.MaxValueBytes };
+        return new ViewFacts(view, limits, MemberIdOf(self), view?.Learners.FirstOrDefault(node => node.Node == self));
+    }
+
+    private static RequestLimits LimitsOf(NodeSettings settings) =>
+        settings.ProtocolOptions(Guid.Empty, 1, 0).RequestLimits;
+}

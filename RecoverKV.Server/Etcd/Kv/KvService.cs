@@ -1,0 +1,168 @@
+using Grpc.Core;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>etcd's KV service. Thread-safe.</summary>
+internal sealed class KvService(Backend backend, RangeReader reader)
+{
+    private RequestTranslator Requests => new(backend.Limits);
+
+    public async Task<Api.RangeResponse> RangeAsync(
+        Caller caller, Api.RangeRequest request, CancellationToken cancellation)
+    {
+        var query = Requests.Query(request);
+        var consistency = request.Serializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
+        if (query.Revision == 0)
+        {
+            var (outcome, revision) =
+                await OnCurrentAsync(() => reader.ReadAsync(caller, query, consistency, cancellation));
+            return Responses.Range(backend.Header(revision), outcome);
+        }
+
+        // The header of a read in the past has the current revision.
+        var current = await caller.RevisionAsync(query.Range, consistency, cancellation);
+        if (query.Revision > current) throw EtcdErrors.Future;
+        var (past, _) = await reader.ReadAsync(caller, query, ReadConsistency.Stale, cancellation);
+        return Responses.Range(backend.Header(current), past);
+    }
+
+    public async Task<Api.PutResponse> PutAsync(Caller caller, Api.PutRequest request, CancellationToken cancellation)
+    {
+        var put = Requests.Put(request);
+        if (put is { Lease: 0, ReturnPrevious: false, KeepValue: false, KeepLease: false })
+        {
+            // A plain write costs every replica less than a transaction.
+            var result = await caller.CallAsync(
+                client => client.PutAsync(put.Key, put.Value, returnPrevious: false, cancellation), cancellation);
+            return new Api.PutResponse { Header = backend.Header(result.Revision) };
+        }
+
+        try
+        {
+            var (header, outcome) = await WriteAsync(caller, new Transaction([], [put], []), cancellation);
+            return Responses.Put(header, outcome.Outcomes[0]);
+        }
+        catch (RpcException e) when (put.Lease != 0 && e.Is(EtcdErrors.KeyNotFound))
+        {
+            // Outside a transaction, etcd checks the lease before the key.
+            var lease = await caller.LeaseWithoutKeysAsync(put.Lease, cancellation);
+            throw lease is null ? EtcdErrors.LeaseNotFound : EtcdErrors.KeyNotFound;
+        }
+    }
+
+    public async Task<Api.DeleteRangeResponse> DeleteAsync(
+        Caller caller, Api.DeleteRangeRequest request, CancellationToken cancellation)
+    {
+        var delete = new Transaction([], [Requests.Delete(request)], []);
+        var (header, outcome) = await WriteAsync(caller, delete, cancellation);
+        return Responses.Delete(header, outcome.Outcomes[0]);
+    }
+
+    public async Task<Api.TxnResponse> TxnAsync(Caller caller, Api.TxnRequest request, CancellationToken cancellation)
+    {
+        var transaction = Requests.Transaction(request);
+        if (!TransactionReplay.IsReadOnly(transaction))
+        {
+            if (request.CalculateSize() > backend.Limits.Request) throw EtcdErrors.TooLarge;
+            var (header, outcome) = await WriteAsync(caller, transaction, cancellation);
+            return Responses.Txn(header, transaction, outcome);
+        }
+
+        var operations = request.Success.Concat(request.Failure);
+        var consistency = operations.Any() && operations.All(operation => operation.RequestRange?.Serializable == true)
+            ? ReadConsistency.Stale
+            : ReadConsistency.Linearizable;
+        return await OnCurrentAsync(async () =>
+        {
+            var revision = await caller.RevisionAsync(consistency, cancellation);
+            await caller.CheckReadsAsync(TransactionReplay.Reads(transaction), cancellation);
+            var outcome = await ReplayAsync(caller, transaction, revision, cancellation);
+            return Responses.Txn(backend.Header(revision), transaction, outcome);
+        });
+    }
+
+    public async Task<Api.CompactionResponse> CompactAsync(
+        Caller caller, Api.CompactionRequest request, CancellationToken cancellation)
+    {
+        if (request.Revision <= 0) throw EtcdErrors.Compacted;
+        var result = await caller.WriteAsync(new Compact(request.Revision), cancellation);
+        return new Api.CompactionResponse { Header = backend.Header(result.Revision) };
+    }
+
+    // A read in several steps can lose its revision to a compaction, although it asked for the current one.
+    private static async Task<T> OnCurrentAsync<T>(Func<Task<T>> read)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await read();
+            }
+            catch (RpcException e) when (attempt < 3 && e.Is(EtcdErrors.Compacted))
+            {
+                // The next attempt starts from a newer revision.
+            }
+        }
+    }
+
+    // A native transaction differs from etcd's only in how it fails. One that fails changes nothing, so it can then be
+    // repeated by etcd's rules. Those need a command that older nodes do not know.
+    private async Task<WriteResult> ExecuteAsync(
+        RecoverKvClient client, Transaction transaction, CancellationToken cancellation)
+    {
+        try
+        {
+            return await client.ExecuteAsync(transaction, cancellation);
+        }
+        catch (RecoverKvException e) when (e is InvalidRequestException
+            || (e is KeyUnknownException or LeaseUnknownException && ReadsRevision(transaction)))
+        {
+            if (backend.IsNewCluster || await client.AllNodesSupportAsync(Header.UnboundedVersion, cancellation))
+                return await client.ExecuteAsync(transaction with { IsUnbounded = true }, cancellation);
+            if (e.Message != WritePipeline.TooManyKeys) throw;
+            throw new InvalidRequestException($"{e.Message} This limit applies until every node has been upgraded.");
+        }
+    }
+
+    // Only such a read can fail ahead of a put.
+    private static bool ReadsRevision(Transaction transaction) => transaction.Then.Concat(transaction.Else).Any(
+        operation => operation is TransactionOperation.Read { Query.Revision: > 0 }
+            || (operation is TransactionOperation.Nested nested && ReadsRevision(nested.Transaction)));
+
+    private async Task<TransactionOutcome> ReplayAsync(
+        Caller caller, Transaction transaction, long revision, CancellationToken cancellation)
+    {
+        using var results = new ResultSize(backend.Budget);
+        return await new TransactionReplay(caller, reader, revision, results, cancellation).RunAsync(transaction);
+    }
+
+    private async Task<(Api.ResponseHeader Header, TransactionOutcome Outcome)> WriteAsync(
+        Caller caller, Transaction transaction, CancellationToken cancellation)
+    {
+        var result = await caller.CallAsync(client => ExecuteAsync(client, transaction, cancellation), cancellation);
+        var outcome = result.Transaction ?? throw EtcdErrors.TimedOut;
+        if (TransactionReplay.IsComplete(transaction, outcome)) return (backend.Header(result.Revision), outcome);
+        try
+        {
+            // The linearizable read waits until this node has applied the write.
+            await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation);
+            var before = result.Revision - (outcome.Changed ? 1 : 0);
+            // The node has permitted the transaction, and the replay yields only its outcome. But the replay also reads
+            // the keys that it writes, which the caller may not.
+            outcome = await ReplayAsync(backend.Itself, transaction, before, cancellation);
+            return (backend.Header(result.Revision), outcome);
+        }
+        catch (RpcException e)
+        {
+            // None of etcd's own errors fits, because they all say that the write failed or may have.
+            throw EtcdErrors.Other(
+                StatusCode.Unknown,
+                $"the request was applied at revision {result.Revision}, but its response could not be read: "
+                + e.Status.Detail);
+        }
+    }
+}

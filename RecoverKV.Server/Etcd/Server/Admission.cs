@@ -1,0 +1,86 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>What precedes and surrounds every call: etcd's <c>hasleader</c> metadata, what a learner refuses, the
+/// method's access rule, and the end of streams when the server stops or the node is removed.
+/// Thread-safe.</summary>
+/// <param name="backend">The cluster.</param>
+/// <param name="stopping">Cancelled when the server stops.</param>
+internal sealed class Admission(Backend backend, CancellationToken stopping)
+{
+    /// <summary>Refreshes what response headers say about the cluster. Refuses a call that requires a leader while this
+    /// node knows none.</summary>
+    public async ValueTask CheckAsync(HttpContext http)
+    {
+        try
+        {
+            if ((await backend.RecentStatusAsync(http.RequestAborted)).Sequencer is not null) return;
+        }
+        catch (RpcException)
+        {
+            // The node is still starting. Clients do not repeat a write, so it waits for the cluster instead.
+        }
+
+        var headers = http.Request.Headers;
+        if (headers["hasleader"] == "true" || headers["Grpc-Metadata-hasleader"] == "true") throw EtcdErrors.NoLeader;
+    }
+
+    /// <summary>As in etcd, a learner serves only its status and serializable reads, and a removed node serves
+    /// nothing. An observer serves everything.</summary>
+    /// <param name="request">The request; null for a stream.</param>
+    public void CheckStanding(IMessage? request)
+    {
+        if (backend.Removed.IsCancellationRequested) throw EtcdErrors.Stopped;
+        if (backend.AwaitsPromotion && request is not (Api.StatusRequest or Api.RangeRequest { Serializable: true }))
+            throw EtcdErrors.NotForLearner;
+    }
+
+    /// <summary>The caller of a method, unless its rule refuses that caller.</summary>
+    public async ValueTask<Caller> AuthorizeAsync(
+        HttpContext http, string method, AccessRule rule, CancellationToken cancellation)
+    {
+        var credentials = new CallerCredentials(http);
+        var caller = new Caller(backend, credentials, rule == AccessRule.Open ? Principal.Anonymous : null);
+        var requirement = rule switch
+        {
+            AccessRule.Open or AccessRule.Requests => Requirement.Nothing,
+            // If authentication has only just been enabled, the node refuses the requests of these methods.
+            AccessRule.User => backend.IsAuthEnabled ? Requirement.User : Requirement.Nothing,
+            AccessRule.Root => Requirement.Root,
+            _ => Requirement.Unknown,
+        };
+        if (requirement != Requirement.Nothing) await caller.RequireAsync(requirement, $"call {method}", cancellation);
+        return caller;
+    }
+
+    /// <summary>Runs a call that lasts for as long as its client wants.</summary>
+    public async Task RunStreamAsync(HttpContext http, Func<CancellationToken, Task> serve)
+    {
+        if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate) rate.MinDataRate = null;
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+            size.MaxRequestBodySize = null;
+        await CheckAsync(http);
+        var removed = backend.Removed;
+        CheckStanding(null);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, removed);
+        try
+        {
+            await serve(end.Token);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            throw EtcdErrors.Other(StatusCode.Unavailable, "this node is shutting down; use another one");
+        }
+        catch (OperationCanceledException) when (removed.IsCancellationRequested)
+        {
+            throw EtcdErrors.Stopped;
+        }
+    }
+}

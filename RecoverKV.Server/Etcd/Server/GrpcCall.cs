@@ -1,0 +1,127 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>A gRPC call. Each message follows a flag byte and its length, and the status is in the trailers. This is
+/// not left to ASP.NET's gRPC library, which can neither account for the memory of a message nor time out a client that
+/// does not read it. Deadlines are left to the client, which cancels the call.</summary>
+/// <param name="http">The HTTP exchange.</param>
+/// <param name="budget">The limits of all calls together.</param>
+/// <param name="maxBytes">The largest request.</param>
+internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes) : EtcdCall(http, budget)
+{
+    /// <summary>The content type of a gRPC call.</summary>
+    public const string ContentType = "application/grpc";
+
+    private const int PrefixBytes = 5;
+
+    private bool _hasResponded;
+
+    /// <inheritdoc/>
+    public override T Missing<T>() => throw EtcdErrors.Other(StatusCode.Internal, "the call has no request");
+
+    /// <inheritdoc/>
+    public override Task RespondAsync(IMessage response) => WriteAsync(response, flush: false);
+
+    /// <summary>Sends the headers, which some clients wait for before they send a request.</summary>
+    public override async Task BeginStreamAsync()
+    {
+        Begin();
+        await Http.Response.BodyWriter.FlushAsync(Http.RequestAborted);
+    }
+
+    /// <inheritdoc/>
+    public override Task SendAsync(IMessage response) => WriteAsync(response, flush: true);
+
+    /// <inheritdoc/>
+    public override Task EndAsync(Status status)
+    {
+        // A call without a response has its status in the headers.
+        var fields = _hasResponded
+            ? Http.Features.Get<IHttpResponseTrailersFeature>()!.Trailers
+            : Http.Response.Headers;
+        Begin();
+        fields.GrpcStatus = ((int)status.StatusCode).ToString(CultureInfo.InvariantCulture);
+        if (status.Detail.Length > 0) fields.GrpcMessage = PercentEncoded(status.Detail);
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    protected override T? Take<T>(ref ReadOnlySequence<byte> buffer, bool isFinal) where T : class
+    {
+        var reader = new SequenceReader<byte>(buffer);
+        if (reader.TryRead(out var flags) && reader.TryReadBigEndian(out int length))
+        {
+            // A few compressed bytes could expand into many.
+            if (flags != 0) throw EtcdErrors.Other(StatusCode.Unimplemented, "compressed requests are not supported");
+            if ((uint)length > maxBytes)
+                throw EtcdErrors.Other(
+                    StatusCode.ResourceExhausted,
+                    $"grpc: received message larger than max ({(uint)length} vs. {maxBytes})");
+            if (reader.Remaining >= length)
+            {
+                var request = Parse<T>(buffer.Slice(PrefixBytes, length));
+                buffer = buffer.Slice(PrefixBytes + length);
+                return request;
+            }
+        }
+
+        if (isFinal && !buffer.IsEmpty) throw EtcdErrors.Other(StatusCode.Internal, "the request is cut off");
+        return null;
+    }
+
+    private static T Parse<T>(ReadOnlySequence<byte> bytes) where T : IMessage<T>, new()
+    {
+        try
+        {
+            var request = new T();
+            request.MergeFrom(bytes);
+            return request;
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            throw EtcdErrors.Other(StatusCode.Internal, $"the request is malformed: {e.Message}");
+        }
+    }
+
+    private static void Encode(IMessage response, Span<byte> frame)
+    {
+        frame[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(frame[1..], frame.Length - PrefixBytes);
+        response.WriteTo(frame[PrefixBytes..]);
+    }
+
+    private static string PercentEncoded(string text) => string.Concat(Encoding.UTF8.GetBytes(text)
+        .Select(b => b is >= 0x20 and < 0x7f and not (byte)'%' ? $"{(char)b}" : $"%{b:X2}"));
+
+    private void Begin()
+    {
+        if (!_hasResponded) (Http.Response.ContentType, _hasResponded) = (ContentType, true);
+    }
+
+    private Task WriteAsync(IMessage response, bool flush)
+    {
+        Begin();
+        var size = PrefixBytes + response.CalculateSize();
+        if (size > CallBudget.Small) return SendLargeAsync(response, size, message => Encode(message, size));
+        var body = Http.Response.BodyWriter;
+        Encode(response, body.GetSpan(size)[..size]);
+        body.Advance(size);
+        // The end of a unary call sends its headers, response and trailers together.
+        return flush ? body.FlushAsync(Http.RequestAborted).AsTask() : Task.CompletedTask;
+    }
+
+    private static byte[] Encode(IMessage response, int size)
+    {
+        var frame = GC.AllocateUninitializedArray<byte>(size);
+        Encode(response, frame);
+        return frame;
+    }
+}

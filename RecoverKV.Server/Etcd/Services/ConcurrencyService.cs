@@ -1,0 +1,197 @@
+using System.Text;
+using Google.Protobuf;
+using Grpc.Core;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>
+/// etcd's Lock and Election services. Each contender has the key NAME/LEASE, with its lease id in hexadecimal, and the
+/// oldest key wins. etcd's client libraries use the same keys, so they and these services exclude each other.
+/// Thread-safe.
+/// </summary>
+internal sealed class ConcurrencyService(Backend backend, RangeReader reader, KvService kv, LeaseService leases)
+{
+    // The TTL of the lease that a contender gets if it names none.
+    private const long DefaultSeconds = 60;
+
+    public async Task<Api.LockResponse> LockAsync(
+        Caller caller, Api.LockRequest request, CancellationToken cancellation)
+    {
+        var (header, leader) = await ContendAsync(caller, request.Name, request.Lease, ByteString.Empty, cancellation);
+        return new Api.LockResponse { Header = header, Key = leader.Key };
+    }
+
+    public async Task<Api.UnlockResponse> UnlockAsync(
+        Caller caller, Api.UnlockRequest request, CancellationToken cancellation) =>
+        new() { Header = (await kv.DeleteAsync(caller, new() { Key = request.Key }, cancellation)).Header };
+
+    public async Task<Api.CampaignResponse> CampaignAsync(
+        Caller caller, Api.CampaignRequest request, CancellationToken cancellation)
+    {
+        var (header, leader) = await ContendAsync(caller, request.Name, request.Lease, request.Value, cancellation);
+        return new Api.CampaignResponse { Header = header, Leader = leader };
+    }
+
+    public async Task<Api.ProclaimResponse> ProclaimAsync(
+        Caller caller, Api.ProclaimRequest request, CancellationToken cancellation)
+    {
+        var leader = Required(request.Leader);
+        var put = new Api.PutRequest { Key = leader.Key, Value = request.Value, Lease = leader.Lease };
+        var response = await IfStillThereAsync(caller, leader, new() { RequestPut = put }, cancellation);
+        return response.Succeeded ? new() { Header = response.Header } : throw Failure("election: not leader");
+    }
+
+    public async Task<Api.ResignResponse> ResignAsync(
+        Caller caller, Api.ResignRequest request, CancellationToken cancellation) =>
+        new() { Header = (await WithdrawAsync(caller, Required(request.Leader), cancellation)).Header };
+
+    public async Task<Api.LeaderResponse> LeaderAsync(
+        Caller caller, Api.LeaderRequest request, CancellationToken cancellation)
+    {
+        var (oldest, revision) = await FirstAsync(caller, Contenders(request.Name), cancellation);
+        return oldest is null ? throw Failure("election: no leader") : Leader(oldest, revision);
+    }
+
+    /// <summary>Sends the leader, and then each new leader or new value.</summary>
+    public async Task ObserveAsync(
+        Caller caller, Api.LeaderRequest request, Func<Api.LeaderResponse, Task> send, CancellationToken cancellation)
+    {
+        var contenders = Contenders(request.Name);
+        for (long reported = 0, at = 0; ;)
+        {
+            var (oldest, revision) = await FirstAsync(caller, contenders with { Revision = at }, cancellation);
+            if (oldest is not null && oldest.ModRevision != reported) await send(Leader(oldest, revision));
+            reported = oldest?.ModRevision ?? 0;
+            at = await ChangeAfterAsync(caller, contenders.Range, revision, cancellation);
+        }
+    }
+
+    private static RpcException Failure(string message) => EtcdErrors.Other(StatusCode.Unknown, message);
+
+    private static Api.LeaderKey Required(Api.LeaderKey? leader) =>
+        leader ?? throw Failure("\"leader\" field must be provided");
+
+    private static RangeQuery Contenders(ByteString name) => new()
+    {
+        Range = KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']),
+        SortBy = SortTarget.CreateRevision,
+        Limit = 1,
+    };
+
+    private Api.LeaderResponse Leader(KeyValue item, long revision) =>
+        new() { Header = backend.Header(revision), Kv = Responses.KeyValue(item) };
+
+    // Returns once the contender's key is the oldest.
+    private async Task<(Api.ResponseHeader Header, Api.LeaderKey Leader)> ContendAsync(
+        Caller caller, ByteString name, long lease, ByteString value, CancellationToken cancellation)
+    {
+        if (lease == 0) lease = (await leases.GrantAsync(caller, new() { TTL = DefaultSeconds }, cancellation)).ID;
+        var key = ByteString.CopyFrom([.. name.Span, .. Encoding.ASCII.GetBytes($"/{lease:x}")]);
+        // The put keeps the key's place if this lease is already a contender.
+        var put = await kv.PutAsync(caller, new() { Key = key, Value = value, Lease = lease, PrevKv = true }, default);
+        var created = put.PrevKv?.CreateRevision ?? put.Header.Revision;
+        var own = new Api.LeaderKey { Name = name, Key = key, Lease = lease, Rev = created };
+        try
+        {
+            var newest = Contenders(
+                name) with
+            { Descending = true, KeysOnly = true, MaxCreateRevision = created, Limit = 2 };
+            while (true)
+            {
+                var (found, revision) =
+                    await reader.ReadAsync(caller, newest, ReadConsistency.Linearizable, cancellation);
+                if (found.Items is not [var first, ..] || first.CreateRevision != created)
+                    throw Failure("mutex: session is expired");
+                if (found.Items is not [_, var predecessor]) return (backend.Header(revision), own);
+                await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, cancellation);
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or RpcException)
+        {
+            // The caller does not know its key, so that would block the others for as long as its lease lives.
+            await ((Task)WithdrawAsync(caller, own, CancellationToken.None))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private Task<Api.TxnResponse> WithdrawAsync(Caller caller, Api.LeaderKey leader, CancellationToken cancellation) =>
+        IfStillThereAsync(caller, leader, new() { RequestDeleteRange = new() { Key = leader.Key } }, cancellation);
+
+    private Task<Api.TxnResponse> IfStillThereAsync(
+        Caller caller, Api.LeaderKey leader, Api.RequestOp operation, CancellationToken cancellation)
+    {
+        var isSame = new Api.Compare
+        {
+            Key = leader.Key,
+            Target = Api.Compare.Types.CompareTarget.Create,
+            CreateRevision = leader.Rev,
+        };
+        return kv.TxnAsync(caller, new Api.TxnRequest { Compare = { isSame }, Success = { operation } }, cancellation);
+    }
+
+    private async Task<(KeyValue? Item, long Revision)> FirstAsync(
+        Caller caller, RangeQuery query, CancellationToken cancellation)
+    {
+        var (found, revision) = await reader.ReadAsync(caller, query, ReadConsistency.Linearizable, cancellation);
+        return (found.Items is [var first] ? first : null, revision);
+    }
+
+    // The revision of the next change in the range; 0 if the history no longer reaches back that far.
+    // A wait may last for days, so it must not keep one of the limited native clients.
+    private async Task<long> ChangeAfterAsync(
+        Caller caller, KeyRange range, long revision, CancellationToken cancellation)
+    {
+        var create = new Api.WatchCreateRequest
+        {
+            Key = Responses.Bytes(range.From),
+            RangeEnd = Responses.Bytes(range.To!.Value),
+            StartRevision = revision + 1,
+        };
+        while (true)
+        {
+            try
+            {
+                return await FirstChangeAsync(caller, create, cancellation);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable
+                && !backend.Removed.IsCancellationRequested)
+            {
+                // A contender keeps its place while this node has no sequencer.
+                await Task.Delay(5 * Backend.RetryPause, cancellation);
+            }
+        }
+    }
+
+    private async Task<long> FirstChangeAsync(
+        Caller caller, Api.WatchCreateRequest create, CancellationToken cancellation)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Api.WatchResponse? last = null;
+        using var session = new WatchSession(backend, caller, response =>
+        {
+            if (last is not null || response is { Canceled: false, Events.Count: 0 }) return Task.CompletedTask;
+            last = response;
+            return end.CancelAsync();
+        });
+        try
+        {
+            await session.RunAsync(RequestsAsync(), end.Token);
+        }
+        catch (OperationCanceledException) when (last is not null)
+        {
+            // It has what it waited for.
+        }
+
+        // After a refusal the caller reads again, and fails with the reason. The pause is for a node without space.
+        if (last!.CancelReason.Length > 0) await Task.Delay(5 * Backend.RetryPause, cancellation);
+        return last.Events is [var first, ..] ? first.Kv.ModRevision : 0;
+
+        async IAsyncEnumerable<Api.WatchRequest> RequestsAsync()
+        {
+            yield return new() { CreateRequest = create };
+        }
+    }
+}

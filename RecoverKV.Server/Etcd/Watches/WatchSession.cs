@@ -1,0 +1,335 @@
+using System.Threading.Channels;
+using Grpc.Core;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Grpc;
+
+namespace RecoverKV.Server.Etcd;
+
+/// <summary>
+/// One stream of etcd's Watch service, over a connection of its own to this node's gateway. A single loop handles the
+/// client's requests and the replica's events, which gives the responses the order that clients rely on.
+/// </summary>
+/// <remarks>While the client does not read, the loop waits and the replica stops sending. The backlog stays in the key
+/// history, and the watch is canceled if that is compacted first.</remarks>
+internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.WatchResponse, Task> send) : IDisposable
+{
+    private const long NoWatch = -1;
+    private const long MaxQueuedBytes = 1024 * 1024;
+    private const int FragmentBytes = 2 * 1024 * 1024;
+    private const int MaxWatches = 48 * 1024;
+    private const int BytesPerWatch = 512;
+    private const long NotifyMilliseconds = 5000;
+
+    private readonly Reservation _memory = backend.Budget.ForRequest();
+    private readonly Channel<object> _inbox = Channel.CreateUnbounded<object>(new() { SingleReader = true });
+    private readonly SemaphoreSlim _requestHandled = new(0);
+    private readonly Dictionary<long, EtcdWatch> _watches = [];
+    private readonly Dictionary<long, EtcdWatch> _byNativeId = [];
+    private readonly HashSet<EtcdWatch> _interrupted = [];
+    private RecoverKvNode? _node;
+    private LocalConnection? _connection;
+    private long _queuedBytes;
+    private long _watchBytes;
+    private long _nextId;
+    private long _lastNativeId;
+    private long _revision;
+    private long _notifyAt = Environment.TickCount64 + NotifyMilliseconds;
+    private long? _interruptedAt;
+    private bool _wantsProgress;
+
+    private enum Timer
+    {
+        Retry,
+        Tick,
+    }
+
+    /// <summary>
+    /// Serves the stream until it is cancelled or fails. The watches outlive the client's last request.
+    /// </summary>
+    public async Task RunAsync(IAsyncEnumerable<Api.WatchRequest> requests, CancellationToken cancellation)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        _node = backend.Node ?? throw Elsewhere();
+        var reading = ReadAsync(requests, end.Token);
+        var second = TimeSpan.FromSeconds(1);
+        await using var ticks = new System.Threading.Timer(
+            _ => Post(Timer.Tick), null, second, Timeout.InfiniteTimeSpan);
+        try
+        {
+            await foreach (var message in _inbox.Reader.ReadAllAsync(cancellation))
+            {
+                await HandleAsync(message, cancellation);
+                if (message is Timer.Tick) ticks.Change(second, Timeout.InfiniteTimeSpan);
+            }
+        }
+        finally
+        {
+            _connection?.Close();
+            await end.CancelAsync();
+            await reading;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _requestHandled.Dispose();
+        _memory.Dispose();
+    }
+
+    // With this code and any text but "no leader", etcd's Go client resumes its watches at another endpoint.
+    private static RpcException Elsewhere() =>
+        EtcdErrors.Other(StatusCode.Unavailable, "this node cannot serve watches now; use another one");
+
+    private static long SizeOf(WatchReplies replies) =>
+        replies.Answers.Sum(answer => 64 + answer.Changes.Sum(change => WatchesCodec.SizeOf(change)));
+
+    private void Post(object message) => _inbox.Writer.TryWrite(message);
+
+    // Runs on the replica's executor.
+    private void Received(IClientMessage message)
+    {
+        if (message is not WatchReplies replies) return;
+        var size = SizeOf(replies);
+        // Progress notifications ignore backpressure, so they are dropped while the client does not read.
+        if (Interlocked.Read(ref _queuedBytes) >= MaxQueuedBytes
+            && replies.Answers.All(answer => answer is { Id: 0, Status: WatchStatus.Done }))
+            return;
+        Interlocked.Add(ref _queuedBytes, size);
+        Post((replies, size));
+    }
+
+    // One request at a time, so that a client that sends without reading is slowed down by HTTP/2.
+    private async Task ReadAsync(IAsyncEnumerable<Api.WatchRequest> requests, CancellationToken cancellation)
+    {
+        try
+        {
+            await foreach (var request in requests.WithCancellation(cancellation))
+            {
+                Post(request);
+                await _requestHandled.WaitAsync(cancellation);
+            }
+        }
+        catch (Exception e)
+        {
+            _inbox.Writer.TryComplete(e);
+        }
+    }
+
+    private async Task HandleAsync(object message, CancellationToken cancellation)
+    {
+        switch (message)
+        {
+            case Api.WatchRequest request:
+                if (request.CreateRequest is { } create) await CreateAsync(create, cancellation);
+                else if (request.CancelRequest is { } cancel && _watches.TryGetValue(cancel.WatchId, out var watch))
+                    await CancelAsync(watch, compactRevision: 0);
+                else if (request.ProgressRequest is not null && _watches.Count > 0) RequestProgress();
+                _requestHandled.Release();
+                break;
+            case (WatchReplies replies, long size):
+                foreach (var answer in replies.Answers) await HandleAsync(answer);
+                Interlocked.Add(ref _queuedBytes, -size);
+                break;
+            case Timer.Retry:
+                foreach (var interrupted in _interrupted) Start(interrupted);
+                _interrupted.Clear();
+                break;
+            case Timer.Tick:
+                if (_node!.Completion.IsCompleted) throw Elsewhere();
+                await NotifyIdleAsync();
+                break;
+        }
+    }
+
+    private async Task CreateAsync(Api.WatchCreateRequest request, CancellationToken cancellation)
+    {
+        // The empty key stands for the smallest one.
+        var key = request.Key.IsEmpty ? Responses.Bytes(new byte[1]) : request.Key;
+        var range = new RequestTranslator(backend.Limits).Range(key, request.RangeEnd);
+        var denial = await CheckAsync(range, cancellation);
+        var refusal = request.StartRevision < 0 ? EtcdErrors.Compacted.Status.Detail
+            : denial is not null ? EtcdErrors.CancelReason(denial)
+            : range.IsEmpty ? "mvcc: watcher range is empty"
+            : request.WatchId != 0 && _watches.ContainsKey(request.WatchId)
+                ? "mvcc: duplicate watch ID provided on the WatchStream"
+            : _watches.Count >= MaxWatches ? $"a stream must not have more than {MaxWatches} watches"
+            : !_memory.TryGrowTo(_watchBytes + BytesPerWatch + range.Bytes) ? EtcdErrors.TooManyRequests.Status.Detail
+            : null;
+        if (refusal is not null)
+        {
+            await SendAsync(new() { WatchId = NoWatch, Created = true, Canceled = true, CancelReason = refusal });
+            return;
+        }
+
+        var id = request.WatchId;
+        if (id == 0)
+        {
+            while (_watches.ContainsKey(_nextId)) _nextId++;
+            id = _nextId++;
+        }
+
+        var watch = new EtcdWatch(
+            id, request, range, request.StartRevision > 0 ? request.StartRevision : _revision + 1);
+        _watches.Add(id, watch);
+        _watchBytes += BytesPerWatch + range.Bytes;
+        Start(watch);
+        await SendAsync(new() { WatchId = id, Created = true });
+    }
+
+    // Learns the current revision, and why the caller may not read the range. A refusal must be the response that
+    // creates the watch, so it cannot be left to the native watch.
+    private async Task<RpcException?> CheckAsync(KeyRange range, CancellationToken cancellation)
+    {
+        try
+        {
+            var revision = await caller.RevisionAsync(range, ReadConsistency.Linearizable, cancellation);
+            _revision = Math.Max(_revision, revision);
+            return null;
+        }
+        catch (RpcException e) when (e.IsRefusal())
+        {
+            _revision = Math.Max(_revision, (await backend.StatusAsync(cancellation)).Revision);
+            return e;
+        }
+        catch (RpcException)
+        {
+            throw Elsewhere();
+        }
+    }
+
+    private void Start(EtcdWatch watch)
+    {
+        _connection ??= _node!.Connect(
+            caller.Principal, Received, () => Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes);
+        _byNativeId.Remove(watch.NativeId);
+        _byNativeId.Add(++_lastNativeId, watch);
+        _connection!.Send(watch.Start(_lastNativeId));
+    }
+
+    private Task CancelAsync(EtcdWatch watch, long compactRevision, string reason = "")
+    {
+        _watches.Remove(watch.Id);
+        _memory.ShrinkTo(_watchBytes -= BytesPerWatch + watch.Range.Bytes);
+        _byNativeId.Remove(watch.NativeId);
+        _interrupted.Remove(watch);
+        _connection!.Send(new CancelWatch(watch.NativeId));
+        // As in etcd, a watch that has lost events to a compaction is not told a revision that it has not reached.
+        var header = backend.Header(compactRevision > 0 ? 0 : _revision);
+        return send(new()
+        {
+            Header = header,
+            WatchId = watch.Id,
+            Canceled = true,
+            CompactRevision = compactRevision,
+            CancelReason = reason,
+        });
+    }
+
+    private void RequestProgress()
+    {
+        _wantsProgress = true;
+        _connection!.Send(new WatchProgressRequest());
+    }
+
+    private async Task HandleAsync(WatchAnswer answer)
+    {
+        if (answer.Id == 0)
+        {
+            // It is about all native watches that the replica has confirmed.
+            var running = _watches.Values.Where(watch => watch.IsRunning).ToList();
+            if (answer.Status == WatchStatus.Done) await ProgressAsync(answer, running);
+            else running.ForEach(Interrupt);
+        }
+        else if (_byNativeId.TryGetValue(answer.Id, out var watch))
+        {
+            if (answer.Status == WatchStatus.Done) await SendEventsAsync(watch, answer);
+            else if (answer.Status == WatchStatus.Compacted) await CancelAsync(watch, answer.Revision);
+            else if (answer.Status == WatchStatus.Busy) await CancelAsync(watch, 0, "this node has too many watches");
+            else if (answer.Error != AccessError.None) await RefusedAsync(watch, answer);
+            else Interrupt(watch);
+        }
+    }
+
+    // If authentication has been enabled or the login has ended, a client can go on with a new stream, and Go's does.
+    private Task RefusedAsync(EtcdWatch watch, WatchAnswer answer)
+    {
+        var error = EtcdErrors.Of(answer.Error, answer.Text);
+        return answer.Error == AccessError.PermissionDenied
+            ? CancelAsync(watch, 0, EtcdErrors.CancelReason(error))
+            : throw EtcdErrors.Other(StatusCode.Unavailable, $"log in and watch again: {error.Status.Detail}");
+    }
+
+    // The response to a progress request counts for every watch of the stream, so it waits until all are up to date.
+    private async Task ProgressAsync(WatchAnswer progress, List<EtcdWatch> running)
+    {
+        _revision = Math.Max(_revision, progress.Revision);
+        foreach (var watch in running) await SendEventsAsync(watch, progress);
+        if (!_wantsProgress || running.Count < _watches.Count) return;
+        _wantsProgress = false;
+        // As in etcd, the request is dropped if a watch starts in the future.
+        if (running.Count > 0 && running.TrueForAll(watch => watch.Complete == progress.Revision))
+            await send(new() { Header = backend.Header(progress.Revision), WatchId = NoWatch });
+    }
+
+    private async Task SendEventsAsync(EtcdWatch watch, WatchAnswer answer)
+    {
+        _interruptedAt = null;
+        var events = watch.Take(answer);
+        if (events.Length == 0) return;
+        _revision = Math.Max(_revision, watch.Complete);
+        var response = new Api.WatchResponse { Header = backend.Header(watch.Complete), WatchId = watch.Id };
+        var bytes = 0L;
+        foreach (var next in events)
+        {
+            var size = watch.Request.Fragment ? next.CalculateSize() : 0;
+            if (bytes > 0 && bytes + size > FragmentBytes)
+            {
+                response.Fragment = true;
+                await send(response);
+                (response, bytes) = (new Api.WatchResponse { Header = response.Header, WatchId = watch.Id }, 0);
+            }
+
+            response.Events.Add(next);
+            bytes += size;
+        }
+
+        await send(response);
+    }
+
+    // The replica has no read lease, as during an election. The watch continues here if that ends soon.
+    private void Interrupt(EtcdWatch watch)
+    {
+        _interruptedAt ??= Environment.TickCount64;
+        if (Environment.TickCount64 - _interruptedAt > Backend.ReadTimeout.TotalMilliseconds) throw Elsewhere();
+        watch.Interrupt();
+        if (_interrupted.Add(watch) && _interrupted.Count == 1) _ = RetryLaterAsync();
+    }
+
+    private async Task RetryLaterAsync()
+    {
+        await Task.Delay(5 * Backend.RetryPause);
+        Post(Timer.Retry);
+    }
+
+    private async Task NotifyIdleAsync()
+    {
+        if (Environment.TickCount64 < _notifyAt) return;
+        _notifyAt = Environment.TickCount64 + NotifyMilliseconds;
+        foreach (var watch in _watches.Values.Where(watch => watch.Request.ProgressNotify))
+        {
+            if (watch is { IsIdle: true, IsRunning: true } && watch.Complete == _revision)
+                await send(new() { Header = backend.Header(watch.Complete), WatchId = watch.Id });
+            watch.IsIdle = true;
+        }
+    }
+
+    private Task SendAsync(Api.WatchResponse response)
+    {
+        response.Header = backend.Header(_revision);
+        return send(response);
+    }
+}

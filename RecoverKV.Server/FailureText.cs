@@ -1,0 +1,65 @@
+using RecoverKV.Actors;
+using RecoverKV.Client;
+
+namespace RecoverKV.Server;
+
+/// <summary>Describes failures in one line, for logs and error responses.</summary>
+internal static class FailureText
+{
+    /// <summary>A part of the program, or of .NET, is not there or cannot be opened.</summary>
+    public const string CannotLoad =
+        "cannot load a part of the program; check the limit on open files (ulimit -n)";
+
+    private const string TooManyFiles = "too many open files: raise the limit of this process (ulimit -n)";
+
+    /// <summary>One line without a stack trace.</summary>
+    public static string Describe(Exception failure) => OneLine(Lack(failure) ?? failure switch
+    {
+        RecoverKvException or NodeFailedException or IOException or UnauthorizedAccessException => failure.Message,
+        OperationCanceledException => "interrupted",
+        _ => $"unexpected {failure.GetType().Name}: {failure.Message}{Place(failure)}",
+    });
+
+    /// <summary>The message of a failure, or the resource whose lack has caused it.</summary>
+    public static string Cause(Exception failure) => Lack(failure) ?? failure.Message;
+
+    /// <summary>What the system lacks, wherever it was found and however it was wrapped up.</summary>
+    public static string? Lack(Exception failure)
+    {
+        for (var cause = failure; cause is not null; cause = cause.InnerException)
+        {
+            if (cause.Message.Contains("Too many open files", StringComparison.Ordinal)) return TooManyFiles;
+            // .NET also calls it so when there is no file for what a thread needs.
+            if (cause is OutOfMemoryException) return CanOpenFile() ? "out of memory" : TooManyFiles;
+            if (cause is FileNotFoundException or FileLoadException
+                && cause.Message.StartsWith("Could not load file or assembly", StringComparison.Ordinal))
+                return CannotLoad;
+        }
+
+        return null;
+    }
+
+    private static bool CanOpenFile()
+    {
+        try
+        {
+            using var file = File.OpenHandle(OperatingSystem.IsWindows() ? "NUL" : "/dev/null");
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Where a failure that nobody expected began, for who has to find it.</summary>
+    private static string Place(Exception failure) =>
+        failure.StackTrace?.Split('\n', 2)[0].Trim() is { Length: > 0 } first ? $" ({first})" : "";
+
+    /// <summary>A text as a single line, with control characters escaped.</summary>
+    public static string OneLine(string text)
+    {
+        var words = text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        return ControlCharacters.Escape(string.Join(' ', words));
+    }
+}

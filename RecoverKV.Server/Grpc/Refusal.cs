@@ -1,0 +1,36 @@
+using Grpc.Core;
+using RecoverKV.Client;
+
+namespace RecoverKV.Server.Grpc;
+
+/// <summary>A call asks for what this client may not have, or for what makes no sense.</summary>
+internal sealed class RefusalException(StatusCode code, string message) : Exception(message)
+{
+    public StatusCode Code { get; } = code;
+}
+
+/// <summary>The gRPC status of a call that failed.</summary>
+internal static class Refusal
+{
+    public static RefusalException UnknownClient(string id) => new(StatusCode.NotFound,
+        $"unknown client \"{id}\"; call initLBState first");
+
+    /// <summary>The status that tells of a failure; <see cref="StatusCode.Internal"/>: of one that should not happen.
+    /// </summary>
+    public static Status StatusOf(Exception failure, ServerCallContext context) => failure switch
+    {
+        RefusalException refusal => new(refusal.Code, refusal.Message),
+        InvalidRequestException => new(StatusCode.InvalidArgument, failure.Message),
+        StoreFullException => new(StatusCode.ResourceExhausted, failure.Message),
+        AuthenticationFailedException => new(StatusCode.Unauthenticated, failure.Message),
+        PermissionDeniedException => new(StatusCode.PermissionDenied, failure.Message),
+        NotDoneException { Refused: true } => new(StatusCode.FailedPrecondition, failure.Message),
+        NotDoneException => new(StatusCode.Unavailable, failure.Message),
+        // To UNAVAILABLE a client may answer by calling again; whether that does it twice is not known here.
+        OutcomeUnknownException => new(StatusCode.DeadlineExceeded, failure.Message),
+        OperationCanceledException when context.Deadline <= DateTime.UtcNow =>
+            new(StatusCode.DeadlineExceeded, "deadline exceeded"),
+        OperationCanceledException or ObjectDisposedException => new(StatusCode.Cancelled, "the request was canceled"),
+        _ => new(StatusCode.Internal, FailureText.Describe(failure)),
+    };
+}

@@ -1,0 +1,201 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Store;
+using static Microsoft.AspNetCore.Http.StatusCodes;
+
+namespace RecoverKV.Server.Http.WebConsole;
+
+/// <summary>
+/// The operations that the page calls. Each is a POST of a JSON object: a key may be too long for a URL, and a form on
+/// another site cannot send that content type. An absent key or a failed condition is a result, not an error.
+/// </summary>
+internal sealed class ConsoleApi : IAsyncDisposable
+{
+    /// <summary>How many watches may be open at once.</summary>
+    public const int MaxWatches = 16;
+
+    // Each may hold a few MiB.
+    private const int MaxConcurrentCalls = 8;
+
+    // Two of the longest keys, with every byte escaped.
+    private const int MaxRequestBytes = 1024 * 1024;
+
+    // The longest name and password, likewise.
+    private const int MaxLoginBytes = 8 * 1024;
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
+
+    private readonly SemaphoreSlim _calls = new(MaxConcurrentCalls);
+    private readonly SemaphoreSlim _watches = new(MaxWatches);
+    private readonly NodeStore _node;
+    private readonly NodeSettings _settings;
+    private readonly CancellationToken _stopping;
+    private readonly ClusterMonitor _monitor;
+    private readonly ConsoleLogins _logins;
+    private readonly UserClients _clients;
+
+    public ConsoleApi(NodeStore node, CancellationToken stopping)
+    {
+        (_node, _settings, _stopping) = (node, node.Settings, stopping);
+        _monitor = new ClusterMonitor(new ClientSource(
+            NodeStore.Contact(node.Settings),
+            node.ClientOptions(Principal.Anonymous) with { Deadline = ClusterMonitor.StatusTimeout },
+            followsNewCluster: true));
+        _logins = new ConsoleLogins(node);
+        // Enough for every call and watch to have another user.
+        _clients = new UserClients(node, Deadline, capacity: MaxConcurrentCalls + MaxWatches);
+    }
+
+    private bool IsEditable => _settings.Http.Console == ConsoleAccess.ReadWrite;
+
+    private int LongestWrite => _node.View is { } view ? view.MaxKeyBytes + view.MaxValueBytes : _settings.LongestWrite;
+
+    /// <summary>Runs an operation, and sends its result or its error.</summary>
+    public async Task RunAsync(HttpContext http, string operation)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, _stopping);
+        try
+        {
+            CheckRequest(http);
+            await DispatchAsync(http, operation, ended.Token);
+        }
+        catch (Exception e) when (ErrorOf(e) is var (status, message))
+        {
+            await ConsoleJson.WriteErrorAsync(http, status, message, isRefused: e is AccessDeniedException);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or IOException)
+        {
+            // The browser has gone or does not read, or the node is stopping.
+            http.Abort();
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _monitor.DisposeAsync();
+        await _clients.DisposeAsync();
+        _calls.Dispose();
+        _watches.Dispose();
+    }
+
+    private static void CheckRequest(HttpContext http)
+    {
+        if (!HttpMethods.IsPost(http.Request.Method))
+        {
+            http.Response.Headers.Allow = HttpMethods.Post;
+            throw new BadHttpRequestException("expected a POST request", Status405MethodNotAllowed);
+        }
+
+        if (!http.Request.HasJsonContentType())
+            throw new BadHttpRequestException("expected Content-Type: application/json", Status415UnsupportedMediaType);
+    }
+
+    private static (int Status, string Message)? ErrorOf(Exception exception) => exception switch
+    {
+        BadHttpRequestException e => (e.StatusCode, e.Message),
+        JsonException e => (Status400BadRequest, $"invalid request: {e.Message}"),
+        AuthenticationFailedException e => (Status401Unauthorized, e.Message),
+        PermissionDeniedException e => (Status403Forbidden, e.Message),
+        InvalidRequestException e => (Status400BadRequest, e.Message),
+        CompactedException e => (Status410Gone, e.Message),
+        RevisionUnknownException e => (Status410Gone, e.Message),
+        RecoverKvException e => (Status503ServiceUnavailable, e.Message),
+        _ => null,
+    };
+
+    private Task DispatchAsync(HttpContext http, string name, CancellationToken ended) => OperationOf(name) switch
+    {
+        ConsoleOperation.Cluster => ClusterAsync(http, ended),
+        ConsoleOperation.Session => SessionAsync(http, ended),
+        ConsoleOperation.Login => LoginAsync(http, ended),
+        ConsoleOperation.Keys => CallAsync<KeyList.Request, KeyList.Page>(http, KeyList.ReadAsync, ended),
+        ConsoleOperation.Get => CallAsync<SingleKey.Get, SingleKey.Found>(
+            http, (client, get, _, end) => SingleKey.GetAsync(client, get, end), ended),
+        ConsoleOperation.Leases => CallAsync<LeaseList.Request, LeaseList.Page>(http, LeaseList.ReadAsync, ended),
+        ConsoleOperation.Watch => WatchAsync(http, ended),
+        ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable => throw new BadHttpRequestException(
+            "the console is read-only: set recoverkv.http.console = read-write to allow edits", Status403Forbidden),
+        ConsoleOperation.Put => CallAsync<SingleKey.Put, SingleKey.Edited>(
+            http, (client, put, _, end) => SingleKey.PutAsync(client, put, end), ended,
+            MaxRequestBytes + 2L * LongestWrite),
+        ConsoleOperation.Delete => CallAsync<SingleKey.Delete, SingleKey.Edited>(
+            http, (client, delete, _, end) => SingleKey.DeleteAsync(client, delete, end), ended),
+        _ => throw new BadHttpRequestException($"unknown operation \"{name}\"", Status404NotFound),
+    };
+
+    private static ConsoleOperation? OperationOf(string name) => Enum.GetValues<ConsoleOperation>()
+        .Cast<ConsoleOperation?>().FirstOrDefault(it => JsonNamingPolicy.CamelCase.ConvertName($"{it}") == name);
+
+    private async Task ClusterAsync(HttpContext http, CancellationToken ended)
+    {
+        var request = await ReadAsync<ClusterRequest>(http, maxBytes: 1024, ended);
+        var (time, nodes, points, events, pool) = await _monitor.NextAsync(request.After, ended);
+        var (node, isAuthEnabled) = (_settings.Self.Node.Name, _logins.IsEnabled);
+        await ConsoleJson.WriteLineAsync(
+            http, new { node, IsEditable, isAuthEnabled, time, nodes, points, events, pool }, ended);
+    }
+
+    private async Task SessionAsync(HttpContext http, CancellationToken ended) =>
+        await ConsoleJson.WriteLineAsync(http, await _logins.SessionAsync(http), ended);
+
+    private async Task LoginAsync(HttpContext http, CancellationToken ended)
+    {
+        var credentials = await ReadAsync<ConsoleLogins.Credentials>(http, MaxLoginBytes, ended);
+        await ConsoleJson.WriteLineAsync(http, await _logins.LoginAsync(http, credentials), ended);
+    }
+
+    private async Task CallAsync<TRequest, TResult>(
+        HttpContext http, Func<RecoverKvClient, TRequest, RangeSet?, CancellationToken, Task<TResult>> call,
+        CancellationToken ended, long maxBytes = MaxRequestBytes)
+    {
+        var principal = await _logins.PrincipalAsync(http);
+        if (!await _calls.WaitAsync(Deadline, ended))
+            throw new BadHttpRequestException("the console is busy with other requests", Status429TooManyRequests);
+        try
+        {
+            var request = await ReadAsync<TRequest>(http, maxBytes, ended);
+            using var user = await _clients.BorrowAsync(principal, ended);
+            var result = await call(await user.GetAsync(ended), request, _logins.Readable(principal), ended);
+            await ConsoleJson.WriteLineAsync(http, result, ended);
+        }
+        finally
+        {
+            _calls.Release();
+        }
+    }
+
+    private async Task WatchAsync(HttpContext http, CancellationToken ended)
+    {
+        var principal = await _logins.PrincipalAsync(http);
+        if (!await _watches.WaitAsync(TimeSpan.Zero, ended))
+            throw new BadHttpRequestException(
+                $"this node's console already has {MaxWatches} watches: stop one of them", Status429TooManyRequests);
+        try
+        {
+            var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended);
+            using var user = await _clients.BorrowAsync(principal, ended);
+            await LiveWatch.RunAsync(
+                await user.GetAsync(ended), request,
+                (batch, cancellation) => ConsoleJson.WriteLineAsync(http, batch, cancellation), ended);
+        }
+        finally
+        {
+            _watches.Release();
+        }
+    }
+
+    private static Task<T> ReadAsync<T>(HttpContext http, long maxBytes, CancellationToken ended)
+    {
+        http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = maxBytes;
+        return ConsoleJson.ReadAsync<T>(http, ended);
+    }
+
+    /// <param name="After">The time of the last response that the page got.</param>
+    private sealed record ClusterRequest(long After = 0);
+}

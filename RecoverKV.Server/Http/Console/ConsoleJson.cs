@@ -1,0 +1,52 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Http;
+
+namespace RecoverKV.Server.Http.WebConsole;
+
+/// <summary>The JSON of the console's API. A <see cref="long"/> is written as a string, because a JavaScript number
+/// has only 53 bits.</summary>
+internal static class ConsoleJson
+{
+    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        Converters = { new Int64AsString(), new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    /// <summary>Reads the body of a request.</summary>
+    /// <exception cref="JsonException">It is not a <typeparamref name="T"/>.</exception>
+    public static async Task<T> ReadAsync<T>(HttpContext http, CancellationToken cancellation) =>
+        await JsonSerializer.DeserializeAsync<T>(http.Request.Body, Options, cancellation)
+        ?? throw new JsonException("expected an object, got null");
+
+    /// <summary>Sends a value as one line. A stream sends several.</summary>
+    public static async Task WriteLineAsync<T>(HttpContext http, T value, CancellationToken cancellation)
+    {
+        if (!http.Response.HasStarted) http.Response.ContentType ??= "application/json";
+        await JsonSerializer.SerializeAsync(http.Response.Body, value, Options, cancellation);
+        await http.Response.WriteAsync("\n", cancellation);
+    }
+
+    /// <summary>Sends an error as the response, or as the last line of a stream. It is a refusal if the caller
+    /// lacks a login or a permission.</summary>
+    public static Task WriteErrorAsync(HttpContext http, int status, string message, bool isRefused = false)
+    {
+        if (!http.Response.HasStarted) http.Response.StatusCode = status;
+        return WriteLineAsync(http, new { Error = FailureText.OneLine(message), isRefused }, http.RequestAborted);
+    }
+
+    private sealed class Int64AsString : JsonConverter<long>
+    {
+        public override long Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.TokenType == JsonTokenType.Number ? reader.GetInt64()
+            : long.TryParse(reader.GetString(), CultureInfo.InvariantCulture, out var number) ? number
+            : throw new JsonException();
+
+        public override void Write(Utf8JsonWriter writer, long value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.ToString(CultureInfo.InvariantCulture));
+    }
+}

@@ -1,0 +1,75 @@
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Server.Http.WebConsole;
+
+/// <summary>Reads, puts and deletes one key. An edit applies only if the key still has the mod revision that the page
+/// showed, which is 0 for a new key. The client refuses to write reserved keys.</summary>
+internal static class SingleKey
+{
+    /// <summary>Reads a key as of a revision, or the current one with 0.</summary>
+    public sealed record Get(string Key, long Revision = 0);
+
+    public sealed record Put(string Key, byte[] Value, long ModRevision);
+
+    public sealed record Delete(string Key, long ModRevision);
+
+    /// <summary>The item is null if the key is absent, or if the revision has been compacted.</summary>
+    public sealed record Found(Item? Item, bool IsCompacted = false);
+
+    /// <summary>A version of a key. The time that its lease has left is in milliseconds. It is hidden from a user who
+    /// may not read all keys of the lease.</summary>
+    public sealed record Item(
+        ReadOnlyMemory<byte> Value, long Version, long CreateRevision, long ModRevision, long Lease, long? LeaseLeft,
+        bool IsLeaseHidden);
+
+    public sealed record Edited(bool IsApplied);
+
+    public static async Task<Found> GetAsync(RecoverKvClient client, Get request, CancellationToken cancellation)
+    {
+        var query = new RangeQuery { Range = KeyRange.Only(KeyText.Parse(request.Key)), Revision = request.Revision };
+        try
+        {
+            var read = await client.RangeAsync(query, cancellationToken: cancellation);
+            if (read.Items is not [var item] || ReservedKeys.Holds(item.Key)) return new Found(null);
+            var (left, isHidden) = await LeaseLeftAsync(client, item.Lease, cancellation);
+            return new Found(
+                new Item(item.Value, item.Version, item.CreateRevision, item.ModRevision, item.Lease, left, isHidden));
+        }
+        catch (CompactedException)
+        {
+            return new Found(null, IsCompacted: true);
+        }
+    }
+
+    /// <summary>Stores a value. An existing key keeps its lease.</summary>
+    public static Task<Edited> PutAsync(RecoverKvClient client, Put request, CancellationToken cancellation)
+    {
+        var key = KeyText.Parse(request.Key);
+        var put = new TransactionOperation.Put(key, request.Value, KeepLease: request.ModRevision != 0);
+        return EditAsync(client, Condition.Unchanged(key, request.ModRevision), put, cancellation);
+    }
+
+    public static Task<Edited> DeleteAsync(RecoverKvClient client, Delete request, CancellationToken cancellation)
+    {
+        var key = KeyText.Parse(request.Key);
+        return EditAsync(client, Condition.Unchanged(key, request.ModRevision), Operation.Delete(key), cancellation);
+    }
+
+    private static async Task<(long? Left, bool IsHidden)> LeaseLeftAsync(
+        RecoverKvClient client, long lease, CancellationToken cancellation)
+    {
+        try
+        {
+            return (lease == 0 ? null : (await client.GetLeaseAsync(lease, cancellation))?.Left, false);
+        }
+        catch (PermissionDeniedException)
+        {
+            return (null, true);
+        }
+    }
+
+    private static async Task<Edited> EditAsync(
+        RecoverKvClient client, Condition unchanged, TransactionOperation edit, CancellationToken cancellation) =>
+        new((await client.Transaction().If(unchanged).Then(edit).CommitAsync(cancellation)).Succeeded);
+}

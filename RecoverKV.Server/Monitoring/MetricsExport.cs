@@ -1,0 +1,84 @@
+using System.Diagnostics.Metrics;
+using Microsoft.AspNetCore.Builder;
+using OpenTelemetry;
+using OpenTelemetry.Exporter;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Resources;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Server.Store;
+
+namespace RecoverKV.Server.Monitoring;
+
+/// <summary>Exports a node's metrics and those of the .NET runtime through OpenTelemetry: to Prometheus on the HTTP
+/// port, and to an OTLP collector. A node that does neither never loads the library.</summary>
+internal sealed class MetricsExport : IDisposable
+{
+    /// <summary>The name of a node's meter.</summary>
+    public const string MeterName = "RecoverKV.Node";
+
+    private const string Path = "/metrics";
+
+    // Bounds the last export, which a node that stops waits for.
+    private const int ShutdownMilliseconds = 1000;
+
+    private readonly NodeGauges _gauges;
+    private readonly MeterProvider _provider;
+
+    public MetricsExport(NodeStore node, Meter meter)
+    {
+        var settings = node.Settings;
+        _gauges = new NodeGauges(node, meter);
+        var builder = Sdk.CreateMeterProviderBuilder()
+            .SetResourceBuilder(ResourceBuilder.CreateEmpty()
+                .AddService("recoverkv", serviceInstanceId: settings.Self.Node.Name)
+                .AddEnvironmentVariableDetector())
+            .AddMeter(MeterName, "System.Runtime")
+            // Prometheus reserves this suffix for histograms, and the runtime's sizes of that name are of little use.
+            .AddView(instrument =>
+                instrument.Name.EndsWith(".count", StringComparison.Ordinal) ? MetricStreamConfiguration.Drop : null);
+        if (settings.Http.Enabled)
+        {
+            builder.AddPrometheusExporter(prometheus =>
+                (prometheus.ScrapeResponseCacheDurationMilliseconds, prometheus.ScopeInfoEnabled) = (0, false));
+        }
+
+        if (settings.Otlp.Endpoint is not null) builder.AddReader(new OtlpReader(settings.Otlp, _gauges));
+        _provider = builder.Build();
+    }
+
+    /// <summary>Serves <c>/metrics</c>.</summary>
+    public void Map(IApplicationBuilder server) => server.UseOpenTelemetryPrometheusScrapingEndpoint(
+        _provider, http => http.Request.Path == Path, null,
+        scrape => scrape.Use(async (http, next) =>
+        {
+            await _gauges.RefreshAsync();
+            await next(http);
+        }),
+        null);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _provider.Shutdown(ShutdownMilliseconds);
+        _provider.Dispose();
+        _gauges.Dispose();
+    }
+
+    private sealed class OtlpReader(OtlpSettings settings, NodeGauges gauges)
+        : PeriodicExportingMetricReader(ExporterFor(settings), (int)settings.Interval.TotalMilliseconds)
+    {
+        protected override bool OnCollect(int timeoutMilliseconds)
+        {
+            // The reader has a thread of its own, and its interface is synchronous.
+            gauges.RefreshAsync().GetAwaiter().GetResult();
+            return base.OnCollect(timeoutMilliseconds);
+        }
+
+        // The options also read OpenTelemetry's variables, such as OTEL_EXPORTER_OTLP_HEADERS.
+        private static OtlpMetricExporter ExporterFor(OtlpSettings settings) => new(new OtlpExporterOptions
+        {
+            Endpoint = settings.Endpoint!,
+            Protocol = settings.UsesGrpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf,
+        });
+    }
+}

@@ -1,0 +1,56 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Server.Monitoring;
+
+/// <summary>What the statuses of the nodes say together. A node that is DEAD or cut off cannot tell what it is in the
+/// cluster, so that is taken from the newest view that any node reports.</summary>
+internal sealed class StatusOverview
+{
+    private readonly NodeStatus? _newest;
+
+    public StatusOverview(IReadOnlyList<NodeStatus> nodes)
+    {
+        Nodes = nodes;
+        var clusters = nodes.Where(n => n.Cluster != Guid.Empty).GroupBy(n => n.Cluster).ToList();
+        Cluster = clusters.Find(c => 2 * c.Count() > clusters.Sum(other => other.Count()))?.Key ?? Guid.Empty;
+        _newest = nodes.Where(n => n.Figures is not null && (Cluster == Guid.Empty || n.Cluster == Cluster))
+            .MaxBy(n => (n.Epoch, n.IsSequencer));
+    }
+
+    /// <summary>The members and the learners.</summary>
+    public IReadOnlyList<NodeStatus> Nodes { get; }
+
+    /// <summary>The removed and waiting nodes that were asked too.</summary>
+    public IReadOnlyList<NodeStatus> Others { get; init; } = [];
+
+    /// <summary>The pool, as the node with the newest view sees it.</summary>
+    public IReadOnlyList<PoolMember> Pool => View.Pool;
+
+    /// <summary>R12: the cluster that most of the nodes belong to; empty if there is none.</summary>
+    public Guid Cluster { get; }
+
+    private NodeFigures View => _newest?.Figures ?? new NodeFigures();
+
+    /// <summary>What a node is in the cluster.</summary>
+    public NodeStanding StandingOf(NodeStatus node) =>
+        View.Members.Any(member => member.Node == node.Node) ? NodeStanding.Member
+        : View.Learners.Any(learner => learner.Node == node.Node) ? NodeStanding.Learner
+        : node.Figures?.Standing ?? NodeStanding.Member;
+
+    /// <summary>Whether a node is an observer. Its standing is that of a learner.</summary>
+    public bool IsObserver(NodeStatus node) =>
+        View.Learners.Any(learner => learner.Node == node.Node && learner.IsObserver);
+
+    /// <summary>The standing of a node as people read it, which tells an observer from a learner.</summary>
+    public string RoleOf(NodeStatus node) => IsObserver(node) ? "observer" : StatusText.Name(StandingOf(node));
+
+    /// <summary>What a node of the pool is for: member, learner, observer, spare or none.</summary>
+    public string RoleOf(PoolMember member) => Nodes.FirstOrDefault(node => node.Node == member.Node) is { } node
+        && StandingOf(node) is NodeStanding.Member or NodeStanding.Learner
+            ? RoleOf(node)
+            : member.IsSpare ? "spare" : "none";
+
+    /// <summary>The committed writes that a node has not acknowledged; null unless the sequencer reports it.</summary>
+    public long? LagOf(NodeStatus node) =>
+        View.Members.Concat(View.Learners).FirstOrDefault(other => other.Node == node.Node).Lag;
+}

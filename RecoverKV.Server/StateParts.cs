@@ -1,0 +1,106 @@
+using System.Runtime.CompilerServices;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using Version = RecoverKV.Client.Contracts.Version;
+
+namespace RecoverKV.Server;
+
+/// <summary>R10: the state of the store at one uid, as a node's checkpoint has it, made for it: what was written before
+/// is there.</summary>
+internal static class StateParts
+{
+    private static readonly TimeSpan CatchUp = TimeSpan.FromMilliseconds(200);
+    private const int MaxTries = 50;
+
+    /// <summary>All parts, in the order of the keys; the last one has no next.</summary>
+    /// <param name="client">The store.</param>
+    /// <param name="node">The node whose checkpoint it is to be; null for one that is ALIVE, best one that does not
+    /// lead.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="NotDoneException">No node can give it, or it does not answer, or has made another checkpoint
+    /// meanwhile.
+    /// </exception>
+    public static async IAsyncEnumerable<(BackupPart Part, StateChunk Chunk)> ReadAsync(
+        RecoverKvClient client, string? node, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var (from, first) = await BeginAsync(client, node, cancellation);
+        for (var part = first; ;)
+        {
+            var chunk = StateCodec.DecodeChunk(part.Part);
+            yield return (part, chunk);
+            if (chunk.Next is not { } next) break;
+            part = await AskAsync(client, from, part.At, StateCodec.Encode(next), cancellation);
+            if (part.At < 0)
+                throw new NotDoneException($"Node {from} wrote a newer checkpoint during the transfer; try again.");
+        }
+    }
+
+    /// <summary>Writes a part into a backup. The last part completes the file; before it, the result is null.</summary>
+    /// <exception cref="BadBackupException">The parts are not what the node announced.</exception>
+    public static BackupInfo? Save(CheckpointFile file, BackupPart part, StateChunk chunk)
+    {
+        file.Take(new Uid(part.At), chunk.Part);
+        return chunk.Next is null
+            ? Backup.Finish(file, new BackupInfo(part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize))
+            : null;
+    }
+
+    // Whatever was answered by now the sequencer has committed; the checkpoint must have it, too.
+    private static async Task<(string Node, BackupPart First)> BeginAsync(
+        RecoverKvClient client, string? node, CancellationToken cancellation)
+    {
+        var nodes = (await client.LedStatusAsync(cancellation)).Nodes;
+        var sequencer = nodes.FirstOrDefault(n => n.IsSequencer) ?? throw new NotDoneException(
+            "The cluster has no sequencer (leader); check `recoverkv status` and try again.");
+        string[] givers = node is not null ? [node]
+            : [.. nodes.Where(n => n.Mode == NodeMode.Alive).OrderBy(n => n.IsSequencer).Select(n => n.Node)];
+        NotDoneException? refusal = null;
+        foreach (var giver in givers)
+        {
+            try
+            {
+                for (var tries = 0; tries < MaxTries; tries++)
+                {
+                    await client.CheckpointAsync(giver, cancellation);
+                    var part = await AskAsync(client, giver, -1, default, cancellation);
+                    if (part.At >= sequencer.AppliedUid) return (giver, part);
+                    // It gives this one to nobody.
+                    await Task.Delay(CatchUp, cancellation);
+                }
+
+                refusal = new NotDoneException(
+                    $"Node {giver} has not applied all committed writes yet; try again later.");
+            }
+            catch (NotDoneException e) when (e is not AccessDeniedException)
+            {
+                refusal = e;
+            }
+        }
+
+        throw refusal ?? new NotDoneException("No node is ALIVE; check `recoverkv status` and try again.");
+    }
+
+    private static async Task<BackupPart> AskAsync(
+        RecoverKvClient client, string node, long at, ReadOnlyMemory<byte> after, CancellationToken cancellation) =>
+        await client.BackupPartAsync(node, at, after, cancellation)
+        ?? throw new NotDoneException($"Node {node} is not responding.");
+
+    /// <summary>All keys with their values, in their order, as they are at one uid.</summary>
+    /// <exception cref="NotDoneException">As above.</exception>
+    public static async IAsyncEnumerable<ScanItem> ItemsAsync(
+        RecoverKvClient client, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var (_, chunk) in ReadAsync(client, null, cancellation))
+        {
+            foreach (var record in chunk.Part.Keys)
+            {
+                yield return new ScanItem(
+                    new Key(record.Key), new Version(record.Value, record.Fields.Uid), record.Fields.Numbers);
+            }
+        }
+    }
+}
