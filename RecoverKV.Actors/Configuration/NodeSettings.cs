@@ -132,6 +132,14 @@ public sealed record NodeSettings
     internal static Config Parse(string hocon, Func<string, string?>? environment) =>
         HoconSubstitutions.Parse(hocon, ParseWithAkka, environment ?? Environment.GetEnvironmentVariable);
 
+    /// <summary>Reads and checks a text that is meant for a node alone, like its configuration file.</summary>
+    internal static NodeSettings FromText(string hocon)
+    {
+        var config = Parse(hocon);
+        MisplacedSettings.Refuse(hocon, config);
+        return Load(config);
+    }
+
     private static Config ParseWithAkka(string hocon)
     {
         try

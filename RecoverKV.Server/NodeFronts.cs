@@ -1,0 +1,106 @@
+using System.Diagnostics.Metrics;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Http;
+using RecoverKV.Server.Monitoring;
+using RecoverKV.Server.Store;
+
+namespace RecoverKV.Server;
+
+/// <summary>The fronts that a node's settings enable, with their store and the export of metrics. They outlive restarts
+/// of the node.</summary>
+/// <remarks>Each front starts in a method of its own, so that a node loads only the libraries of the fronts that it
+/// has.</remarks>
+internal sealed class NodeFronts : IAsyncDisposable
+{
+    private readonly Stack<IAsyncDisposable> _running = [];
+    private readonly NodeSettings _settings;
+    private readonly NodeLogger _log;
+    private readonly Meter? _meter;
+    private MetricsExport? _export;
+
+    public NodeFronts(NodeSettings settings, NodeLogger log)
+    {
+        (_settings, _log) = (settings, log);
+        if (settings.Http.Enabled || settings.Otlp.Endpoint is not null) _meter = new Meter(MetricsExport.MeterName);
+        Store = new NodeStore(settings, new NodeMetrics(_meter));
+    }
+
+    /// <summary>How the fronts reach the cluster.</summary>
+    public NodeStore Store { get; }
+
+    public string? GrpcUrl { get; private set; }
+
+    public string? ActorPath { get; private set; }
+
+    public string? EtcdUrl { get; private set; }
+
+    public string? HttpUrl { get; private set; }
+
+    /// <summary>Starts to listen. The caller disposes this instance even if that fails.</summary>
+    /// <exception cref="NodeFailedException">A front that is not optional cannot listen.</exception>
+    public async Task StartAsync()
+    {
+        if (_meter is not null) _export = new MetricsExport(Store, _meter);
+        var (grpc, actors, etcd, http) = (_settings.Grpc, _settings.ActorApi, _settings.Etcd, _settings.Http);
+        if (grpc.Enabled) await StartGrpcAsync(grpc);
+        if (actors.Enabled) await StartAsync("the actor API", actors.IsOptional, StartActorApiAsync);
+        if (etcd.Enabled) await StartAsync("etcd's API", etcd.IsOptional, () => StartEtcdAsync(etcd));
+        if (http.Enabled) await StartAsync("the HTTP port", http.IsOptional, () => StartHttpAsync(http));
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        while (_running.TryPop(out var front)) await front.DisposeAsync();
+        _export?.Dispose();
+        _meter?.Dispose();
+    }
+
+    private async Task StartAsync(string front, bool isOptional, Func<Task> start)
+    {
+        try
+        {
+            await start();
+        }
+        catch (NodeFailedException e) when (isOptional)
+        {
+            _log.For(nameof(RecoverKvServer))(
+                new LoggedEvent(LogEvents.EndpointUnavailable, $"this node runs without {front}: {e.Message}"));
+        }
+    }
+
+    private async Task StartGrpcAsync(GrpcSettings grpc)
+    {
+        _running.Push(await NodeEndpoint.StartAsync(Store, _log.For("gRPC")));
+        GrpcUrl = Url(grpc.Tls, grpc.Host, grpc.Port);
+    }
+
+    private async Task StartActorApiAsync()
+    {
+        var endpoint = await ActorEndpoint.StartAsync(_settings, _log.For("actor API"), Store.Metrics);
+        _running.Push(endpoint);
+        ActorPath = endpoint.StorePath;
+    }
+
+    private async Task StartEtcdAsync(EtcdSettings etcd)
+    {
+        _running.Push(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API")));
+        EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);
+    }
+
+    private async Task StartHttpAsync(HttpSettings http)
+    {
+        _running.Push(await HttpEndpoint.StartAsync(Store, _log.For("HTTP"), _export));
+        HttpUrl = Url(http.Tls, http.Host, http.Port);
+    }
+
+    // A front that listens on all interfaces is reached at the node's own host.
+    private string Url(bool tls, string host, int port) =>
+        $"{(tls ? "https" : "http")}://{(host is "0.0.0.0" or "[::]" ? _settings.Self.Host : host)}:{port}";
+}
