@@ -40,6 +40,8 @@ public enum NodeExit
 }
 
 /// <summary>One running node: actor system, replica, gateway, and its data folder. Thread-safe.</summary>
+/// <remarks>It serves only the native protocol. <c>RecoverKvServer</c> of the package RecoverKV.Server adds the other
+/// APIs, and restarts the node when it asks for that.</remarks>
 public sealed class RecoverKvNode : IAsyncDisposable
 {
     private static readonly TimeSpan ShutdownLimit = TimeSpan.FromSeconds(10);
@@ -115,17 +117,18 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// the node, and the caller closes it.</summary>
     internal static async Task<RecoverKvNode> StartAsync(
         NodeSettings settings, NameResolver resolver, Action<string>? notice, CancellationToken cancellation,
-        NodeLogger? sharedLog = null, NodeMetrics? metrics = null)
+        NodeLogger? sharedLog = null, NodeMetrics? metrics = null, NodeHost? host = null)
     {
         // Beside the start: only who needs one of them before it is ready waits for that one.
         _ = Task.Run(ControlCodec.Prepare, CancellationToken.None);
         var log = sharedLog ?? settings.CreateLog(StandardStream.WriteLogLine);
+        if (host is null) WarnOfFronts(settings, log);
         DataFolder? folder = null;
         try
         {
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             var context = new ListenerContext(settings) { Resolver = resolver };
-            var system = CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics());
+            var system = CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);
             var owner = new Owner(context.Membership);
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),
@@ -149,6 +152,21 @@ public sealed class RecoverKvNode : IAsyncDisposable
             if (sharedLog is null) log.Close();
             throw;
         }
+    }
+
+    private static void WarnOfFronts(NodeSettings settings, NodeLogger log)
+    {
+        (string Key, bool IsSet)[] fronts =
+        [
+            ("grpc.enabled", settings.Grpc.Enabled), ("actors.enabled", settings.ActorApi.Enabled),
+            ("etcd.enabled", settings.Etcd.Enabled), ("http.enabled", settings.Http.Enabled),
+            ("otlp.endpoint", settings.Otlp.Endpoint is not null),
+        ];
+        foreach (var (key, _) in fronts.Where(front => front.IsSet))
+            log.For(nameof(RecoverKvNode))(new LoggedEvent(
+                LogEvents.SettingWarning,
+                $"recoverkv.{key} has no effect: RecoverKvNode serves only the native protocol. Start the node with "
+                + "RecoverKvServer of the package RecoverKV.Server."));
     }
 
     private static async Task<DataFolder> OpenAsync(
@@ -271,7 +289,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
     }
 
     private static ActorSystem CreateSystem(
-        NodeSettings settings, DataFolder folder, ListenerContext context, NodeLogger log, NodeMetrics metrics)
+        NodeSettings settings, DataFolder folder, ListenerContext context, NodeLogger log, NodeMetrics metrics,
+        NodeHost host)
     {
         var storage = JournalFile.Setups(
             folder.Journal, settings.Durability,
@@ -280,7 +299,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             logRoom: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var setup = ActorSystemSetup.Create(
-            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, log, metrics, .. storage]);
+            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, log, metrics, host, .. storage]);
         try
         {
             return log.CreateSystem(NodeSettings.SystemName, setup);

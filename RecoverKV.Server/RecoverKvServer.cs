@@ -2,8 +2,11 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
+using RecoverKV.Actors.Pool;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Server;
@@ -19,12 +22,16 @@ public sealed class RecoverKvServer : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly NodeLogger _log;
     private readonly NodeFronts _fronts;
+    private readonly Action _crash;
+    private volatile bool _isAborted;
+    private volatile bool _hasCrashed;
 
     private RecoverKvServer(NodeSettings settings, NodeLogger? processLog)
     {
         Settings = settings;
         _log = processLog ?? settings.CreateLog(StandardStream.WriteLogLine);
         _fronts = new NodeFronts(settings, _log);
+        _crash = processLog is null ? Crash : UncleanExit.Now;
         // The node inherits neither the caller's synchronization context nor its logging scopes and trace.
         using (ExecutionContext.SuppressFlow())
             Completion = Task.Run(processLog is null ? RunAndCloseLogAsync : RunAsync);
@@ -71,8 +78,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
     public static Task<RecoverKvServer> StartAsync(NodeSettings settings, CancellationToken cancellation = default) =>
         StartAsync(settings, processLog: null, cancellation);
 
-    /// <summary>Starts a server. A program that exists only to run it passes its own log, and closes that
-    /// itself.</summary>
+    /// <summary>Starts a server. A program that exists only to run it passes its own log, and closes that itself. An
+    /// injected crash then kills the process.</summary>
     internal static async Task<RecoverKvServer> StartAsync(
         NodeSettings settings, NodeLogger? processLog, CancellationToken cancellation)
     {
@@ -97,7 +104,28 @@ public sealed class RecoverKvServer : IAsyncDisposable
     /// <summary>Stops like <see cref="StopAsync"/>, but does not throw if the node has failed.</summary>
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
+    /// <summary>Stops without a handover or a checkpoint, and does not throw if the node has failed.</summary>
+    internal Task AbortAsync()
+    {
+        _isAborted = true;
+        return DisposeAsync().AsTask();
+    }
+
+    /// <summary>What the node says about itself; null if it does not run or does not respond.</summary>
+    internal async Task<NodeStatus?> StatusAsync(CancellationToken cancellation) =>
+        _fronts.Store.Current is { Completion.IsCompleted: false } node
+            ? await new OwnGateway(received => node.Connect(Principal.Node, received, static () => true))
+                .AskAsync<NodeStatus>(new NodeStatusRequest(0), cancellation).ConfigureAwait(false)
+            : null;
+
     private void BeginStop() => _ = _stopping.CancelAsync();
+
+    // The process belongs to the application, so an injected crash ends only the server.
+    private void Crash()
+    {
+        (_hasCrashed, _isAborted) = (true, true);
+        BeginStop();
+    }
 
     private async Task RunAndCloseLogAsync()
     {
@@ -126,6 +154,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
         await fronts.StartAsync();
         while (await RunNodeAsync() == NodeExit.Restart && !_stopping.IsCancellationRequested)
             report(new LoggedEvent(LogEvents.NodeRestarting, "restarting the node"));
+        if (_hasCrashed) throw new NodeFailedException($"{Settings.Self.Node} was crashed by fault injection");
     }
 
     private async Task<NodeExit> RunNodeAsync()
@@ -135,7 +164,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
         {
             // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
             started = await RecoverKvNode.StartAsync(
-                Settings, NameResolver.System, notice: static _ => { }, _stopping.Token, _log, _fronts.Store.Metrics);
+                Settings, NameResolver.System, notice: static _ => { }, _stopping.Token, _log, _fronts.Store.Metrics,
+                new NodeHost { ServesEtcd = EtcdUrl is not null, Crash = _crash });
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -146,7 +176,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
         _fronts.Store.Attach(node);
         _started.TrySetResult();
         await ((Task)node.Completion.WaitAsync(_stopping.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!node.Completion.IsCompleted) await node.LeaveAsync();
+        if (!node.Completion.IsCompleted) await (_isAborted ? node.DisposeAsync().AsTask() : node.LeaveAsync());
         return await node.Completion;
     }
 }

@@ -104,7 +104,7 @@ internal sealed class GatewayActor : UntypedActor
     {
         if (!stop.Clean)
         {
-            UncleanExit.Now();
+            NodeHost.Of(Context.System).Crash();
             return;
         }
 

@@ -14,8 +14,10 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="settings">The node's.</param>
 /// <param name="context">Who lets others in.</param>
 /// <param name="metrics">What the node's process counts.</param>
+/// <param name="host">What runs the node.</param>
 internal sealed class NodeReport(
-    ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context, NodeMetrics metrics)
+    ReplicaCore core, DataFolder folder, NodeSettings settings, ListenerContext? context, NodeMetrics metrics,
+    NodeHost host)
 {
     private View _counted = core.View;
     private (View? View, NodeAddress[] Members, NodeAddress[] Learners) _listed = (null, [], []);
@@ -94,7 +96,7 @@ internal sealed class NodeReport(
         TransferProgress = core.TransferShare,
         Reads = metrics.Totals(RequestKind.Read, RequestKind.Scan),
         Writes = metrics.Totals(RequestKind.Write),
-        EtcdUrls = settings.Etcd.Enabled ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
+        EtcdUrls = host.ServesEtcd ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
     };
 
     private OutsideReason Outside(TimeSpan now) =>

@@ -80,10 +80,12 @@ internal static class HelpTopics
             other commands find it without options, and the nodes serve a web console, metrics, etcd's API
             (docs/etcd.md) and the remote actor API (docs/actors.md) at the addresses that are printed.
 
-            Each node logs to node.log in its data directory. To deploy on several machines, use `node`.
+            Each node logs to node.log in its data directory. To deploy on several machines, use `node`. For tests,
+            `--port 0 --json` starts a temporary cluster on free ports and prints its addresses (docs/embedding.md).
             """,
             "recoverkv up",
             "recoverkv up --nodes 5 --data /tmp/demo --fresh",
+            "recoverkv up --nodes 1 --port 0 --json",
             "recoverkv up --port 5051 --data second --set recoverkv.durability=os"),
         "node" => new(
             """

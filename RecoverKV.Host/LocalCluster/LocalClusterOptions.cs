@@ -36,6 +36,9 @@ internal sealed record LocalClusterOptions
     /// <summary>Whether to begin empty.</summary>
     public bool Fresh { get; init; }
 
+    /// <summary>Whether to print the addresses as JSON once the cluster is ready.</summary>
+    public bool Json { get; init; }
+
     /// <summary>Whether the nodes take <c>stop</c> and <c>partition</c>.</summary>
     public bool Chaos { get; init; }
 

@@ -4,6 +4,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Output;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands;
 using RecoverKV.Server.ActorApi;
 using RecoverKV.Server.Grpc;
 using RecoverKV.Server.Store;
@@ -42,6 +43,8 @@ internal sealed class Runner
 
     private string Contact => string.Join(',', _cluster.Nodes.Select(n => n.Address));
 
+    private bool ShowsTable => _terminal.OutputIsTerminal && !_options.Json;
+
     /// <summary>Runs a local cluster; returns the exit code.</summary>
     public static async Task<int> RunAsync(Terminal terminal, LocalClusterOptions options)
     {
@@ -60,35 +63,19 @@ internal sealed class Runner
         return ExitCode.Done;
     }
 
-    /// <summary>Checks the ports of the APIs that the nodes serve, and returns a line with the addresses of
-    /// each.</summary>
-    private async Task<List<string>> CheckApisAsync(NodeSettings settings, Action<string> warn)
+    /// <summary>Checks the ports of the APIs that the nodes serve, and returns their addresses.</summary>
+    private async Task<ApiAddresses> CheckApisAsync(NodeSettings settings, Action<string> warn)
     {
-        List<string> lines = [];
         var (actors, etcd, http) = (settings.ActorApi, settings.Etcd, settings.Http);
-        if (etcd.Enabled)
-        {
-            var ports = await _cluster.CheckEtcdPortsAsync(warn);
-            var urls = ports.Select(port => $"{(etcd.Tls ? "https" : "http")}://{LocalClusterOptions.Host}:{port}");
-            if (ports.Count > 0) lines.Add($"etcd API at {string.Join(',', urls)}");
-        }
+        var etcdPorts = etcd.Enabled ? await _cluster.CheckEtcdPortsAsync(warn) : [];
+        var actorPorts = actors.Enabled ? await _cluster.CheckActorPortsAsync(warn) : [];
+        var httpPorts = http.Enabled ? await _cluster.CheckHttpPortsAsync(warn) : [];
+        return new ApiAddresses(
+            etcdPorts.ConvertAll(port => Url(etcd.Tls, port)),
+            actorPorts.ConvertAll(port => ActorEndpoint.StorePathOf(actors.Tls, actors.PublicHost, port)),
+            httpPorts.ConvertAll(port => Url(http.Tls, port)), http.Console != ConsoleAccess.Off);
 
-        if (actors.Enabled)
-        {
-            var ports = await _cluster.CheckActorPortsAsync(warn);
-            var paths = ports.Select(port => ActorEndpoint.StorePathOf(actors.Tls, actors.PublicHost, port));
-            if (ports.Count > 0) lines.Add($"actor API at {string.Join(", ", paths)}");
-        }
-
-        if (http.Enabled)
-        {
-            var ports = await _cluster.CheckHttpPortsAsync(warn);
-            var urls = ports.Select(port => $"{(http.Tls ? "https" : "http")}://{LocalClusterOptions.Host}:{port}");
-            if (ports.Count > 0 && http.Console != ConsoleAccess.Off) lines.Add($"console at {urls.First()}/");
-            if (ports.Count > 0) lines.Add($"metrics at {string.Join(", ", urls.Select(url => $"{url}/metrics"))}");
-        }
-
-        return lines;
+        static string Url(bool tls, int port) => $"{(tls ? "https" : "http")}://{LocalClusterOptions.Host}:{port}";
     }
 
     /// <summary>In this process and not in a node's: it stays whichever node dies. The nodes trust it
@@ -110,22 +97,22 @@ internal sealed class Runner
         Notice = entry => Notice(entry.Message),
     });
 
-    private async Task RunAsync(GrpcEndpoint? grpc, List<string> apis, CancellationToken interrupt)
+    private async Task RunAsync(GrpcEndpoint? grpc, ApiAddresses apis, CancellationToken interrupt)
     {
         _lines.Add($"data in {Path.GetFullPath(_options.Data)}, contact {Contact}");
         if (_options.ClientTls is { } tls)
             _lines.Add($"TLS, clients with --cacert {tls.Authority} --cert {tls.Certificate} --key {tls.Key}");
         var servers = string.Join(',', _options.GrpcServers.Select(s => s.Server));
         if (grpc is not null) _lines.Add($"gRPC on localhost:{_options.GrpcPort}, servers {servers}");
-        apis.ForEach(_lines.Add);
+        foreach (var line in apis.Lines()) _lines.Add(line);
         _lines.Flush(LastWords);
         // A node that dies before it can be asked was not in service.
         foreach (var (_, process) in _cluster.Processes) process.Watched(0, answers: false, inService: false);
         var supervision = _cluster.RunAsync(interrupt);
         var watching = _watch.RunAsync(interrupt);
-        var showing = _terminal.OutputIsTerminal
+        var showing = ShowsTable
             ? Task.Run(() => ShowTableAsync(interrupt), CancellationToken.None)
-            : ShowChangesAsync(interrupt);
+            : ShowChangesAsync(apis, interrupt);
         // Whatever becomes of the output: the nodes are what this is for.
         await Task.Delay(Timeout.Infinite, interrupt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAny(showing, Task.Delay(LastWords, CancellationToken.None));
@@ -137,12 +124,17 @@ internal sealed class Runner
         _lines.Flush(LastWords);
     }
 
-    private async Task ShowChangesAsync(CancellationToken interrupt)
+    private async Task ShowChangesAsync(ApiAddresses apis, CancellationToken interrupt)
     {
         var log = new ChangeLog();
+        var isJsonDue = _options.Json;
         while (await IntervalAsync(LineInterval, interrupt))
         {
-            foreach (var line in log.Changes(Snapshot())) _lines.Add(line);
+            var nodes = Snapshot();
+            foreach (var line in log.Changes(nodes)) _lines.Add(line);
+            if (!isJsonDue || !nodes.All(node => node.IsSettled)) continue;
+            isJsonDue = false;
+            Print(() => JsonOutput.Write(_terminal, json => apis.Write(json, _options, nodes)));
         }
     }
 
@@ -163,11 +155,15 @@ internal sealed class Runner
         }
     }
 
-    private void WriteLine(string line)
+    // With --json, standard output has nothing but the one object.
+    private void WriteLine(string line) =>
+        Print(() => (_options.Json ? _terminal.Error : _terminal.Out).WriteLine(line));
+
+    private void Print(Action write)
     {
         try
         {
-            _terminal.Out.WriteLine(line);
+            write();
         }
         catch (IOException e) when (!_muted)
         {
@@ -223,7 +219,7 @@ internal sealed class Runner
 
     private void Notice(string text)
     {
-        if (!_terminal.OutputIsTerminal)
+        if (!ShowsTable)
         {
             _lines.Add(text);
             return;

@@ -35,7 +35,9 @@ internal sealed class MetricsExport : IDisposable
             .AddMeter(MeterName, "System.Runtime")
             // Prometheus reserves this suffix for histograms, and the runtime's sizes of that name are of little use.
             .AddView(instrument =>
-                instrument.Name.EndsWith(".count", StringComparison.Ordinal) ? MetricStreamConfiguration.Drop : null);
+                instrument.Name.EndsWith(".count", StringComparison.Ordinal) || IsOfOtherNode(instrument.Meter)
+                    ? MetricStreamConfiguration.Drop
+                    : null);
         if (settings.Http.Enabled)
         {
             builder.AddPrometheusExporter(prometheus =>
@@ -44,6 +46,9 @@ internal sealed class MetricsExport : IDisposable
 
         if (settings.Otlp.Endpoint is not null) builder.AddReader(new OtlpReader(settings.Otlp, _gauges));
         _provider = builder.Build();
+
+        // The meters of all nodes in this process have the same name.
+        bool IsOfOtherNode(Meter other) => other.Name == MeterName && other != meter;
     }
 
     /// <summary>Serves <c>/metrics</c>.</summary>

@@ -3,17 +3,22 @@ using System.Security.Cryptography;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.LocalCluster;
 using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Testing;
 
 namespace RecoverKV.Host.Commands;
 
 /// <summary>
-/// <c>up [--nodes N] [--data DIR] [--fresh] [--tls] [--grpc-port N] [--no-grpc] [--actor-port N] [--no-actors]
-/// [--etcd-port N] [--no-etcd] [--http-port N] [--no-http]</c>
+/// <c>up [--nodes N] [--data DIR] [--port N] [--fresh] [--tls] [--grpc-port N] [--no-grpc] [--actor-port N]
+/// [--no-actors] [--etcd-port N] [--no-etcd] [--http-port N] [--no-http] [--json]</c>
 /// </summary>
 internal static class UpCommand
 {
     /// <summary>The gRPC endpoint of the original has 50050 and above; these are far from them.</summary>
     private const int DefaultPort = Contacts.DefaultPort;
+
+    /// <summary>With <c>--port 0</c>, the nodes and each of their APIs get a run of this many free ports, which leaves
+    /// some for nodes that are added.</summary>
+    private const int Run = 10;
 
     public static Command Create(Terminal terminal)
     {
@@ -27,7 +32,9 @@ internal static class UpCommand
             DefaultValueFactory = _ => "data",
         });
         var port = Arguments.Number(
-            "--port", DefaultPort, 1, 65_000, "The loopback port of node1. The other nodes use the following ports.");
+            "--port", DefaultPort, 0, 65_000,
+            "The loopback port of node1. The other nodes use the following ports. With 0, the nodes and all their APIs "
+            + "get free ports, and the data is in a temporary directory unless you set --data.");
         var fresh = new Option<bool>("--fresh")
         {
             Description = "Delete the existing node data in --data and start empty.",
@@ -59,50 +66,68 @@ internal static class UpCommand
             "The loopback port of node1's console, metrics and probes; 0 disables it. The other nodes use the "
             + "following ports. With a non-default --port, it is disabled unless you set this option.");
         var noHttp = new Option<bool>("--no-http") { Description = "Disable the console, metrics and probes." };
+        var json = Arguments.Flag(
+            "--json",
+            "Print the addresses as one line of JSON when the cluster is ready. All other output goes to standard "
+            + "error.");
         var settings = SettingsOption.Create();
         var command = new Command("up", "Run a local cluster (the default command)")
         {
             nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort, noEtcd, httpPort,
-            noHttp, settings,
+            noHttp, json, settings,
         };
-        command.SetAction((parsed, _) =>
+        command.SetAction(async (parsed, _) =>
         {
-            var endpoint = EndpointPort(parsed, port, grpcPort, noGrpc);
+            using var free = parsed.GetValue(port) == 0 ? new PortReservation(4 * Run + 1) : null;
+            var temporary =
+                free is null || IsGiven(parsed, data) ? null : Directory.CreateTempSubdirectory("recoverkv-");
+            try
+            {
+                return await RunAsync(parsed, free, temporary?.FullName ?? parsed.GetRequiredValue(data));
+            }
+            finally
+            {
+                if (temporary is { Exists: true }) temporary.Delete(recursive: true);
+            }
+        });
+        return command;
+
+        Task<int> RunAsync(ParseResult parsed, PortReservation? free, string directory)
+        {
+            // Several clusters side by side differ in --port; only one of them can have the default port of an API.
+            int ApiPort(Option<int> api, Option<bool> disable, int run) => parsed.GetValue(disable) ? 0
+                : IsGiven(parsed, api) || parsed.GetValue(port) == DefaultPort ? parsed.GetValue(api)
+                : free?.First + run * Run ?? 0;
+
+            var endpoint = ApiPort(grpcPort, noGrpc, 4);
             var options = new LocalClusterOptions
             {
                 Nodes = parsed.GetValue(nodes),
-                Data = parsed.GetRequiredValue(data),
-                Port = parsed.GetValue(port),
+                Data = directory,
+                Port = free?.First ?? parsed.GetValue(port),
                 Fresh = parsed.GetValue(fresh),
+                Json = parsed.GetValue(json),
                 Chaos = parsed.GetValue(chaos),
                 GrpcPort = endpoint,
-                ActorPort = EndpointPort(parsed, port, actorPort, noActors),
-                IsActorPortRequired = parsed.GetResult(actorPort) is { Implicit: false },
-                EtcdPort = EndpointPort(parsed, port, etcdPort, noEtcd),
-                IsEtcdPortRequired = parsed.GetResult(etcdPort) is { Implicit: false },
-                HttpPort = EndpointPort(parsed, port, httpPort, noHttp),
-                IsHttpPortRequired = parsed.GetResult(httpPort) is { Implicit: false },
+                ActorPort = ApiPort(actorPort, noActors, 3),
+                IsActorPortRequired = free is not null || IsGiven(parsed, actorPort),
+                EtcdPort = ApiPort(etcdPort, noEtcd, 1),
+                IsEtcdPortRequired = free is not null || IsGiven(parsed, etcdPort),
+                HttpPort = ApiPort(httpPort, noHttp, 2),
+                IsHttpPortRequired = free is not null || IsGiven(parsed, httpPort),
                 // For the endpoint's orders.
                 ChaosSecret = endpoint > 0 ? RandomNumberGenerator.GetHexString(32) : "",
                 Settings = parsed.GetValue(settings) ?? [],
             }.WithRecordedNodes();
             var (wanted, current) = (parsed.GetValue(nodes), options.Plan());
-            if (parsed.GetResult(nodes) is { Implicit: false } && wanted != current.Count)
+            if (IsGiven(parsed, nodes) && wanted != current.Count)
                 terminal.Error.WriteLine(
                     $"{Failures.Prefix}warning: ignoring --nodes {wanted}, because membership changes have left the "
                     + $"cluster with {string.Join(", ", current.Select(n => n.Id))}; use `recoverkv member` to add or "
                     + "remove nodes");
             return Runner.RunAsync(terminal, parsed.GetValue(tls) ? options.WithTls() : options);
-        });
-        return command;
+        }
     }
 
-    /// <summary>Several clusters side by side differ in --port; only one of them can have the endpoint.</summary>
-    private static int EndpointPort(ParseResult parsed, Option<int> port, Option<int> endpoint, Option<bool> disable)
-    {
-        var given = parsed.GetResult(endpoint) is { Implicit: false };
-        return parsed.GetValue(disable) || !given && parsed.GetValue(port) != DefaultPort
-            ? 0
-            : parsed.GetValue(endpoint);
-    }
+    private static bool IsGiven(ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
 }

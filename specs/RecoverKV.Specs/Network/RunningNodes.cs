@@ -21,7 +21,9 @@ internal sealed class RunningNodes : IAsyncDisposable
     {
         var own = new NodeStore(settings);
         if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(own, _ => { }));
-        var node = await RecoverKvNode.StartAsync(settings, resolver ?? NameResolver.System, null, default);
+        var node = await RecoverKvNode.StartAsync(
+            settings, resolver ?? NameResolver.System, null, default,
+            host: new NodeHost { ServesEtcd = settings.Etcd.Enabled });
         _running.Add(node);
         own.Attach(node);
         return node;

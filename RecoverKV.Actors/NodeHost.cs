@@ -1,0 +1,21 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+using RecoverKV.Actors.Gateway;
+
+namespace RecoverKV.Actors;
+
+/// <summary>What a node must know about the code that runs it. It reaches the actors through the setup of their
+/// system.</summary>
+internal sealed class NodeHost : Setup
+{
+    /// <summary>That of a node without fronts.</summary>
+    public static NodeHost None { get; } = new();
+
+    /// <summary>Whether etcd's API is served, so that the node may advertise it.</summary>
+    public bool ServesEtcd { get; init; }
+
+    /// <summary>Carries out an injected crash. It is called on the node's strand, and must not block.</summary>
+    public Action Crash { get; init; } = UncleanExit.Now;
+
+    public static NodeHost Of(ActorSystem system) => system.Settings.Setup.Get<NodeHost>().GetOrElse(None);
+}
