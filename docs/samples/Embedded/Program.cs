@@ -22,7 +22,8 @@ await using (var server = await RecoverKvServer.StartAsync($$"""
     Console.WriteLine($"run {(await client.IncrementAsync("runs")).Value}");
 
     using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
-    Console.WriteLine($"etcd's API is healthy: {(await http.GetAsync($"{server.EtcdUrl}/health")).IsSuccessStatusCode}");
+    using var health = await http.GetAsync($"{server.EtcdUrl}/health");
+    Console.WriteLine($"etcd's API is healthy: {health.IsSuccessStatusCode}");
 }
 
 // A test cluster has free ports and a temporary directory.
