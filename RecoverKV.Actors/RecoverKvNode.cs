@@ -128,7 +128,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
         {
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             var context = new ListenerContext(settings) { Resolver = resolver };
-            var system = CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);
+            var system =
+                CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);
             var owner = new Owner(context.Membership);
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),

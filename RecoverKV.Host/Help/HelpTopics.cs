@@ -85,8 +85,7 @@ internal static class HelpTopics
             """,
             "recoverkv up",
             "recoverkv up --nodes 5 --data /tmp/demo --fresh",
-            "recoverkv up --nodes 1 --port 0 --json",
-            "recoverkv up --port 5051 --data second --set recoverkv.durability=os"),
+            "recoverkv up --nodes 1 --port 0 --json --set recoverkv.durability=os"),
         "node" => new(
             """
             Runs in the foreground and logs to standard error. SIGTERM, SIGINT or SIGHUP shuts the node down gracefully.

@@ -19,7 +19,7 @@ await using (var server = await RecoverKvServer.StartAsync($$"""
     """))
 {
     await using var client = await RecoverKvClient.ConnectAsync(server.Endpoint);
-    Console.WriteLine($"run {(await client.IncrementAsync("runs")).Value}");
+    Console.WriteLine($"run {await client.IncrementAsync("runs")}");
 
     using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
     using var health = await http.GetAsync($"{server.EtcdUrl}/health");
