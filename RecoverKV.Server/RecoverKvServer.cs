@@ -157,15 +157,21 @@ public sealed class RecoverKvServer : IAsyncDisposable
         if (_hasCrashed) throw new NodeFailedException($"{Settings.Self.Node} was crashed by fault injection");
     }
 
+    // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
+    private Task<RecoverKvNode> StartNodeAsync() => RecoverKvNode.StartAsync(
+        Settings, NameResolver.System, notice: static _ => { }, _stopping.Token, _log, _fronts.Store.Metrics,
+        new NodeHost { ServesEtcd = EtcdUrl is not null, Crash = _crash });
+
     private async Task<NodeExit> RunNodeAsync()
     {
         RecoverKvNode started;
         try
         {
-            // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
-            started = await RecoverKvNode.StartAsync(
-                Settings, NameResolver.System, notice: static _ => { }, _stopping.Token, _log, _fronts.Store.Metrics,
-                new NodeHost { ServesEtcd = EtcdUrl is not null, Crash = _crash });
+            // Creating an actor system blocks a thread until work on the pool is done. On pool threads, several servers
+            // that start together would starve the pool.
+            started = await Task.Factory.StartNew(
+                StartNodeAsync, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .Unwrap();
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

@@ -63,6 +63,8 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
         {
             cluster.Configure(nodes, settings, loggerFactory ?? NullLoggerFactory.Instance);
             await Task.WhenAll(cluster._nodes.Select(node => node.StartAsync(cancellation))).ConfigureAwait(false);
+            // First, because a client that finds no sequencer pauses before it asks again.
+            await cluster.WaitUntilReadyAsync(cancellation).ConfigureAwait(false);
             var options = new RecoverKvClientOptions
             {
                 Tls = cluster._nodes[0].Settings.Tls.ForClient(),
@@ -70,7 +72,6 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
             };
             cluster._client =
                 await RecoverKvClient.ConnectAsync(cluster.Endpoints, options, cancellation).ConfigureAwait(false);
-            await cluster.WaitUntilReadyAsync(cancellation).ConfigureAwait(false);
             return cluster;
         }
         catch
