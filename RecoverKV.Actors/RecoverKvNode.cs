@@ -114,10 +114,11 @@ public sealed class RecoverKvNode : IAsyncDisposable
         StartAsync(settings, NameResolver.System, notice, cancellation);
 
     /// <summary>Starts a node that resolves host names with the given resolver. A log that the caller passes outlives
-    /// the node, and the caller closes it.</summary>
+    /// the node, and the caller closes it. So do credentials, which the caller watches.</summary>
     internal static async Task<RecoverKvNode> StartAsync(
         NodeSettings settings, NameResolver resolver, Action<string>? notice, CancellationToken cancellation,
-        NodeLogger? sharedLog = null, NodeMetrics? metrics = null, NodeHost? host = null)
+        NodeLogger? sharedLog = null, NodeMetrics? metrics = null, NodeHost? host = null,
+        NodeCredentials? credentials = null)
     {
         // Beside the start: only who needs one of them before it is ready waits for that one.
         _ = Task.Run(ControlCodec.Prepare, CancellationToken.None);
@@ -127,10 +128,11 @@ public sealed class RecoverKvNode : IAsyncDisposable
         try
         {
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
-            var context = new ListenerContext(settings) { Resolver = resolver };
+            var context = new ListenerContext(settings, credentials) { Resolver = resolver };
             var system =
                 CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);
             var owner = new Owner(context.Membership);
+            if (credentials is null) _ = context.Tls?.WatchAsync(log.For(nameof(NodeCredentials)), owner.End);
             system.EventStream.Subscribe(
                 system.ActorOf(Props.Create(() => new QuarantineWatch(owner)), "quarantine-watch"),
                 typeof(ThisActorSystemQuarantinedEvent));

@@ -3,22 +3,24 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
 using RecoverKV.Server.ActorApi;
 using RecoverKV.Server.Etcd;
-using RecoverKV.Server.Grpc;
 using RecoverKV.Server.Http;
 using RecoverKV.Server.Monitoring;
+using RecoverKV.Server.Original;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server;
 
-/// <summary>The fronts that a node's settings enable, with their store and the export of metrics. They outlive restarts
-/// of the node.</summary>
+/// <summary>The fronts that a node's settings enable, with their store, the watcher of the certificate files and the
+/// export of metrics. They outlive restarts of the node.</summary>
 /// <remarks>Each front starts in a method of its own, so that a node loads only the libraries of the fronts that it
 /// has.</remarks>
 internal sealed class NodeFronts : IAsyncDisposable
 {
     private readonly Stack<IAsyncDisposable> _running = [];
+    private readonly TaskCompletionSource _disposed = new();
     private readonly NodeSettings _settings;
     private readonly NodeLogger _log;
     private readonly Meter? _meter;
@@ -27,7 +29,8 @@ internal sealed class NodeFronts : IAsyncDisposable
     public NodeFronts(NodeSettings settings, NodeLogger log)
     {
         (_settings, _log) = (settings, log);
-        if (settings.Http.Enabled || settings.Otlp.Endpoint is not null) _meter = new Meter(MetricsExport.MeterName);
+        if (settings.Http.Enabled || settings.Etcd.Enabled || settings.Otlp.Endpoint is not null)
+            _meter = new Meter(MetricsExport.MeterName);
         Store = new NodeStore(settings, new NodeMetrics(_meter));
     }
 
@@ -46,6 +49,7 @@ internal sealed class NodeFronts : IAsyncDisposable
     /// <exception cref="NodeFailedException">A front that is not optional cannot listen.</exception>
     public async Task StartAsync()
     {
+        _ = Store.Credentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
         if (_meter is not null) _export = new MetricsExport(Store, _meter);
         var (grpc, actors, etcd, http) = (_settings.Grpc, _settings.ActorApi, _settings.Etcd, _settings.Http);
         if (grpc.Enabled) await StartGrpcAsync(grpc);
@@ -58,6 +62,7 @@ internal sealed class NodeFronts : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         while (_running.TryPop(out var front)) await front.DisposeAsync();
+        _disposed.TrySetResult();
         _export?.Dispose();
         _meter?.Dispose();
     }
@@ -83,14 +88,14 @@ internal sealed class NodeFronts : IAsyncDisposable
 
     private async Task StartActorApiAsync()
     {
-        var endpoint = await ActorEndpoint.StartAsync(_settings, _log.For("actor API"), Store.Metrics);
+        var endpoint = await ActorEndpoint.StartAsync(Store, _log.For("actor API"));
         _running.Push(endpoint);
         ActorPath = endpoint.StorePath;
     }
 
     private async Task StartEtcdAsync(EtcdSettings etcd)
     {
-        _running.Push(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API")));
+        _running.Push(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export));
         EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);
     }
 

@@ -11,7 +11,8 @@ namespace RecoverKV.Actors.Network;
 /// The settings and credentials that a node's connections use. It is passed to the actor system at creation.
 /// </summary>
 /// <param name="settings">The node's settings.</param>
-internal sealed class ListenerContext(NodeSettings settings) : Setup
+/// <param name="credentials">Its certificates, if they have been read already.</param>
+internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? credentials = null) : Setup
 {
     // Peers try again within seconds.
     private const long Recent = 15_000;
@@ -50,9 +51,7 @@ internal sealed class ListenerContext(NodeSettings settings) : Setup
     public Action<PeerConnection, string>? AcceptForPool { get; set; }
 
     /// <summary>What connections are encrypted with; null if they are not.</summary>
-    public NodeCredentials? Tls { get; } = settings.Tls.On
-        ? new NodeCredentials(settings.Tls, settings.Self.Node.Name)
-        : null;
+    public NodeCredentials? Tls { get; } = credentials ?? NodeCredentials.Of(settings);
 
     /// <summary>Resolves the host names of this node and its peers.</summary>
     public NameResolver Resolver { get; init; } = NameResolver.System;

@@ -30,6 +30,10 @@ internal sealed class NodeCredentials
         _current = settings.Parse(node, _texts);
     }
 
+    /// <summary>Reads those of a node; null if it has no TLS.</summary>
+    internal static NodeCredentials? Of(NodeSettings settings) =>
+        settings.Tls.On ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
+
     /// <summary>Whether clients must show a certificate.</summary>
     internal bool ClientsNeedCertificates => _settings.ClientsNeedCertificates;
 
@@ -38,10 +42,10 @@ internal sealed class NodeCredentials
 
     /// <summary>Reloads the files whenever they change. Call it once per instance.</summary>
     /// <param name="log">Receives reloads, failed reloads, and warnings that the certificate expires soon.</param>
-    /// <param name="ends">Whether to stop watching.</param>
-    internal async Task WatchAsync(Action<LoggedEvent> log, Func<bool> ends)
+    /// <param name="end">Completes when the credentials are no longer used.</param>
+    internal async Task WatchAsync(Action<LoggedEvent> log, Task end)
     {
-        while (!ends())
+        while (!end.IsCompleted)
         {
             Refresh(log);
             await Task.Delay(Interval).ConfigureAwait(false);

@@ -90,8 +90,6 @@ internal sealed class SocketTransport : Transport
             SchemeIdentifier, System.Name, Hosts.Normalize(known, bare: true) ?? known,
             Config.GetInt("public-port") is > 0 and var port ? port : bound);
         foreach (var server in servers) _ = AcceptAsync(server);
-        if (_context.Tls is { } credentials)
-            _ = credentials.WatchAsync(_log.Write, () => _ends);
         return (_local, _listener);
     }
 

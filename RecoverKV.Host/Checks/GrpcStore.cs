@@ -4,8 +4,8 @@ using Grpc.Net.Client;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
-using RecoverKV.Server.Grpc;
-using RecoverKV.Server.Grpc.Wire;
+using RecoverKV.Server.Original;
+using RecoverKV.Server.Original.Wire;
 
 namespace RecoverKV.Host.Checks;
 
@@ -15,7 +15,7 @@ internal sealed class GrpcStore : ICheckedStore
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly GrpcChannel _channel;
-    private readonly Server.Grpc.Wire.RecoverKV.RecoverKVClient _calls;
+    private readonly Server.Original.Wire.RecoverKV.RecoverKVClient _calls;
     private readonly string _id = NewId();
 
     private GrpcStore(string address, TlsOptions? tls, IReadOnlyList<string> servers)

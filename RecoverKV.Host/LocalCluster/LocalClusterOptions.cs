@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Host.Certificates;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 
 namespace RecoverKV.Host.LocalCluster;
 

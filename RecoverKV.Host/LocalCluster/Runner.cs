@@ -6,7 +6,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Commands;
 using RecoverKV.Server.ActorApi;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 using RecoverKV.Server.Store;
 using Spectre.Console;
 

@@ -8,6 +8,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.ActorApi;
 
@@ -51,8 +52,6 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         _warnings = new RateLimitedLog(log);
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
         _partialFrames = new ByteBudget(Math.Max(32L * 1024 * 1024, 4L * settings.FrameSize));
-        // The node itself reports what happens to the certificate files.
-        _ = credentials?.WatchAsync(static _ => { }, () => _isDisposed);
         foreach (var listener in listeners) _ = AcceptAsync(listener);
     }
 
@@ -68,15 +67,13 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         $"akka.{(tls ? "ssl.tcp" : "tcp")}://{EndpointSystem.Name}@{host}:{port}/user/{EndpointSystem.StoreName}");
 
     /// <summary>Starts to listen. The node need not be running yet.</summary>
-    /// <param name="settings">The settings of the node.</param>
+    /// <param name="node">The node.</param>
     /// <param name="log">Receives warnings, at most one in ten seconds.</param>
-    /// <param name="metrics">Counts the requests and connections.</param>
     /// <exception cref="NodeFailedException">The endpoint cannot listen on its address.</exception>
-    public static async Task<ActorEndpoint> StartAsync(
-        NodeSettings settings, Action<LoggedEvent> log, NodeMetrics? metrics = null)
+    public static async Task<ActorEndpoint> StartAsync(NodeStore node, Action<LoggedEvent> log)
     {
-        var api = settings.ActorApi;
-        var credentials = api.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null;
+        var api = node.Settings.ActorApi;
+        var credentials = api.Tls ? node.Credentials : null;
         List<Socket> listeners = [];
         try
         {
@@ -91,7 +88,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
                 port = ((IPEndPoint)listener.LocalEndPoint!).Port;
             }
 
-            return new ActorEndpoint(settings, listeners, credentials, log, metrics ?? new NodeMetrics());
+            return new ActorEndpoint(node.Settings, listeners, credentials, log, node.Metrics);
         }
         catch (SocketException e)
         {

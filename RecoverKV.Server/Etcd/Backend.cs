@@ -9,6 +9,7 @@ using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -60,7 +61,7 @@ internal sealed class Backend(NodeStore own) : IAsyncDisposable
     public bool IsAuthEnabled => Node is { Access.State.IsEnabled: true };
 
     /// <summary>The memory that calls may hold.</summary>
-    public CallBudget Budget { get; } = new(own.Settings.Quota.Memory);
+    public CallBudget Budget => own.Budget;
 
     /// <inheritdoc cref="NodeStore.View"/>
     public ClusterView? View => own.View;

@@ -1,6 +1,8 @@
+using Google.Protobuf;
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -28,7 +30,6 @@ internal static class EtcdErrors
     public static RpcException MemberNotFound => Server(StatusCode.NotFound, "member not found");
     public static RpcException BadMemberUrls => Server(StatusCode.InvalidArgument, "given member URLs are invalid");
     public static RpcException PeerUrlExists => Server(StatusCode.FailedPrecondition, "Peer URLs already exists");
-    public static RpcException NotForLearner => Server(StatusCode.Unavailable, "rpc not supported for learner");
     public static RpcException Stopped => Server(StatusCode.Unavailable, "server stopped");
     public static RpcException UserEmpty => Server(StatusCode.InvalidArgument, "user name is empty");
     public static RpcException RoleEmpty => Server(StatusCode.InvalidArgument, "role name is empty");
@@ -57,6 +58,24 @@ internal static class EtcdErrors
 
     /// <summary>An error that etcd does not have, or that it reports without its prefix.</summary>
     public static RpcException Other(StatusCode code, string message) => new(new Status(code, message));
+
+    /// <summary>A learner's refusal. A Go client tries another endpoint only on the code of its own version, which
+    /// changed in 3.6.</summary>
+    /// <param name="clientVersion">The call's <c>client-api-version</c>, which only Go clients send.</param>
+    public static RpcException NotForLearner(string? clientVersion) => Server(
+        System.Version.TryParse(clientVersion, out var version) && version >= new System.Version(3, 6)
+            ? StatusCode.FailedPrecondition
+            : StatusCode.Unavailable,
+        "rpc not supported for learner");
+
+    /// <summary>The error for a response that there is no memory for, or, given null, for such a request. A client
+    /// resumes a watch after UNAVAILABLE.</summary>
+    public static RpcException NoMemory(IMessage? response) => response switch
+    {
+        null or Api.RangeResponse => TooManyRequests,
+        Api.WatchResponse => Other(StatusCode.Unavailable, "this node has no memory for the events now"),
+        _ => RpcCall.ResponseLost,
+    };
 
     /// <summary>The error for a failure of the native client.</summary>
     public static RpcException Of(RecoverKvException failure) => failure switch

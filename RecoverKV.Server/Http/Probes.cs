@@ -1,9 +1,8 @@
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Http;
 
@@ -11,7 +10,6 @@ namespace RecoverKV.Server.Http;
 internal sealed class Probes(NodeStore node, GatewayLink gateway)
 {
     private const string Live = "/livez", Ready = "/readyz";
-    private static readonly string[] Methods = [HttpMethods.Get, HttpMethods.Head];
 
     private string NoStatus => node.IsRunning ? "the replica does not respond" : "the node is starting";
 
@@ -32,11 +30,11 @@ internal sealed class Probes(NodeStore node, GatewayLink gateway)
         });
 
     /// <summary>Adds the routes.</summary>
-    public void Map(IEndpointRouteBuilder routes)
+    public void AddTo(Routes routes)
     {
-        routes.MapMethods(Live, Methods, LiveAsync);
-        routes.MapMethods(Ready, Methods, ReadyAsync);
-        routes.MapMethods("/status", Methods, StatusAsync);
+        routes.Get(Live, LiveAsync);
+        routes.Get(Ready, ReadyAsync);
+        routes.Get("/status", StatusAsync);
     }
 
     private static bool IsObserver(NodeStatus status) => new StatusOverview([status]).IsObserver(status);

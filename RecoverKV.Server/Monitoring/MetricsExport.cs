@@ -1,28 +1,30 @@
 using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Monitoring;
 
 /// <summary>Exports a node's metrics and those of the .NET runtime through OpenTelemetry: to Prometheus on the HTTP
-/// port, and to an OTLP collector. A node that does neither never loads the library.</summary>
+/// port and on etcd's, and to an OTLP collector. A node that does neither never loads the library.</summary>
 internal sealed class MetricsExport : IDisposable
 {
     /// <summary>The name of a node's meter.</summary>
     public const string MeterName = "RecoverKV.Node";
-
-    private const string Path = "/metrics";
 
     // Bounds the last export, which a node that stops waits for.
     private const int ShutdownMilliseconds = 1000;
 
     private readonly NodeGauges _gauges;
     private readonly MeterProvider _provider;
+    private RequestDelegate? _scrape;
 
     public MetricsExport(NodeStore node, Meter meter)
     {
@@ -38,7 +40,7 @@ internal sealed class MetricsExport : IDisposable
                 instrument.Name.EndsWith(".count", StringComparison.Ordinal) || IsOfOtherNode(instrument.Meter)
                     ? MetricStreamConfiguration.Drop
                     : null);
-        if (settings.Http.Enabled)
+        if (settings.Http.Enabled || settings.Etcd.Enabled)
         {
             builder.AddPrometheusExporter(prometheus =>
                 (prometheus.ScrapeResponseCacheDurationMilliseconds, prometheus.ScopeInfoEnabled) = (0, false));
@@ -52,14 +54,14 @@ internal sealed class MetricsExport : IDisposable
     }
 
     /// <summary>Serves <c>/metrics</c>.</summary>
-    public void Map(IApplicationBuilder server) => server.UseOpenTelemetryPrometheusScrapingEndpoint(
-        _provider, http => http.Request.Path == Path, null,
-        scrape => scrape.Use(async (http, next) =>
-        {
-            await _gauges.RefreshAsync();
-            await next(http);
-        }),
-        null);
+    public void AddTo(Routes routes) => routes.Get("/metrics", async http =>
+    {
+        await _gauges.RefreshAsync();
+        // The exporter offers its handler only as a middleware.
+        _scrape ??= new ApplicationBuilder(new ServiceCollection().BuildServiceProvider())
+            .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, null, null, null).Build();
+        await _scrape(http);
+    });
 
     /// <inheritdoc/>
     public void Dispose()

@@ -7,6 +7,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Store;
 
@@ -26,6 +27,13 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
 
     /// <summary>What the node and its fronts count.</summary>
     public NodeMetrics Metrics { get; } = metrics ?? new NodeMetrics();
+
+    /// <summary>The memory that the calls of all fronts may hold.</summary>
+    public CallBudget Budget { get; } = new(settings.Quota.Memory);
+
+    /// <summary>The certificates of the node and all its fronts; null without TLS.</summary>
+    /// <exception cref="InvalidSettingsException">A file is invalid when they are first needed.</exception>
+    public NodeCredentials? Credentials => field ??= NodeCredentials.Of(Settings);
 
     /// <inheritdoc/>
     public ContactPoint Address { get; } = new(settings.Self.Host, settings.Self.Port);

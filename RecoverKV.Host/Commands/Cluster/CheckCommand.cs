@@ -4,7 +4,7 @@ using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Host.Checks;
 using RecoverKV.Server;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 
 namespace RecoverKV.Host.Commands;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.LocalCluster;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 using RecoverKV.Server.Testing;
 
 namespace RecoverKV.Host.Commands;

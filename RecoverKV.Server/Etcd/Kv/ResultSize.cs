@@ -1,6 +1,6 @@
 using Grpc.Core;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 

@@ -1,8 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -32,14 +30,16 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         if (headers["hasleader"] == "true" || headers["Grpc-Metadata-hasleader"] == "true") throw EtcdErrors.NoLeader;
     }
 
-    /// <summary>As in etcd, a learner serves only its status and serializable reads, and a removed node serves
-    /// nothing. An observer serves everything.</summary>
+    /// <summary>As in etcd, a learner serves only its status, serializable reads and snapshots, and a removed node
+    /// serves nothing. An observer serves everything.</summary>
+    /// <param name="http">The HTTP exchange.</param>
     /// <param name="request">The request; null for a stream.</param>
-    public void CheckStanding(IMessage? request)
+    public void CheckStanding(HttpContext http, IMessage? request)
     {
         if (backend.Removed.IsCancellationRequested) throw EtcdErrors.Stopped;
-        if (backend.AwaitsPromotion && request is not (Api.StatusRequest or Api.RangeRequest { Serializable: true }))
-            throw EtcdErrors.NotForLearner;
+        if (backend.AwaitsPromotion && request is not (Api.StatusRequest or Api.RangeRequest { Serializable: true })
+            && !http.Request.Path.Value!.EndsWith("/snapshot", StringComparison.OrdinalIgnoreCase))
+            throw EtcdErrors.NotForLearner(http.Request.Headers["client-api-version"]);
     }
 
     /// <summary>The caller of a method, unless its rule refuses that caller.</summary>
@@ -63,12 +63,9 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
     /// <summary>Runs a call that lasts for as long as its client wants.</summary>
     public async Task RunStreamAsync(HttpContext http, Func<CancellationToken, Task> serve)
     {
-        if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate) rate.MinDataRate = null;
-        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
-            size.MaxRequestBodySize = null;
         await CheckAsync(http);
         var removed = backend.Removed;
-        CheckStanding(null);
+        CheckStanding(http, null);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, removed);
         try
         {

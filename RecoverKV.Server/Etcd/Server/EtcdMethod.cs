@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using Google.Protobuf;
-using Grpc.Core;
 using RecoverKV.Actors.Monitoring;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -11,7 +10,7 @@ namespace RecoverKV.Server.Etcd;
 /// <param name="Paths">Its paths in the JSON gateway, after <c>/v3/</c>.</param>
 /// <param name="Rule">Its access rule.</param>
 /// <param name="Serve">Reads the requests of a call and writes its responses.</param>
-internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, Func<EtcdCall, Task> Serve)
+internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, Func<RpcCall, Task> Serve)
 {
     private static readonly string NoSpace = EtcdErrors.NoSpace.Status.Detail;
 
@@ -28,8 +27,8 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
         {
             await admission.CheckAsync(call.Http);
             var aborted = call.Http.RequestAborted;
-            var request = await call.ReadAsync<TRequest>(aborted) ?? call.Missing<TRequest>();
-            admission.CheckStanding(request);
+            var request = await call.ReadOneAsync<TRequest>();
+            admission.CheckStanding(call.Http, request);
             var caller = await admission.AuthorizeAsync(call.Http, name, rule, aborted);
             await call.RespondAsync(await serve(caller, request, aborted));
         });
@@ -47,32 +46,27 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
         }))
         { IsStream = true };
 
-    /// <summary>Serves a call to its end, and disposes it.</summary>
-    public async Task RunAsync(EtcdCall call, Backend backend)
+    /// <summary>Serves a call to its end.</summary>
+    public async Task RunAsync(RpcCall call, Backend backend)
     {
-        using var disposed = call;
-        var (budget, requests) = (backend.Budget, backend.Metrics.Requests(Front.Etcd, _kind));
+        var requests = backend.Metrics.Requests(Front.Etcd, _kind);
         var (arrived, result, isCounted) = (Stopwatch.GetTimestamp(), RequestResult.Canceled, false);
-        // The call counts until its response has been sent, which may be after this method has returned.
-        call.Http.Response.OnCompleted(EndCall, budget);
         try
         {
-            if (!budget.BeginCall()) throw EtcdErrors.TooManyRequests;
-            // A stream may last for days, so it counts when it opens.
-            isCounted = IsStream;
-            if (isCounted) requests.Count(RequestResult.Ok);
-            await Serve(call);
-            result = RequestResult.Ok;
-            await call.EndAsync(Status.DefaultSuccess);
-        }
-        catch (RpcException e)
-        {
-            result = GrpcResults.Of(e.StatusCode, e.Status.Detail == NoSpace);
-            await call.EndAsync(e.Status);
+            var status = await call.RunAsync(IsStream ? CountAndServeAsync : Serve);
+            result = GrpcResults.Of(status.StatusCode, status.Detail == NoSpace);
         }
         finally
         {
             if (!isCounted) requests.Record(result, arrived);
+        }
+
+        // A stream may last for days, so it counts when it opens.
+        Task CountAndServeAsync(RpcCall stream)
+        {
+            isCounted = true;
+            requests.Count(RequestResult.Ok);
+            return Serve(stream);
         }
     }
 
@@ -89,10 +83,4 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
             _ => RequestKind.Admin,
         },
     };
-
-    private static Task EndCall(object budget)
-    {
-        ((CallBudget)budget).EndCall();
-        return Task.CompletedTask;
-    }
 }

@@ -1,55 +1,49 @@
 using System.Text.Json.Nodes;
 using Grpc.Core;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>What etcd's port serves beside gRPC: the JSON gateway, the version and the health checks.</summary>
-internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance) : IHealthCheck
+internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance)
 {
     private static readonly EtcdMethod FromWebPage = new(
         "", [], AccessRule.Open,
         _ => throw EtcdErrors.Other(StatusCode.PermissionDenied, "requests from web pages are not allowed"));
 
     private static readonly EtcdMethod Unknown = new(
-        "", [], AccessRule.Open,
+        "", ["*"], AccessRule.Open,
         _ => throw EtcdErrors.Other(StatusCode.Unimplemented, "this method is not implemented"));
 
     /// <summary>Adds the routes.</summary>
-    public void Map(IEndpointRouteBuilder routes, EtcdMethods methods)
+    public void AddTo(Routes routes, IEnumerable<EtcdMethod> methods)
     {
-        foreach (var method in methods.All)
+        foreach (var (method, path) in methods.Append(Unknown).SelectMany(m => m.Paths, (m, path) => (m, path)))
         {
-            foreach (var path in method.Paths)
-            {
-                routes.MapPost($"/v3/{path}", http => ServeAsync(http, method));
-                routes.MapPost($"/v3beta/{path}", http => ServeAsync(http, method));
-            }
+            // A lock that is acquired for a client that has gone would be held until its lease expires.
+            RequestDelegate serve = path is "lock/lock" or "election/campaign"
+                ? http => HalfClose.WithoutGraceAsync(http, _ => ServeAsync(http, method))
+                : http => ServeAsync(http, method);
+            routes.Add($"/v3/{path}", serve, HttpMethods.Post);
+            routes.Add($"/v3beta/{path}", serve, HttpMethods.Post);
         }
 
-        routes.MapPost("/v3/{**path}", http => ServeAsync(http, Unknown));
-        routes.MapPost("/v3beta/{**path}", http => ServeAsync(http, Unknown));
-        routes.MapGet("/version", http => JsonCall.WriteAsync(http, new JsonObject
+        routes.Get("/version", http => JsonCall.WriteAsync(http, new JsonObject
         {
             ["etcdserver"] = backend.Settings.Etcd.Version.ToString(),
             ["etcdcluster"] = maintenance.ClusterVersion,
             ["storage"] = maintenance.ClusterVersion,
         }.ToJsonString()));
-        routes.MapGet("/health", HealthAsync);
-        routes.MapGet("/livez", http => ProbeAsync(http, ReadConsistency.Stale));
-        routes.MapGet("/readyz", http => ProbeAsync(http, ReadConsistency.Linearizable));
+        routes.Get("/health", HealthAsync);
+        routes.Get("/livez", http => ProbeAsync(http, ReadConsistency.Stale));
+        routes.Get("/readyz", http => ProbeAsync(http, ReadConsistency.Linearizable));
     }
 
-    /// <summary>gRPC's standard health service.</summary>
-    public async Task<HealthCheckResult> CheckHealthAsync(
-        HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        await FailureAsync(ReadConsistency.Linearizable, cancellationToken) is { } failure
-            ? HealthCheckResult.Unhealthy(failure)
-            : HealthCheckResult.Healthy();
+    /// <summary>Whether the node serves linearizable reads.</summary>
+    public async Task<bool> IsServingAsync(CancellationToken cancellation) =>
+        await FailureAsync(ReadConsistency.Linearizable, cancellation) is null;
 
     private Task ServeAsync(HttpContext http, EtcdMethod method) =>
         // Browsers add this header. Without the check, any web page could write to a node on its visitor's machine.

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -13,7 +14,8 @@ namespace RecoverKV.Server.Etcd;
 /// <param name="http">The HTTP exchange.</param>
 /// <param name="budget">The limits of all calls together.</param>
 /// <param name="maxBytes">The largest request.</param>
-internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes) : EtcdCall(http, budget)
+internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes)
+    : RpcCall(http, budget, EtcdErrors.NoMemory)
 {
     // While a message is formatted it exists as base64 in UTF-16, twice.
     private const int MemoryPerByte = 6;

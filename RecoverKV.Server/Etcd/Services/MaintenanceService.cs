@@ -33,6 +33,7 @@ internal sealed class MaintenanceService(Backend backend)
             StorageVersion = ClusterVersion,
             DbSize = size,
             DbSizeInUse = size,
+            DbSizeQuota = backend.Settings.Quota.Memory,
             Leader = status.Sequencer is { } leader ? backend.MemberIdOf(leader) : 0,
             IsLearner = backend.IsLearner,
             RaftIndex = (ulong)status.CommittedUid,

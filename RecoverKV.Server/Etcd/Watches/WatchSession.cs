@@ -4,7 +4,7 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 

@@ -1,13 +1,14 @@
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
 /// <summary>The web console: its page at <c>/</c>, and the page's files and API under <c>/console/</c>.</summary>
 internal sealed class ConsoleRoutes : IAsyncDisposable
 {
+    private const string Api = "/console/api/";
+
     private readonly ConsoleGuard _guard;
     private readonly ConsoleApi _api;
 
@@ -15,13 +16,12 @@ internal sealed class ConsoleRoutes : IAsyncDisposable
     /// <param name="routes">The routes of the node's HTTP port.</param>
     /// <param name="node">The node.</param>
     /// <param name="stopping">Ends the watches and the requests that wait.</param>
-    public ConsoleRoutes(IEndpointRouteBuilder routes, NodeStore node, CancellationToken stopping)
+    public ConsoleRoutes(Routes routes, NodeStore node, CancellationToken stopping)
     {
         _guard = new ConsoleGuard(node.Settings);
         _api = new ConsoleApi(node, stopping);
-        foreach (var file in PageFile.All())
-            routes.MapMethods(file.Path, [HttpMethods.Get, HttpMethods.Head], http => ServeAsync(http, file));
-        routes.Map("/console/api/{operation}", CallAsync);
+        foreach (var file in PageFile.All()) routes.Get(file.Path, http => ServeAsync(http, file));
+        routes.Add($"{Api}*", CallAsync);
     }
 
     /// <inheritdoc/>
@@ -42,6 +42,6 @@ internal sealed class ConsoleRoutes : IAsyncDisposable
         ConsoleGuard.SetHeaders(http.Response);
         return (_guard.WhyWrongHost(http.Request) ?? ConsoleGuard.WhyOtherSite(http.Request)) is { } why
             ? ConsoleJson.WriteErrorAsync(http, StatusCodes.Status403Forbidden, why)
-            : _api.RunAsync(http, (string)http.GetRouteValue("operation")!);
+            : _api.RunAsync(http, http.Request.Path.Value![Api.Length..].TrimEnd('/'));
     }
 }

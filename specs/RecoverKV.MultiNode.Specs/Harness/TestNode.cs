@@ -5,6 +5,7 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
 
@@ -51,7 +52,7 @@ internal sealed class TestNode(string name, int port, string data, Config config
         Assert.False(IsRunning, $"{name} runs already");
         _running = await RecoverKvNode.StartAsync(extra is null ? config : extra.WithFallback(config));
         if (_running.Settings.ActorApi.Enabled)
-            _actorApi = await ActorEndpoint.StartAsync(_running.Settings, MemoryLogger.Writer(Log));
+            _actorApi = await ActorEndpoint.StartAsync(new NodeStore(_running.Settings), MemoryLogger.Writer(Log));
     }
 
     /// <summary>Ends it without a word to the others.</summary>

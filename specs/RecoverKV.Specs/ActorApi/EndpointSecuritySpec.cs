@@ -11,6 +11,7 @@ using RecoverKV.Client.Akka;
 using RecoverKV.Client.Network;
 using RecoverKV.Host;
 using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Store;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.ActorApi;
@@ -59,7 +60,7 @@ public sealed class EndpointSecuritySpec : IDisposable
 
         var second = Load($"actors {{ enabled = on, port = {node.Endpoint.Port} }}");
         var failure = await Assert.ThrowsAsync<NodeFailedException>(
-            () => ActorEndpoint.StartAsync(second, _ => { }));
+            () => ActorEndpoint.StartAsync(new NodeStore(second), _ => { }));
         Assert.Contains($"127.0.0.1:{node.Endpoint.Port} is in use", failure.Message, StringComparison.Ordinal);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Store;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Network;
 
@@ -39,7 +40,7 @@ internal sealed class ServingNode : IAsyncDisposable
               {{settings}}
             }
             """));
-        node.Endpoint = await ActorEndpoint.StartAsync(loaded, entry => node.Log.Enqueue(entry.Message));
+        node.Endpoint = await ActorEndpoint.StartAsync(new NodeStore(loaded), entry => node.Log.Enqueue(entry.Message));
         node.Node = await node._nodes.StartAsync(loaded);
         return node;
     }

@@ -1,9 +1,10 @@
 using System.Net;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 using RecoverKV.Host.Certificates;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 using RecoverKV.Specs.Host.Original;
 using RecoverKV.Specs.Network;
 using RecoverKV.Specs.Storage;
@@ -85,7 +86,7 @@ public sealed class ShippedConfigurationsSpec
             ["recoverkv.node=node1", $"recoverkv.secret={Neighbours.Secret}", "recoverkv.grpc.enabled=on"];
         var settings = NodeConfig.Load(InRepository(Docker), change is null ? changes : [.. changes, change]);
         var options = NodeEndpoint.OptionsOf(settings, _ => { });
-        Assert.Equal([IPAddress.Parse(address)], await GrpcEndpoint.ResolveAsync(options));
+        Assert.Equal([IPAddress.Parse(address)], await ListenAddresses.OfAsync(options.Host, options.Resolver));
     }
 
     private static string InRepository(string path) => Path.Combine(Repository.Root, path);

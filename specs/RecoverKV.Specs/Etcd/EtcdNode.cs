@@ -3,6 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Network;
 

@@ -81,5 +81,5 @@ public sealed class ActorApiAccessSpec(NodeWithUsers node) : ActorApiKit
     }
 
     private Task<ActorEndpoint> StartAsync(string user) => ActorEndpoint.StartAsync(
-        node.Own($$"""actors { enabled = on, port = 0, tls = off, user = "{{user}}" }""").Settings, _ => { });
+        node.Own($$"""actors { enabled = on, port = 0, tls = off, user = "{{user}}" }"""), _ => { });
 }

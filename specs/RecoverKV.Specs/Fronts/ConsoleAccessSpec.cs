@@ -18,7 +18,7 @@ namespace RecoverKV.Specs.Fronts;
 [Collection(nameof(NodeWithUsers))]
 public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
 {
-    private const string Api = "/console/api/{operation}";
+    private const string Api = "/console/api/*";
 
     /// <summary>A request for each operation, and its status for an anonymous caller and for a user without
     /// permissions.</summary>
@@ -61,9 +61,9 @@ public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
     [Fact]
     public async Task Every_route_but_the_API_is_open()
     {
-        string[] open = ["/livez", "/readyz", "/status", .. PageFile.All().Select(file => file.Path)];
-        Assert.Equal(open.Append(Api).Order(), _endpoint.Routes.Order());
-        foreach (var path in open.Append("/metrics"))
+        string[] open = ["/livez", "/readyz", "/status", "/metrics", .. PageFile.All().Select(file => file.Path)];
+        Assert.Equal(open.Append(Api).Order(), _endpoint.Routes.Paths.Order());
+        foreach (var path in open)
         {
             using var response = await _http.GetAsync(new Uri(path, UriKind.Relative));
             Assert.Equal((path, OK), (path, response.StatusCode));

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using RecoverKV.Client;
-using RecoverKV.Server.Grpc;
-using RecoverKV.Server.Grpc.Wire;
+using RecoverKV.Server.Original;
+using RecoverKV.Server.Original.Wire;
 using RecoverKV.Specs.Host.Original;
 using static RecoverKV.Specs.Fronts.NodeWithUsers;
 
@@ -39,7 +39,7 @@ public sealed class OriginalAccessSpec(NodeWithUsers node)
         foreach (var (method, call, _) in Rules)
             Assert.Equal(Answer.Error(method == "setValue" ? -2 : -1, StatusCode.Unauthenticated), await call(client));
 
-        var plain = new RecoverKV.Server.Grpc.Wire.RecoverKV.RecoverKVClient(client.Channel);
+        var plain = new RecoverKV.Server.Original.Wire.RecoverKV.RecoverKVClient(client.Channel);
         var refusal = await Assert.ThrowsAsync<RpcException>(
             async () => await plain.freeLBStateAsync(new StateRequest { ClientID = client.Id }));
         Assert.Contains("recoverkv.grpc.user is not set", refusal.Status.Detail, StringComparison.Ordinal);

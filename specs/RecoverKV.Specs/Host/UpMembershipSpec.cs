@@ -3,7 +3,7 @@ using System.Globalization;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
 using RecoverKV.Host.LocalCluster;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 using RecoverKV.Specs.Storage;
 
 namespace RecoverKV.Specs.Host;

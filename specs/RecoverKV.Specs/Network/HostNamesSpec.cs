@@ -8,7 +8,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Host;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 using RecoverKV.Specs.Storage;
 
 namespace RecoverKV.Specs.Network;

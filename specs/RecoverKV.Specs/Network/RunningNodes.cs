@@ -4,7 +4,7 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Host;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Specs.Network;

@@ -3,6 +3,7 @@ using RecoverKV.Host;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Etcd.Migration;

@@ -6,7 +6,8 @@ using Grpc.Core;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
+using RecoverKV.Server.Web;
 using RecoverKV.Specs.Client;
 using RecoverKV.Specs.Host.Original.Wire;
 using RecoverKV.Specs.Network;
@@ -20,12 +21,19 @@ public sealed class CallLimitsSpec : IAsyncLifetime
     private const int Budget = 2 * 1024 * 1024, Large = 1000 * 1024;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly FakeCluster _cluster = new(3);
-    private readonly CallLimits _limits = new(Budget);
+    private readonly CallBudget _budget = new(memoryQuota: 0);
     private readonly List<string> _notices = [];
     private GrpcEndpoint? _endpoint;
     private int _port;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    private long Held => new[] { _budget.Requests, _budget.Responses }.Sum(b => b.Taken - (b.MaxBytes - Budget));
+
+    public Task InitializeAsync()
+    {
+        foreach (var bytes in new[] { _budget.Requests, _budget.Responses })
+            Assert.True(bytes.TryTake(bytes.MaxBytes - Budget));
+        return Task.CompletedTask;
+    }
 
     public async Task DisposeAsync()
     {
@@ -44,16 +52,16 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         for (var i = 1; i <= 2; i++)
         {
             halves.Add(strangers.Begin(Large));
-            await WaitForAsync(() => _limits.Held >= i * (Large - 2 * CallLimits.Small));
+            await WaitForAsync(() => Held >= i * (Large - 2 * CallBudget.Small));
         }
 
         Assert.Equal(
             StatusCode.ResourceExhausted, await StatusAsync(await strangers.Begin(Large).Response.WaitAsync(Limit)));
-        Assert.InRange(_limits.Held, Large, Budget);
+        Assert.InRange(Held, Large, Budget);
 
         Assert.Equal(Answer.Ok(1, "small"), await client.SetAsync("a", "small"));
         foreach (var half in halves) half.End();
-        await WaitForAsync(() => _limits.Held == 0);
+        await WaitForAsync(() => Held == 0);
         Assert.Equal(Answer.Ok(1, new string('v', Large)), await client.SetAsync("b", new string('v', Large)));
     }
 
@@ -69,17 +77,15 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         for (var i = 0; i < 2; i++)
         {
             answers.Add(await strangers.GetAsync("client", "a"));
-            await WaitForAsync(() => _limits.Held >= (answers.Count - 0.5) * Large);
+            await WaitForAsync(() => Held >= (answers.Count - 0.5) * Large);
         }
 
-        // The third is broken off, however it is told.
-        var third = strangers.GetAsync("client", "a");
-        await Assert.ThrowsAnyAsync<Exception>(
-            async () => await (await third.WaitAsync(Limit)).Content.ReadAsByteArrayAsync().WaitAsync(Limit));
-        Assert.InRange(_limits.Held, Large, Budget);
+        Assert.Equal(
+            StatusCode.ResourceExhausted, await StatusAsync(await strangers.GetAsync("client", "a").WaitAsync(Limit)));
+        Assert.InRange(Held, Large, Budget);
         Assert.Equal(Answer.Ok(1, "x"), await client.SetAsync("b", "x"));
         foreach (var answer in answers) answer.Dispose();
-        await WaitForAsync(() => _limits.Held == 0);
+        await WaitForAsync(() => Held == 0);
         Assert.Equal(Large, (await client.GetAsync("a")).Value.Length);
     }
 
@@ -120,7 +126,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
             LongestWrite = 1025 * 1024,
             Contact = _cluster.ContactPoints,
             Servers = new ServerNames([("s:1", "n1")]),
-            Calls = _limits,
+            Budget = _budget,
             Credentials = credentials,
             Notice = entry => _notices.Add(entry.Message),
         });

@@ -2,7 +2,7 @@ using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
-using RecoverKV.Server.Grpc;
+using RecoverKV.Server.Original;
 using RecoverKV.Specs.Client;
 using RecoverKV.Specs.Storage;
 

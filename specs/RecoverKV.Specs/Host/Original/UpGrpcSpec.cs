@@ -9,7 +9,7 @@ using Grpc.Reflection.V1;
 using RecoverKV.Client;
 using RecoverKV.Host;
 using RecoverKV.Server;
-using RecoverKV.Server.Grpc.Wire;
+using RecoverKV.Server.Original.Wire;
 
 namespace RecoverKV.Specs.Host.Original;
 
@@ -122,7 +122,7 @@ public sealed class UpGrpcSpec : IAsyncLifetime
         await call.RequestStream.CompleteAsync();
 
         // Bytes that are no text stay as they are.
-        var bytes = new RecoverKV.Server.Grpc.Wire.RecoverKV.RecoverKVClient(client.Channel);
+        var bytes = new RecoverKV.Server.Original.Wire.RecoverKV.RecoverKVClient(client.Channel);
         var (one, other) = (ByteString.CopyFrom(0xff, 0), ByteString.CopyFrom(0xfe, 0));
         foreach (var odd in new[] { one, other })
         {

@@ -7,15 +7,18 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace RecoverKV.Server.Etcd;
+namespace RecoverKV.Server.Web;
 
 /// <summary>A gRPC call. Each message follows a flag byte and its length, and the status is in the trailers. This is
 /// not left to ASP.NET's gRPC library, which can neither account for the memory of a message nor time out a client that
-/// does not read it. Deadlines are left to the client, which cancels the call.</summary>
+/// does not read it.</summary>
 /// <param name="http">The HTTP exchange.</param>
 /// <param name="budget">The limits of all calls together.</param>
 /// <param name="maxBytes">The largest request.</param>
-internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes) : EtcdCall(http, budget)
+/// <param name="noMemory">The front's error for a message that the budget has no memory for.</param>
+internal sealed class GrpcCall(
+    HttpContext http, CallBudget budget, int maxBytes, Func<IMessage?, RpcException> noMemory)
+    : RpcCall(http, budget, noMemory)
 {
     /// <summary>The content type of a gRPC call.</summary>
     public const string ContentType = "application/grpc";
@@ -24,8 +27,29 @@ internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes
 
     private bool _hasResponded;
 
+    /// <summary>The time that the client has given the call; null if it is unlimited, or longer than a day.</summary>
+    public TimeSpan? Timeout
+    {
+        get
+        {
+            if (Http.Request.Headers.GrpcTimeout.ToString() is not [.. var digits, var unit]
+                || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var count)) return null;
+            var seconds = count * unit switch
+            {
+                'H' => 3600,
+                'M' => 60,
+                'S' => 1,
+                'm' => 1e-3,
+                'u' => 1e-6,
+                'n' => 1e-9,
+                _ => double.NaN,
+            };
+            return seconds <= TimeSpan.SecondsPerDay ? TimeSpan.FromSeconds(seconds) : null;
+        }
+    }
+
     /// <inheritdoc/>
-    public override T Missing<T>() => throw EtcdErrors.Other(StatusCode.Internal, "the call has no request");
+    public override T Missing<T>() => throw Error(StatusCode.Internal, "the call has no request");
 
     /// <inheritdoc/>
     public override Task RespondAsync(IMessage response) => WriteAsync(response, flush: false);
@@ -33,6 +57,7 @@ internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes
     /// <summary>Sends the headers, which some clients wait for before they send a request.</summary>
     public override async Task BeginStreamAsync()
     {
+        await base.BeginStreamAsync();
         Begin();
         await Http.Response.BodyWriter.FlushAsync(Http.RequestAborted);
     }
@@ -60,9 +85,9 @@ internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes
         if (reader.TryRead(out var flags) && reader.TryReadBigEndian(out int length))
         {
             // A few compressed bytes could expand into many.
-            if (flags != 0) throw EtcdErrors.Other(StatusCode.Unimplemented, "compressed requests are not supported");
+            if (flags != 0) throw Error(StatusCode.Unimplemented, "compressed requests are not supported");
             if ((uint)length > maxBytes)
-                throw EtcdErrors.Other(
+                throw Error(
                     StatusCode.ResourceExhausted,
                     $"grpc: received message larger than max ({(uint)length} vs. {maxBytes})");
             if (reader.Remaining >= length)
@@ -73,7 +98,7 @@ internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes
             }
         }
 
-        if (isFinal && !buffer.IsEmpty) throw EtcdErrors.Other(StatusCode.Internal, "the request is cut off");
+        if (isFinal && !buffer.IsEmpty) throw Error(StatusCode.Internal, "the request is cut off");
         return null;
     }
 
@@ -87,7 +112,7 @@ internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw EtcdErrors.Other(StatusCode.Internal, $"the request is malformed: {e.Message}");
+            throw Error(StatusCode.Internal, $"the request is malformed: {e.Message}");
         }
     }
 
@@ -103,7 +128,9 @@ internal sealed class GrpcCall(HttpContext http, CallBudget budget, int maxBytes
 
     private void Begin()
     {
-        if (!_hasResponded) (Http.Response.ContentType, _hasResponded) = (ContentType, true);
+        if (_hasResponded) return;
+        (Http.Response.ContentType, _hasResponded) = (ContentType, true);
+        if (Http.Request.Headers.GrpcEncoding.Count > 0) Http.Response.Headers.GrpcAcceptEncoding = "identity";
     }
 
     private Task WriteAsync(IMessage response, bool flush)

@@ -6,8 +6,9 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Store;
+using RecoverKV.Server.Web;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Original;
 
 /// <summary>What a gRPC endpoint is given.</summary>
 internal sealed record GrpcOptions
@@ -65,7 +66,7 @@ internal sealed record GrpcOptions
     public required int LongestWrite { get; init; }
 
     /// <summary>What calls may hold of memory.</summary>
-    public CallLimits Calls { get; init; } = new();
+    public CallBudget Budget { get; init; } = new(memoryQuota: 0);
 
     /// <summary>Told of a node that is about to be stopped.</summary>
     public Action<string> Stopping { get; init; } = static _ => { };

@@ -4,7 +4,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Server.Store;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Original;
 
 /// <summary>The endpoint that a node's own process has, if its settings say so.</summary>
 internal static class NodeEndpoint
@@ -18,6 +18,8 @@ internal static class NodeEndpoint
         {
             LocalNode = node,
             Metrics = node.Metrics,
+            Budget = node.Budget,
+            Credentials = node.Settings.Grpc.Tls ? node.Credentials : null,
             Servers = options.Servers.Following(() => node.View),
         });
     }
@@ -33,7 +35,6 @@ internal static class NodeEndpoint
         Tls = NodeStore.Tls(settings),
         User = settings.Grpc.User,
         Secret = ClusterSecret.ForDelegation(settings),
-        Credentials = settings.Grpc.Tls ? new NodeCredentials(settings.Tls, settings.Self.Node.Name) : null,
         LongestWrite = GrpcOptions.LongestWriteOf(settings.FrameSize),
         Notice = log,
     };

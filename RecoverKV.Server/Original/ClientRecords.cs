@@ -3,7 +3,7 @@ using System.Text;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Original;
 
 /// <summary>
 /// Which clients are open, and which nodes each may use. A client of the original opens itself once and never again, so

@@ -1,7 +1,10 @@
+using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using RecoverKV.Client;
+using RecoverKV.Server.Web;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Original;
 
 /// <summary>A call asks for what this client may not have, or for what makes no sense.</summary>
 internal sealed class RefusalException(StatusCode code, string message) : Exception(message)
@@ -15,9 +18,15 @@ internal static class Refusal
     public static RefusalException UnknownClient(string id) => new(StatusCode.NotFound,
         $"unknown client \"{id}\"; call initLBState first");
 
+    /// <summary>The error for a response that there is no memory for, or, given null, for such a request.</summary>
+    public static RpcException NoMemory(HttpContext http, IMessage? response) =>
+        response is not null && http.Request.Path.Value!.EndsWith("/setValue", StringComparison.Ordinal)
+            ? RpcCall.ResponseLost
+            : RpcCall.Error(StatusCode.ResourceExhausted, "too many requests and responses in flight; retry later");
+
     /// <summary>The status that tells of a failure; <see cref="StatusCode.Internal"/>: of one that should not happen.
     /// </summary>
-    public static Status StatusOf(Exception failure, ServerCallContext context) => failure switch
+    public static Status StatusOf(Exception failure, bool isLate) => failure switch
     {
         RefusalException refusal => new(refusal.Code, refusal.Message),
         InvalidRequestException => new(StatusCode.InvalidArgument, failure.Message),
@@ -28,8 +37,7 @@ internal static class Refusal
         NotDoneException => new(StatusCode.Unavailable, failure.Message),
         // To UNAVAILABLE a client may answer by calling again; whether that does it twice is not known here.
         OutcomeUnknownException => new(StatusCode.DeadlineExceeded, failure.Message),
-        OperationCanceledException when context.Deadline <= DateTime.UtcNow =>
-            new(StatusCode.DeadlineExceeded, "deadline exceeded"),
+        OperationCanceledException when isLate => new(StatusCode.DeadlineExceeded, "deadline exceeded"),
         OperationCanceledException or ObjectDisposedException => new(StatusCode.Cancelled, "the request was canceled"),
         _ => new(StatusCode.Internal, FailureText.Describe(failure)),
     };

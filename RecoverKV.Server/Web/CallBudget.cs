@@ -1,9 +1,8 @@
 using RecoverKV.Client.Network;
-using RecoverKV.Server.Grpc;
 
-namespace RecoverKV.Server.Etcd;
+namespace RecoverKV.Server.Web;
 
-/// <summary>The memory that all calls on etcd's port may hold together. Small requests and responses are bounded by the
+/// <summary>The memory that the calls of all fronts may hold together. Small requests and responses are bounded by the
 /// number of calls alone, so large ones cannot keep them out. Thread-safe.</summary>
 /// <param name="memoryQuota">The most data that the node holds, which also bounds what one response can have.</param>
 internal sealed class CallBudget(long memoryQuota)

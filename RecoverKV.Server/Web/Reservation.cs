@@ -1,6 +1,6 @@
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Web;
 
 /// <summary>One holder's share of a budget. Its first <see cref="Small"/> bytes are free. Not thread-safe.</summary>
 internal sealed class Reservation(ByteBudget budget) : IDisposable

@@ -1,4 +1,4 @@
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Original;
 
 /// <summary>The codes of the original's answers.</summary>
 internal static class Codes

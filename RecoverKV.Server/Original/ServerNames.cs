@@ -1,6 +1,6 @@
 using RecoverKV.Client.Contracts;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Original;
 
 /// <summary>The servers as clients name them, HOST:PORT, and the nodes that they stand for. They are names and nothing
 /// else: nobody need listen there.</summary>

@@ -3,15 +3,18 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using RecoverKV.Server.Grpc;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace RecoverKV.Server.Etcd;
+namespace RecoverKV.Server.Web;
 
-/// <summary>One call on etcd's port, within the limits of its <see cref="CallBudget"/>. Subclasses supply the encoding.
+/// <summary>One remote call, within the limits of its <see cref="CallBudget"/>. Subclasses supply the encoding.
 /// One read and one write may be in progress at the same time.</summary>
 /// <param name="http">The HTTP exchange.</param>
 /// <param name="budget">The limits of all calls together.</param>
-internal abstract class EtcdCall(HttpContext http, CallBudget budget) : IDisposable
+/// <param name="noMemory">The front's error for a response that the budget has no memory for, or, given null, for such
+/// a request.</param>
+internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessage?, RpcException> noMemory)
 {
     private const int ChunkBytes = 256 * 1024;
 
@@ -19,6 +22,39 @@ internal abstract class EtcdCall(HttpContext http, CallBudget budget) : IDisposa
 
     /// <summary>The HTTP exchange.</summary>
     public HttpContext Http { get; } = http;
+
+    /// <summary>The error for a response to a request that may have changed something, and so has not failed.</summary>
+    public static RpcException ResponseLost =>
+        Error(StatusCode.Unknown, "the request was executed, but this node has no memory for its response now");
+
+    /// <summary>The exception that ends a call with a status.</summary>
+    public static RpcException Error(StatusCode code, string message) => new(new Status(code, message));
+
+    /// <summary>Serves the call to its end, and returns the status that it ended with.</summary>
+    /// <param name="serve">Reads the requests and writes the responses.</param>
+    public async Task<Status> RunAsync(Func<RpcCall, Task> serve)
+    {
+        using var request = _request;
+        // The call counts until its response has been sent, which may be after this method has returned.
+        Http.Response.OnCompleted(EndCall, budget);
+        var status = Status.DefaultSuccess;
+        try
+        {
+            if (!budget.BeginCall()) throw noMemory(null);
+            await serve(this);
+        }
+        catch (RpcException e)
+        {
+            status = e.Status;
+        }
+
+        await EndAsync(status);
+        return status;
+    }
+
+    /// <summary>The request of a call that has exactly one.</summary>
+    public async ValueTask<T> ReadOneAsync<T>() where T : class, IMessage<T>, new() =>
+        await ReadAsync<T>(Http.RequestAborted) ?? Missing<T>();
 
     /// <summary>The next request; null at the end. It counts against the budget until the next one is read.</summary>
     public async ValueTask<T?> ReadAsync<T>(CancellationToken cancellation) where T : class, IMessage<T>, new()
@@ -35,7 +71,7 @@ internal abstract class EtcdCall(HttpContext http, CallBudget budget) : IDisposa
                 T? request = null;
                 try
                 {
-                    if (!_request.TryGrowTo(rest.Length)) throw EtcdErrors.TooManyRequests;
+                    if (!_request.TryGrowTo(rest.Length)) throw noMemory(null);
                     request = Take<T>(ref rest, read.IsCompleted);
                 }
                 finally
@@ -66,17 +102,20 @@ internal abstract class EtcdCall(HttpContext http, CallBudget budget) : IDisposa
     /// <summary>Writes the response of a unary call.</summary>
     public abstract Task RespondAsync(IMessage response);
 
-    /// <summary>Begins the responses of a stream.</summary>
-    public virtual Task BeginStreamAsync() => Task.CompletedTask;
+    /// <summary>Begins a stream, whose requests may be any number and far apart.</summary>
+    public virtual Task BeginStreamAsync()
+    {
+        if (Http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate) rate.MinDataRate = null;
+        if (Http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+            size.MaxRequestBodySize = null;
+        return Task.CompletedTask;
+    }
 
     /// <summary>Sends a response of a stream.</summary>
     public abstract Task SendAsync(IMessage response);
 
     /// <summary>Ends the call with a status.</summary>
     public abstract Task EndAsync(Status status);
-
-    /// <inheritdoc/>
-    public void Dispose() => _request.Dispose();
 
     /// <summary>Removes the first complete request from the buffer; null if it has none.</summary>
     /// <exception cref="RpcException">The request is malformed or too large.</exception>
@@ -92,7 +131,7 @@ internal abstract class EtcdCall(HttpContext http, CallBudget budget) : IDisposa
         var reservation = budget.ForResponse();
         try
         {
-            if (!reservation.TryGrowTo(memory)) throw NoMemoryFor(response);
+            if (!reservation.TryGrowTo(memory)) throw noMemory(response);
             var bytes = encode(response);
             reservation.ShrinkTo(bytes.Length);
             return SendChunksAsync(bytes, reservation);
@@ -104,14 +143,11 @@ internal abstract class EtcdCall(HttpContext http, CallBudget budget) : IDisposa
         }
     }
 
-    // A client resumes a stream after UNAVAILABLE. Any other response may be that of a write, which has not failed.
-    private static RpcException NoMemoryFor(IMessage response) => response switch
+    private static Task EndCall(object budget)
     {
-        Api.RangeResponse => EtcdErrors.TooManyRequests,
-        Api.WatchResponse => EtcdErrors.Other(StatusCode.Unavailable, "this node has no memory for the events now"),
-        _ => EtcdErrors.Other(
-            StatusCode.Unknown, "the request was executed, but this node has no memory for its response now"),
-    };
+        ((CallBudget)budget).EndCall();
+        return Task.CompletedTask;
+    }
 
     private async Task SendChunksAsync(byte[] bytes, Reservation reservation)
     {

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using RecoverKV.Actors.Monitoring;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Web;
 
 /// <summary>gRPC statuses as the metrics count them.</summary>
 internal static class GrpcResults

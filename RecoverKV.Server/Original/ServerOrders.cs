@@ -1,8 +1,8 @@
 using Grpc.Core;
 using RecoverKV.Client;
-using RecoverKV.Server.Grpc.Wire;
+using RecoverKV.Server.Original.Wire;
 
-namespace RecoverKV.Server.Grpc;
+namespace RecoverKV.Server.Original;
 
 /// <summary>What a client of the original may do to the servers that it named: for tests.</summary>
 internal sealed class ServerOrders(GrpcOptions options, ClientRecords records)

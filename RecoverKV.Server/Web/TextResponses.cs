@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 
-namespace RecoverKV.Server.Http;
+namespace RecoverKV.Server.Web;
 
 /// <summary>Responses of one line.</summary>
 internal static class TextResponses

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace RecoverKV.Server.Etcd;
+namespace RecoverKV.Server.Web;
 
 /// <summary>
 /// Lets gRPC and HTTP/1.1 share a port without TLS, as they do in etcd. Kestrel chooses between the two only by the
@@ -28,16 +28,20 @@ internal sealed class PlainHttp2 : ITlsConnectionFeature, ITlsApplicationProtoco
     // No method of HTTP/1.1 has this name.
     private static ReadOnlySpan<byte> Preface => "PRI "u8;
 
-    /// <summary>Looks at the first bytes of a connection without consuming them.</summary>
-    public static async Task DetectAsync(ConnectionContext connection)
+    /// <summary>Looks at the first bytes of a connection without consuming them, and then serves it.</summary>
+    public static async Task RunAsync(ConnectionContext connection, ConnectionDelegate next, CancellationToken stopping)
     {
         var input = connection.Transport.Input;
-        var read = await input.ReadAtLeastAsync(Preface.Length);
+        var read = await input.ReadAtLeastAsync(Preface.Length, stopping);
         var isHttp2 = new SequenceReader<byte>(read.Buffer).IsNext(Preface);
         input.AdvanceTo(read.Buffer.Start);
-        if (!isHttp2) return;
-        connection.Features.Set<ITlsConnectionFeature>(Features);
-        connection.Features.Set<ITlsApplicationProtocolFeature>(Features);
+        if (isHttp2)
+        {
+            connection.Features.Set<ITlsConnectionFeature>(Features);
+            connection.Features.Set<ITlsApplicationProtocolFeature>(Features);
+        }
+
+        await next(connection);
     }
 
     /// <inheritdoc/>

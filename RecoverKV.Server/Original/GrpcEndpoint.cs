@@ -1,0 +1,96 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Client;
+using RecoverKV.Server.Web;
+
+namespace RecoverKV.Server.Original;
+
+/// <summary>The port for the clients of the original: their service, reflection and the health service.</summary>
+internal sealed class GrpcEndpoint : IAsyncDisposable
+{
+    // What a message may have beside its key and value.
+    private const int Overhead = 4 * 1024;
+
+    private const int MaxConnections = 1000, MaxStreamsPerConnection = 100, Window = 128 * 1024;
+
+    private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly GrpcRoutes _methods = new();
+    private readonly GrpcOptions _options;
+    private readonly ClientSource _nodes;
+    private readonly WebServer _server;
+    private int _disposed;
+
+    private GrpcEndpoint(GrpcOptions options)
+    {
+        (_options, _nodes) = (options, options.ConnectToNodes());
+        _server = new WebServer(
+            new WebPort("gRPC", options.Host, options.Port, $"gRPC port with {options.PortSetting}", options.Notice)
+            {
+                Resolver = options.Resolver,
+                Protocols = HttpProtocols.Http2,
+                MaxConnections = MaxConnections,
+                Credentials = options.Credentials,
+                Configure = kestrel => SetLimits(kestrel.Limits),
+                OnConnection = (connection, next) =>
+                    options.Metrics.WhileConnectedAsync(Front.Original, () => next(connection)),
+            });
+        new OriginalService(options, _nodes, new ClientRecords(options.Consistency)).AddTo(_methods);
+        new GrpcHealth(IsServingAsync, _server.Stopping).AddTo(_methods);
+        ReflectionService.AddTo(_methods);
+    }
+
+    /// <summary>Listens, and looks for the nodes meanwhile.</summary>
+    /// <exception cref="NodeFailedException">It cannot listen there.</exception>
+    public static async Task<GrpcEndpoint> StartAsync(GrpcOptions options)
+    {
+        var endpoint = new GrpcEndpoint(options);
+        await endpoint._server.StartAsync(endpoint.ServeAsync, endpoint);
+        return endpoint;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
+        await _server.DisposeAsync();
+        await _nodes.DisposeAsync();
+    }
+
+    private static void SetLimits(KestrelServerLimits limits)
+    {
+        // A call checks the size of each message.
+        limits.MaxRequestBodySize = null;
+        // A client that sends very slowly holds memory for a bounded time.
+        limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
+        limits.MinRequestBodyDataRate = new(bytesPerSecond: 4 * 1024, gracePeriod: TimeSpan.FromSeconds(10));
+        limits.MaxRequestHeadersTotalSize = 16 * 1024;
+        limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
+        // What may arrive before a call has begun to read it.
+        limits.Http2.InitialConnectionWindowSize = 2 * Window;
+        limits.Http2.InitialStreamWindowSize = Window;
+    }
+
+    private Task ServeAsync(HttpContext http) => GrpcRoutes.IsGrpc(http.Request)
+        ? _methods.ServeAsync(new GrpcCall(
+            http, _options.Budget, _options.LongestWrite + Overhead, response => Refusal.NoMemory(http, response)))
+        : http.WriteTextAsync(StatusCodes.Status415UnsupportedMediaType, "this port serves only gRPC");
+
+    private async Task<bool> IsServingAsync(CancellationToken cancellation)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        end.CancelAfter(HealthTimeout);
+        try
+        {
+            var store = await _nodes.GetAsync(end.Token);
+            await store.GetAsync(ReservedKeys.Probe, _options.Consistency, end.Token);
+            return true;
+        }
+        catch (Exception e) when (e is RecoverKvException or OperationCanceledException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+}

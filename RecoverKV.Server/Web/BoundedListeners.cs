@@ -1,0 +1,60 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+
+namespace RecoverKV.Server.Web;
+
+/// <summary>Accepts a connection only if the port has a place for it, and the process a file descriptor beside those
+/// that are kept for files and nodes. Kestrel by itself accepts all connections first, and counts them later.</summary>
+internal sealed class BoundedListeners(SilentConnections silent) : IConnectionListenerFactory
+{
+    private const int KeepAliveSeconds = 30;
+
+    private readonly SocketTransportFactory _inner = new(
+        Options.Create(new SocketTransportOptions { CreateBoundListenSocket = Bind }), NullLoggerFactory.Instance);
+
+    /// <inheritdoc/>
+    public async ValueTask<IConnectionListener> BindAsync(
+        EndPoint endpoint, CancellationToken cancellationToken = default) =>
+        new Listener(await _inner.BindAsync(endpoint, cancellationToken), silent);
+
+    // Accepted sockets inherit the keep-alive, which is that of etcd.
+    private static Socket Bind(EndPoint endpoint)
+    {
+        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+        return socket;
+    }
+
+    private sealed class Listener(IConnectionListener inner, SilentConnections silent) : IConnectionListener
+    {
+        public EndPoint EndPoint => inner.EndPoint;
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            while (await inner.AcceptAsync(cancellationToken) is { } connection)
+            {
+                var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
+                // Closing a silent connection frees a descriptor for the client's next attempt.
+                if (!SilentConnections.Files.MayKeep(socket, isPeer: false)) silent.CloseOldest();
+                else if (silent.TryAdd(connection)) return connection;
+                connection.Abort();
+                await connection.DisposeAsync();
+            }
+
+            return null;
+        }
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) =>
+            inner.UnbindAsync(cancellationToken);
+
+        public ValueTask DisposeAsync() => inner.DisposeAsync();
+    }
+}

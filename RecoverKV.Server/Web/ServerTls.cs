@@ -1,0 +1,51 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.DependencyInjection;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
+
+namespace RecoverKV.Server.Web;
+
+/// <summary>TLS for a Kestrel port, with the certificates and the client check of the node's own port.</summary>
+internal static class ServerTls
+{
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
+
+    // Kestrel's TLS needs internal services, which only a host builder registers.
+    private static readonly Lazy<IServiceProvider> Services = new(() =>
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        return builder.Services.BuildServiceProvider();
+    });
+
+    /// <summary>Adds TLS. A client that is rejected only sees a failed handshake, so the reason is logged.</summary>
+    public static void Use(ListenOptions listen, WebPort port, NodeCredentials credentials)
+    {
+        var needsCertificate = credentials.ClientsNeedCertificates && !port.ChecksCertificates;
+        var warnings = new RateLimitedLog(port.Log);
+        listen.KestrelServerOptions.ApplicationServices = Services.Value;
+        // Kestrel adds the port's protocols to the options.
+        listen.UseHttps(new TlsHandshakeCallbackOptions { HandshakeTimeout = HandshakeTimeout, OnConnection = Options });
+
+        ValueTask<SslServerAuthenticationOptions> Options(TlsHandshakeCallbackContext handshake)
+        {
+            var current = credentials.Current;
+            return ValueTask.FromResult(current.ServerOptions((_, certificate, chain, _) =>
+            {
+                var objection = certificate is X509Certificate2 shown ? current.WhyNotClient(shown, chain)
+                    : needsCertificate
+                        ? "it presented no certificate, but recoverkv.tls.client-certificates requires one"
+                    : null;
+                var from = handshake.Connection.RemoteEndPoint;
+                if (objection is not null)
+                    warnings.Add(LogEvents.ConnectionRejected, $"rejected a client at {from}: {objection}");
+                return objection is null;
+            }));
+        }
+    }
+}

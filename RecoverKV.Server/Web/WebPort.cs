@@ -1,0 +1,39 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Server.Web;
+
+/// <summary>What a front tells its <see cref="WebServer"/>.</summary>
+/// <param name="Name">What the port serves, for error messages.</param>
+/// <param name="Host">A host name or an address. <c>localhost</c> is both loopback addresses.</param>
+/// <param name="Port">The port.</param>
+/// <param name="Remedy">What follows "choose another" if the port is in use.</param>
+/// <param name="Log">Receives warnings.</param>
+internal sealed record WebPort(string Name, string Host, int Port, string Remedy, Action<LoggedEvent> Log)
+{
+    /// <summary>Resolves <see cref="Host"/>.</summary>
+    public NameResolver Resolver { get; init; } = NameResolver.System;
+
+    /// <summary>The versions of HTTP.</summary>
+    public required HttpProtocols Protocols { get; init; }
+
+    /// <summary>The most connections at once.</summary>
+    public required int MaxConnections { get; init; }
+
+    /// <summary>The port's certificates; null for a port without TLS.</summary>
+    public NodeCredentials? Credentials { get; init; }
+
+    /// <summary>Whether the front requires client certificates request by request, so that the handshake does not. A
+    /// certificate that is presented must be valid in any case.</summary>
+    public bool ChecksCertificates { get; init; }
+
+    /// <summary>Sets the front's other limits and options.</summary>
+    public Action<KestrelServerOptions> Configure { get; init; } = static _ => { };
+
+    /// <summary>Surrounds each connection, from the time when its version of HTTP is known.</summary>
+    public Func<ConnectionContext, ConnectionDelegate, Task> OnConnection { get; init; } =
+        static (connection, next) => next(connection);
+}

@@ -1,0 +1,91 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Network;
+
+namespace RecoverKV.Server.Web;
+
+/// <summary>The HTTP server of a front. It is Kestrel without ASP.NET's host, so it reads no files or variables, logs
+/// nothing and leaves signals to the program.</summary>
+internal sealed class WebServer(WebPort port) : IAsyncDisposable
+{
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly SilentConnections _connections = new(port.MaxConnections);
+    private KestrelServer? _kestrel;
+
+    /// <summary>Cancelled when the server begins to stop. It should end the front's streams.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
+    /// <summary>Starts to listen.</summary>
+    /// <param name="serve">Serves a request.</param>
+    /// <param name="front">The server's owner, which is disposed if the start fails.</param>
+    /// <exception cref="NodeFailedException">It cannot listen on its address.</exception>
+    public async Task StartAsync(RequestDelegate serve, IAsyncDisposable front)
+    {
+        try
+        {
+            var options = new KestrelServerOptions { AddServerHeader = false };
+            port.Configure(options);
+            // Some clients resolve localhost to ::1 first.
+            if (port.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
+                options.ListenLocalhost(port.Port, Listen);
+            else
+                foreach (var address in await ListenAddresses.OfAsync(port.Host, port.Resolver))
+                    options.Listen(new IPEndPoint(address, port.Port), Listen);
+            _kestrel = new KestrelServer(
+                Options.Create(options), new BoundedListeners(_connections), NullLoggerFactory.Instance);
+            await _kestrel.StartAsync(new Application(serve, _connections), CancellationToken.None);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            await front.DisposeAsync();
+            var place = FormattableString.Invariant($"{port.Host}:{port.Port}");
+            throw new NodeFailedException(e.InnerException is AddressInUseException
+                ? $"{place} is in use: stop the process that listens on it, or choose another {port.Remedy}"
+                : $"{port.Name} cannot listen on {place}: {FailureText.Cause(e)}");
+        }
+    }
+
+    /// <summary>Ends the streams, and gives other requests a moment to finish.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        using var timeout = new CancellationTokenSource(ShutdownTimeout);
+        if (_kestrel is not null) await _kestrel.StopAsync(timeout.Token);
+        _kestrel?.Dispose();
+    }
+
+    private void Listen(ListenOptions listen)
+    {
+        listen.Protocols = port.Protocols;
+        listen.Use(next => connection => _connections.RunAsync(connection, next));
+        if (port.Credentials is { } credentials) ServerTls.Use(listen, port, credentials);
+        else if (port.Protocols == HttpProtocols.Http1AndHttp2)
+            listen.Use(next => connection => PlainHttp2.RunAsync(connection, next, Stopping));
+        listen.Use(next => connection => port.OnConnection(connection, next));
+    }
+
+    private sealed class Application(RequestDelegate serve, SilentConnections connections)
+        : IHttpApplication<DefaultHttpContext>
+    {
+        public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures) => new(contextFeatures);
+
+        public Task ProcessRequestAsync(DefaultHttpContext context)
+        {
+            connections.Called(context);
+            return serve(context);
+        }
+
+        // Kestrel uses the features again for another request.
+        public void DisposeContext(DefaultHttpContext context, Exception? exception) => context.Uninitialize();
+    }
+}
