@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Host;
 
@@ -32,7 +33,17 @@ internal static class GcTuner
     private const int QuietTimesToTrim = 10;
 
     /// <summary>From now on until the process ends.</summary>
-    public static void Start() => _ = RunAsync();
+    public static void Start(MemoryBudget memory)
+    {
+        // As in a container of that size, the GC then collects and compacts before the heap outgrows the limit.
+        if (memory.IsExplicit && memory.Heap < GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)
+        {
+            AppContext.SetData("GCHeapHardLimit", (ulong)memory.Heap);
+            GC.RefreshMemoryLimit();
+        }
+
+        _ = RunAsync();
+    }
 
     private static async Task RunAsync()
     {

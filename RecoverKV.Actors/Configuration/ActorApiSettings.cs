@@ -10,6 +10,9 @@ internal sealed record ActorApiSettings
     /// <summary>The port of the first node of <c>recoverkv up</c>, and the default of a node file.</summary>
     public const int DefaultPort = 14071;
 
+    // What a watch holds while its subscriber is slow.
+    private const int BytesPerWatch = 512 * 1024;
+
     /// <summary>Whether the node serves the API.</summary>
     public required bool Enabled { get; init; }
 
@@ -41,7 +44,7 @@ internal sealed record ActorApiSettings
     public required string User { get; init; }
 
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
-    internal static ActorApiSettings Read(SettingsReader read, Member self, bool nodeHasTls)
+    internal static ActorApiSettings Read(SettingsReader read, Member self, bool nodeHasTls, MemoryBudget memory)
     {
         var enabled = read.Choice("actors.enabled", SettingsReader.OnOff);
         var host = read.Host("actors.host");
@@ -60,7 +63,9 @@ internal sealed record ActorApiSettings
                 read, "actors", "The actor API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
             IsOptional = read.Choice("actors.port-in-use", SettingsReader.FailWarn),
             MaxRequests = read.Int("actors.max-requests", 1, 1_000_000),
-            MaxWatches = read.Int("actors.max-watches", 1, 65_536),
+            MaxWatches = read.IsAuto("actors.max-watches")
+                ? (int)Math.Min(1024, 4 * memory.Events / BytesPerWatch)
+                : read.Int("actors.max-watches", 1, 65_536),
             User = read.User("actors.user"),
         };
     }

@@ -34,6 +34,8 @@ public sealed record NodeSettings
     /// <summary>Bytes of one request in a batch, besides the request.</summary>
     private const int RequestOverhead = 6;
 
+    private const long MaxBuffer = 64L * 1024 * 1024 * 1024;
+
     /// <summary>This node, as the others reach it.</summary>
     public required Member Self { get; init; }
 
@@ -105,6 +107,9 @@ public sealed record NodeSettings
 
     /// <summary>How much data it may have.</summary>
     public required QuotaSettings Quota { get; init; }
+
+    /// <summary>Its memory limit, and the share of each buffer.</summary>
+    internal MemoryBudget Memory { get; private init; } = null!;
 
     /// <summary>The bytes of the longest key and value together.</summary>
     public int LongestWrite => Protocol.MaxKeyBytes + Protocol.MaxValueBytes;
@@ -184,9 +189,12 @@ public sealed record NodeSettings
         if (bindHost.Length == 0) bindHost = self.Host;
         var data = ReadData(read);
         var tls = TlsSettings.Read(read, self.Node.Name, bindHost);
-        var quota = QuotaSettings.Read(read, members.Count(m => m.Host == self.Host));
         var frameSize = (int)read.Size("frame-size", ClientLimits.FrameBytesLeast, ClientLimits.FrameBytesMost);
         var (limits, smallLimits) = SizeLimits.Read(read, frameSize);
+        var sharers = members.Count(m => m.Host == self.Host);
+        var memory = MemoryBudget.Read(read, sharers, frameSize);
+        var quota = QuotaSettings.Read(read, sharers, memory);
+        var history = Math.Min(read.SizeOrAuto("history.keep-bytes", 0, MaxBuffer) ?? memory.History, quota.Memory / 4);
 
         return new NodeSettings
         {
@@ -204,7 +212,7 @@ public sealed record NodeSettings
             Pool = pool,
             Tls = tls,
             Grpc = GrpcSettings.Read(read, members, tls.On),
-            ActorApi = ActorApiSettings.Read(read, self, tls.On),
+            ActorApi = ActorApiSettings.Read(read, self, tls.On, memory),
             Etcd = EtcdSettings.Read(read, members, tls.On),
             Http = HttpSettings.Read(read, tls.On),
             Auth = AuthSettings.Read(read),
@@ -218,14 +226,16 @@ public sealed record NodeSettings
             BindHost = bindHost,
             BindPort = bindPort > 0 ? bindPort : self.Port,
             SmallLimits = smallLimits,
-            Protocol = limits.ApplyTo(ReadProtocol(read, [.. members.Select(m => m.Node)], frameSize), members) with
+            Protocol = limits.ApplyTo(ReadProtocol(read, [.. members.Select(m => m.Node)], memory), members) with
             {
                 Addresses = members.ToDictionary(m => m.Node, m => m.Endpoint),
                 IsJoining = pool.IsJoining,
                 MemoryQuota = quota.Memory,
                 HistoryTime = read.DurationOrUnlimited("history.keep-time", mostHours: 24 * 365),
-                HistoryBytes = Math.Min(read.Size("history.keep-bytes", 0, 64L * 1024 * 1024 * 1024), quota.Memory / 4),
+                HistoryBytes = history,
+                HistoryBesideQuota = 2 * history + 2L * Math.Max(frameSize, ClientLimits.FrameBytes),
             },
+            Memory = memory,
             Quota = quota,
             Checkpoint = new CheckpointSettings(
                 read.Int("checkpoint.writes", 1000, 1_000_000_000),
@@ -332,8 +342,9 @@ public sealed record NodeSettings
             : throw InvalidSettingsException.Expected(path, $"{members.Count}", count);
     }
 
-    private static ProtocolOptions ReadProtocol(SettingsReader read, NodeId[] nodes, int frameSize)
+    private static ProtocolOptions ReadProtocol(SettingsReader read, NodeId[] nodes, MemoryBudget memory)
     {
+        var frameSize = memory.FrameSize;
         var requests = read.Int("batch.requests", 1, Batch.MostRequests);
         var mostBatch = frameSize - FrameOverhead;
         var options = new ProtocolOptions
@@ -356,16 +367,19 @@ public sealed record NodeSettings
             BatchBytes = (int)read.Size("batch.bytes", 1, Math.Max(1, mostBatch - (long)RequestOverhead * requests)),
             BatchesInFlight = read.Int("batch.in-flight", 1, 64),
             WaitingRequests = read.Int("waiting.requests", 1, 1_000_000),
-            WaitingBytes = read.Size("waiting.bytes", 1024, 64L * 1024 * 1024 * 1024),
+            WaitingBytes = read.SizeOrAuto("waiting.bytes", 1024, MaxBuffer) ?? memory.WaitingWrites,
+            SmallWriteBytes = 1024,
             WaitingReads = read.Int("waiting.reads", 1, 1_000_000),
-            WaitingReadBytes = read.Size("waiting.read-bytes", 1024, 64L * 1024 * 1024 * 1024),
+            WaitingReadBytes = read.SizeOrAuto("waiting.read-bytes", 1024, MaxBuffer) ?? memory.WaitingReads,
             FetchEntries = read.Int("fetch.entries", 1, Batch.MostRequests),
             FetchBytes = (int)read.Size("fetch.bytes", 1, mostBatch),
             FetchesInFlight = read.Int("fetch.in-flight", 1, 64),
             ServesAlone = read.Choice(
                 "on-partition", new Dictionary<string, bool> { ["consistent"] = false, ["available"] = true }),
-            LogBytesInMemory = read.Size("log-memory", 0, 64L * 1024 * 1024 * 1024),
-            LogBytesKept = read.Size("log.keep", 0, 64L * 1024 * 1024 * 1024),
+            LogBytesInMemory = read.SizeOrAuto("log-memory", 0, MaxBuffer) ?? memory.Log,
+            CatchUpBytes = memory.CatchUp,
+            WatchBytes = memory.Watches,
+            LogBytesKept = read.Size("log.keep", 0, MaxBuffer),
             AnswerBytes = frameSize / 2,
             MaxTransactionOperations = read.Int("limits.transaction", 1, 1024),
         };

@@ -138,6 +138,12 @@ internal sealed class SettingsReader
                 $"a size from {ShowSize(least)} to {ShowSize(most)} with a unit such as B, kB, KiB, MB or MiB");
     }
 
+    /// <summary>Whether the node is to choose the value.</summary>
+    public bool IsAuto(string path) => Text(path).Equals("auto", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>A size, or null for "auto".</summary>
+    public long? SizeOrAuto(string path, long least, long most) => IsAuto(path) ? null : Size(path, least, most);
+
     /// <summary>A duration, or <see cref="TimeSpan.MaxValue"/> for "unlimited".</summary>
     public TimeSpan DurationOrUnlimited(string path, int mostHours) =>
         Text(path).Equals("unlimited", StringComparison.OrdinalIgnoreCase) ? TimeSpan.MaxValue

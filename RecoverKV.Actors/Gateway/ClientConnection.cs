@@ -18,6 +18,8 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     /// <summary>R14: with so many bytes waiting, changes are told later.</summary>
     private const int EnoughChanges = 1024 * 1024;
 
+    private const int SmallAnswer = 16 * 1024;
+
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Who takes nothing for so long, or does not come to the end of a message, is gone or means no good; in
@@ -129,6 +131,9 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     /// <summary>Whether an answer of so many bytes may be added to what waits for it.</summary>
     internal bool MayAnswer(long bytes) => _link.Pending + bytes <= Enough && _context.HasRoom(bytes);
 
+    /// <summary>Whether all clients together have memory for one more answer. Small ones always fit.</summary>
+    internal bool HasMemoryFor(long bytes) => bytes <= SmallAnswer || _context.HasRoom(bytes);
+
     /// <inheritdoc/>
     protected override void TellInternal(object message, IActorRef sender)
     {
@@ -169,6 +174,8 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     void ILinkListener.StillComing()
     {
     }
+
+    void ILinkListener.Refused(string reason) => _context.Complain($"Closed client {_from}. {reason}");
 
     void ILinkListener.Ended()
     {

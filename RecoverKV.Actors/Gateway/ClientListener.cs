@@ -20,7 +20,6 @@ internal sealed class ClientListener
     /// it has something to say.</summary>
     private const long Idle = 5_000;
 
-    private const long MinBudget = 32 * 1024 * 1024;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private readonly ExtendedActorSystem _system;
     private readonly ListenerContext _context;
@@ -39,13 +38,16 @@ internal sealed class ClientListener
     internal ClientListener(ExtendedActorSystem system, ListenerContext context, Strand strand, Action<string> complain)
     {
         (_system, _context, _strand, Complain) = (system, context, strand, complain);
-        _incoming = new ByteBudget(Math.Max(MinBudget, 4L * context.FrameSize));
-        _outgoing = new ByteBudget(Math.Max(MinBudget + MinBudget / 2, 4L * context.FrameSize));
+        _incoming = new ByteBudget(context.Settings.Memory.NativeRequests);
+        _outgoing = new ByteBudget(context.Settings.Memory.NativeResponses);
         context.Membership.Changed += Announce;
         _ = SweepAsync();
     }
 
     internal Action<string> Complain { get; }
+
+    /// <summary>Whether the memory limit allows no more connections.</summary>
+    internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections;
 
     /// <summary>Reads the frames of a connection that is new.</summary>
     internal FrameReader NewReader() => new(HandshakeRequest.MaxLength, _incoming);

@@ -129,6 +129,8 @@ internal sealed class ConnectionAcceptor(
             return "this node has too many connections";
         }
 
+        if (request is { Role: Role.Client, IsFront: false } && clients.IsFull && !clients.MakePlace())
+            return "this node has too many connections for its memory (recoverkv.memory-limit)";
         return request.Role == Role.Client
             ? null
             : await NodeHandshake.AcceptAsync(stream, incoming, context, request, limit).ConfigureAwait(false);

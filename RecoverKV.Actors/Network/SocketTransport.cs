@@ -194,8 +194,8 @@ internal sealed class SocketTransport : Transport
     {
         incoming.Trust(_longest);
         var filter = new PeerFilter(node, _context.Peers, line => _ofPeers.Add(LogEvents.PeerMessageDropped, line));
-        var link = new AkkaLink(
-            new FrameLink(socket, stream, _strand, incoming, lane: lane), filter, _local!, remote, Forget);
+        var frames = new FrameLink(socket, stream, _strand, incoming, lane, waiting: _context.Settings.Memory.PeerLink);
+        var link = new AkkaLink(frames, filter, _local!, remote, Forget);
         _links.TryAdd(link, from);
         if (from is not null) _fromPeers[from] = link;
         if (_ends) link.Disassociate(Ending, _log);

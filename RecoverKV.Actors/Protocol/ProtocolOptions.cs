@@ -97,6 +97,10 @@ public sealed record ProtocolOptions
     /// <summary>Most bytes of requests that wait to be numbered.</summary>
     public long WaitingBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>Writes up to this size may exceed <see cref="WaitingBytes"/> by as much again, so that large ones do
+    /// not keep them out.</summary>
+    internal int SmallWriteBytes { get; init; }
+
     /// <summary>Most reads that wait for a commit.</summary>
     public int WaitingReads { get; init; } = 64 * 1024;
 
@@ -130,6 +134,13 @@ public sealed record ProtocolOptions
     /// journal.</summary>
     public long LogBytesInMemory { get; init; } = 16 * 1024 * 1024;
 
+    /// <summary>About the most bytes of entries that a replica which is catching up holds above a gap, and the most
+    /// that wait for its disk.</summary>
+    internal long CatchUpBytes { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>R14: the most bytes of all watches, with the bounds of their ranges.</summary>
+    internal long WatchBytes { get; init; } = 256 * 1024 * 1024;
+
     /// <summary>R10: about how many bytes of committed entries the journal keeps behind a checkpoint, for
     /// peers.</summary>
     public long LogBytesKept { get; init; } = 64 * 1024 * 1024;
@@ -144,6 +155,10 @@ public sealed record ProtocolOptions
 
     /// <summary>R13: about how many bytes of history are kept at most.</summary>
     public long HistoryBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>R13: history beyond this size counts toward <see cref="MemoryQuota"/> until it is compacted. A large
+    /// deletion would otherwise let the same memory be filled twice.</summary>
+    internal long HistoryBesideQuota { get; init; } = long.MaxValue;
 
     /// <summary>R4: about how many keys are deleted in one step; a few milliseconds of work.</summary>
     internal int DeletesPerStep { get; init; } = 512;

@@ -38,10 +38,11 @@ public sealed partial class ReplicaCore
     {
         var context = _context = new ProtocolContext(options);
         State = state;
+        state.Keys.Keys.Quota = options.MemoryQuota;
         _machine = new StateMachine(
             state, options.AnswerBytes, (options.HistoryTime, options.HistoryBytes),
             (caller, answer) => context.Emit(new Effect.AnswerWatch(caller, answer)),
-            () => _parts!.Leadership.HasSequencer ? context.Now : null);
+            () => _parts!.Leadership.HasSequencer ? context.Now : null, options.WatchBytes);
         _embedded = options.EmbedsSequencer ? new EmbeddedSequencer(context) : null;
         _parts = new ReplicaParts(
             context, from, _machine,

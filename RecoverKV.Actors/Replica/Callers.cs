@@ -105,7 +105,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     // What waits in its connection already counts, too.
     private static bool MayAnswer(Caller caller, long bytes)
     {
-        if (caller.ReadBytes == 0) return true;
+        if (caller.ReadBytes == 0) return caller.Client is not ClientConnection first || first.HasMemoryFor(bytes);
         bytes += caller.ReadBytes;
         return bytes <= StepBytes && (caller.Client is not ClientConnection connection || connection.MayAnswer(bytes));
     }
@@ -119,8 +119,14 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
                 $"a value of {page.Items[0].Version.Value.Length} bytes does not fit in recoverkv.frame-size");
 
     /// <summary>Sends a page of a scan at once.</summary>
-    public void Send(ICaller to, ScanReply page, IActorRef sender) =>
-        Audited(to, page.Error, page.Text).Client.Tell(page, sender);
+    public void Send(ICaller to, ScanReply page, IActorRef sender)
+    {
+        var client = Audited(to, page.Error, page.Text).Client;
+        if (client is ClientConnection connection
+            && !connection.HasMemoryFor(page.Items.Sum(item => 64L + item.Key.Length + item.Version.Value.Length)))
+            page = new ScanReply(page.Id, ReadStatus.Busy, [], default);
+        client.Tell(page, sender);
+    }
 
     /// <summary>Sends a reply about leases at once.</summary>
     public void Send(ICaller to, LeaseReply reply, IActorRef sender) =>

@@ -90,4 +90,6 @@ internal readonly record struct AppliedWrite(WriteRequest Request, WriteAnswer A
 /// <param name="Checkpoint">A checkpoint of it, at most.</param>
 /// <param name="FreedByNextWrite">Key history that can only be compacted once there is another revision.</param>
 /// <param name="Applied">All requests that this process has applied.</param>
-internal readonly record struct StateUsage(long Memory, long Checkpoint, long FreedByNextWrite, long Applied);
+/// <param name="History">Its key history in memory.</param>
+internal readonly record struct StateUsage(
+    long Memory, long Checkpoint, long FreedByNextWrite, long Applied, long History = 0);

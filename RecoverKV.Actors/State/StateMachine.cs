@@ -18,14 +18,15 @@ internal sealed class StateMachine : IStateMachine
     /// <param name="history">How much key history is kept.</param>
     /// <param name="notifyWatcher">Sends events to a client that watches.</param>
     /// <param name="leadingNow">The current time while this node leads; otherwise null.</param>
+    /// <param name="watchBytes">The most bytes of all watches.</param>
     public StateMachine(
         KeyValueState state, int answerBytes, (TimeSpan Time, long Bytes) history,
-        Action<ICaller, WatchAnswer> notifyWatcher, Func<TimeSpan?> leadingNow)
+        Action<ICaller, WatchAnswer> notifyWatcher, Func<TimeSpan?> leadingNow, long watchBytes)
     {
         (_state, _answerBytes) = (state, answerBytes);
         var requests = new OwnRequests();
         Queries = new Queries(state, answerBytes);
-        Watches = new WatchTable(state, notifyWatcher, answerBytes);
+        Watches = new WatchTable(state, notifyWatcher, answerBytes) { MaxBytes = watchBytes };
         Leases = new LeaseExpiry(state, requests, answerBytes, leadingNow);
         Compaction = new AutoCompaction(state, requests, history.Time, history.Bytes);
     }
@@ -39,7 +40,7 @@ internal sealed class StateMachine : IStateMachine
     /// <inheritdoc/>
     public StateUsage Usage => new(
         _state.Bytes, _state.FileBytes, _state.Compacted == _state.Revision ? _state.History.KeptBytes : 0,
-        _state.AppliedBytes);
+        _state.AppliedBytes, _state.Keys.HistoryBytes);
 
     /// <inheritdoc/>
     public AccessState Access => _state.Access;

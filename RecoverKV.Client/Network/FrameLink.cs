@@ -16,6 +16,11 @@ internal interface ILinkListener
     /// on.</summary>
     Task? Pause => null;
 
+    /// <summary>A frame cannot be received, so the connection ends.</summary>
+    void Refused(string reason)
+    {
+    }
+
     /// <summary>The connection has ended, here or there; nothing follows.</summary>
     void Ended();
 }
@@ -32,6 +37,8 @@ internal sealed class FrameLink
     internal const int Waiting = 64 * 1024 * 1024;
 
     private const long SignOfLife = 500;
+
+    private static readonly TimeSpan MemoryTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
     private readonly Socket _socket;
@@ -66,13 +73,15 @@ internal sealed class FrameLink
     /// <param name="incoming">What came already.</param>
     /// <param name="lane">Where small frames may go while others wait.</param>
     /// <param name="budget">What waits to be sent takes of it; without any left the connection is given up.</param>
+    /// <param name="waiting">The most bytes that wait to be sent.</param>
     internal FrameLink(
         Socket socket, Stream stream, Strand strand, FrameReader incoming, PriorityConnection? lane = null,
-        ByteBudget? budget = null)
+        ByteBudget? budget = null, long waiting = Waiting)
     {
         (_socket, _stream, _strand, _incoming, _lane, _budget) = (socket, stream, strand, incoming, lane, budget);
         _outgoing = new FrameWriter(
-            (int)Math.Min(Array.MaxLength, Math.Max(Waiting, 2L * (incoming.MaxLength + Frame.Header))));
+            (int)Math.Min(Array.MaxLength, Math.Max(waiting, 2L * (incoming.MaxLength + Frame.Header))),
+            budget is null ? FrameWriter.Kept : incoming.Kept);
         _flush = new Flush(this);
     }
 
@@ -228,6 +237,7 @@ internal sealed class FrameLink
             or InvalidDataException)
         {
             // The connection broke, or was closed here, or the other side does not send frames.
+            if (e is InvalidDataException) listener.Refused(e.Message);
         }
         finally
         {
@@ -275,6 +285,12 @@ internal sealed class FrameLink
             if (listener.Pause is { } pause)
             {
                 await pause.ConfigureAwait(false);
+                await strand;
+            }
+
+            if (incoming.NeedsMemory)
+            {
+                await incoming.ReserveAsync(MemoryTimeout).ConfigureAwait(false);
                 await strand;
             }
 

@@ -10,7 +10,7 @@ internal static class Frame
 }
 
 /// <summary>Finds the frames in a stream of bytes that come in pieces. Its memory follows what has come, not what a
-/// header announces. Not thread-safe.</summary>
+/// header announces, unless a budget covers the frame. Not thread-safe.</summary>
 /// <param name="longest">How many bytes a frame may have.</param>
 /// <param name="budget">What large frames that are not there completely may take of it together; null: no bound but the
 /// longest frame.</param>
@@ -28,7 +28,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal long AmidFrameSince => Volatile.Read(ref _since);
 
     private const int Smallest = 4 * 1024;
-    private const int Kept = 256 * 1024;
+    private const int MaxKept = 256 * 1024;
     private byte[] _buffer = new byte[Smallest];
     private int _start;
     private int _end;
@@ -38,6 +38,22 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
 
     /// <summary>If set, an oversized frame is discarded as it arrives, and this is called with its length.</summary>
     internal Action<int>? Skipping { get; set; }
+
+    /// <summary>The largest buffer that stays with the connection, and does not count toward the budget.</summary>
+    internal int Kept => _budget is null ? MaxKept : (int)Math.Clamp(_budget.MaxBytes / 512, MaxKept / 4, MaxKept);
+
+    /// <summary>Whether <see cref="ReserveAsync"/> should precede <see cref="Room"/>: a frame has filled the buffer,
+    /// and the rest of it counts toward the budget.</summary>
+    internal bool NeedsMemory => _budget is not null && _end - _start == _buffer.Length && _buffer.Length >= Kept;
+
+    private int Announced => Frame.Header + BinaryPrimitives.ReadInt32LittleEndian(_buffer.AsSpan(_start));
+
+    /// <summary>Waits until the budget has memory for the whole frame, or the time has run out.</summary>
+    internal async Task ReserveAsync(TimeSpan timeout)
+    {
+        var bytes = Announced;
+        if (await _budget!.TakeAsync(bytes, timeout, default).ConfigureAwait(false)) _taken += bytes;
+    }
 
     /// <summary>Lets go of its memory, and gives back what it takes of the budget.</summary>
     public void Dispose()
@@ -55,9 +71,10 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         var length = _end - _start;
         var old = _buffer;
         var size = old.Length;
+        if (NeedsMemory) size = Announced;
         // What has filled the room is probably not all that waits; but no frame needs more than the longest.
-        if (length == size || _end == size && size < Kept)
-            size = (int)Math.Max(size + 1, Math.Min(2L * size, MaxLength + Kept));
+        else if (_end == size && size < Kept) size = Math.Min(2 * size, Kept);
+        else if (length == size) size = (int)Math.Max(size + 1, Math.Min(2L * size, MaxLength + Kept));
         else if (length == 0 && size > Kept) size = Smallest;
         if (size != old.Length)
         {
@@ -131,9 +148,10 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
 
 /// <summary>Gathers frames until they are sent, all at once. Not thread-safe.</summary>
 /// <param name="most">More bytes than that do not wait.</param>
-internal sealed class FrameWriter(int most)
+/// <param name="kept">The largest buffer that is used again.</param>
+internal sealed class FrameWriter(int most, int kept = FrameWriter.Kept)
 {
-    private const int Kept = 1024 * 1024;
+    internal const int Kept = 1024 * 1024;
     private const int Large = 64 * 1024;
     private byte[] _waiting = [];
     private byte[] _leaving = [];
@@ -198,7 +216,7 @@ internal sealed class FrameWriter(int most)
         (_waiting, _leaving) = (_leaving, _waiting);
         bytes = _leaving.AsMemory(0, _length);
         _length = 0;
-        if (_waiting.Length > Kept) _waiting = [];
+        if (_waiting.Length > kept) _waiting = [];
         return bytes.Length > 0;
     }
 }

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Contracts;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>The protocol's view of the journal: it numbers events, knows which are on disk, and holds back whatever
@@ -10,6 +12,8 @@ internal sealed class Journal(ProtocolContext context, long last)
     private const int MaxUnsynced = 1024;
 
     private readonly Queue<(long Number, Action Then)> _waiting = new();
+    private readonly Queue<long> _unsyncedSizes = new();
+    private long _unsyncedBytes;
 
     /// <summary>The number of the last event.</summary>
     public long Last { get; private set; } = last;
@@ -18,7 +22,7 @@ internal sealed class Journal(ProtocolContext context, long last)
     public long Durable { get; private set; } = last;
 
     /// <summary>Whether the disk does not keep up.</summary>
-    public bool IsBacklogged => Last - Durable >= MaxUnsynced;
+    public bool IsBacklogged => Last - Durable >= MaxUnsynced || _unsyncedBytes >= context.Options.CatchUpBytes;
 
     /// <summary>Counts an event that was read from the disk.</summary>
     public void Replayed() => Durable = ++Last;
@@ -26,6 +30,11 @@ internal sealed class Journal(ProtocolContext context, long last)
     /// <summary>Has the host write an event, and returns its number.</summary>
     public long Write(Fact fact)
     {
+        long bytes = 0;
+        if (fact is EntriesAppended { Batch: var batch })
+            foreach (var request in batch.Requests.Items()) bytes += request.Encoded.Length;
+        _unsyncedSizes.Enqueue(bytes);
+        _unsyncedBytes += bytes;
         context.Emit(new Effect.Journal(++Last, fact));
         return Last;
     }
@@ -39,7 +48,11 @@ internal sealed class Journal(ProtocolContext context, long last)
     }
 
     /// <summary>All events up to this number are on disk. <see cref="RunWaiting"/> must follow.</summary>
-    public void Persisted(long number) => Durable = number;
+    public void Persisted(long number)
+    {
+        Durable = number;
+        while (_unsyncedSizes.Count > Math.Max(0, Last - Durable)) _unsyncedBytes -= _unsyncedSizes.Dequeue();
+    }
 
     /// <summary>Runs the actions whose events are on disk.</summary>
     public void RunWaiting()

@@ -7,9 +7,8 @@ internal sealed class Follower(
     ElectionTimer timer, Isolation isolation, ReadLease lease, IntegrityCheck integrity, Leadership leadership,
     Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election)
 {
-    // How far above its contiguous uid, and beyond its usual memory, a replica that is catching up keeps new entries.
+    // How far above its contiguous uid a replica that is catching up keeps new entries.
     private const long TailUids = 64 * 1024;
-    private const long TailBytes = 256L * 1024 * 1024;
 
     /// <summary>Whether this process has acknowledged a heartbeat, which proves that a view has been active.</summary>
     public bool HasBeenLed { get; private set; }
@@ -94,5 +93,5 @@ internal sealed class Follower(
     private bool Takes(Batch batch) =>
         log.IsInSync
         || (batch.First - log.Entries.Held.Contiguous < TailUids && !journal.IsBacklogged
-            && log.Entries.BytesInMemory < context.Options.LogBytesInMemory + TailBytes);
+            && log.Entries.BytesInMemory < context.Options.LogBytesInMemory + context.Options.CatchUpBytes);
 }

@@ -149,7 +149,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         if (space > 0 && !context.HasBug(InjectedBugs.QuotaIgnored)
             && conditions.Status.Space.Refusal(space, queue.ReservedSpace, conditions.Shortages) is { } noSpace)
             return noSpace;
-        return conditions.Blocked is not null || queue.IsFull(caller.Share)
+        return conditions.Blocked is not null || queue.IsFull(caller.Share, request)
             ? (WriteStatus.Busy, conditions.Blocked)
             : null;
     }

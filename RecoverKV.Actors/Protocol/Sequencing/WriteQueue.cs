@@ -38,11 +38,14 @@ internal sealed class WriteQueue(ProtocolContext context)
     /// <summary>By how much the state grows at most when all open writes are applied.</summary>
     public long ReservedSpace { get; private set; }
 
-    /// <summary>Whether no further write of this client fits, by the overall bounds or by its share of them.</summary>
-    public bool IsFull(Share share) =>
-        _open.Count >= 2 * _options.WaitingRequests || _openBytes > 2 * _options.WaitingBytes
-        || Count >= _options.WaitingRequests || Bytes > _options.WaitingBytes
-        || share.Writes >= Share.Of(_options.WaitingRequests) || share.WriteBytes > Share.Of(_options.WaitingBytes);
+    /// <summary>Whether this write of a client does not fit, by the overall bounds or by its share of them.</summary>
+    public bool IsFull(Share share, WriteRequest request)
+    {
+        var maxBytes = _options.WaitingBytes * (request.Encoded.Length <= _options.SmallWriteBytes ? 2 : 1);
+        return _open.Count >= 2 * _options.WaitingRequests || _openBytes > 2 * maxBytes
+            || Count >= _options.WaitingRequests || Bytes > maxBytes
+            || share.Writes >= Share.Of(_options.WaitingRequests) || share.WriteBytes > Share.Of(maxBytes);
+    }
 
     /// <summary>If the write is open, its response will go to this caller instead, and the result is true.</summary>
     public bool TryTakeOver(ICaller caller, WriteRequest request)

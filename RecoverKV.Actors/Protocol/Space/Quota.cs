@@ -20,7 +20,7 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     /// <summary>The space now.</summary>
     public SpaceReport Report => new(
         context.Self.Node, machine.Usage, context.Options.MemoryQuota, _maxCheckpoint, _diskFull,
-        _recentWrites.MayFreeSpace(context.Now));
+        _recentWrites.MayFreeSpace(context.Now), context.Options.HistoryBesideQuota);
 
     /// <summary>The host has measured the disk.</summary>
     /// <param name="full">Why it has no space; null if it has.</param>

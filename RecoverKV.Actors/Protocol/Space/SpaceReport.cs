@@ -28,8 +28,10 @@ internal readonly record struct MemberShortage(NodeId Node, Lack Lacks);
 /// <param name="MaxCheckpoint">The largest checkpoint that fits on its disk.</param>
 /// <param name="DiskFull">Why its disk has no space; null if it has.</param>
 /// <param name="MayFreeDisk">Whether the next checkpoint may free the space of recent writes.</param>
+/// <param name="HistoryBesideQuota">The key history that does not count toward the quota.</param>
 internal readonly record struct SpaceReport(
-    NodeId Node, StateUsage Usage, long MemoryQuota, long MaxCheckpoint, string? DiskFull, bool MayFreeDisk)
+    NodeId Node, StateUsage Usage, long MemoryQuota, long MaxCheckpoint, string? DiskFull, bool MayFreeDisk,
+    long HistoryBesideQuota = long.MaxValue)
 {
     /// <summary>What the replica reports to the sequencer in its heartbeat acknowledgements.</summary>
     public Lack Lacks =>
@@ -44,7 +46,13 @@ internal readonly record struct SpaceReport(
     /// <param name="others">The other in-sync members that are out of space.</param>
     public (WriteStatus Status, string Reason)? Refusal(long space, long reserved, MemberShortage[] others)
     {
-        if (Shortage(reserved + space, others) is null) return null;
+        if (Shortage(reserved + space, others) is null)
+        {
+            return Usage.History - HistoryBesideQuota > MemoryQuota - Usage.Memory - reserved - space
+                ? (WriteStatus.Busy, "waiting for the key history to be compacted")
+                : null;
+        }
+
         if (Shortage(space, others) is not var (lack, reason))
             return (WriteStatus.Busy, "waiting for writes in flight");
         return lack == Lack.Disk && MayFreeDisk

@@ -20,6 +20,9 @@ internal sealed class History
     private long _firstPage;
     private int _firstSegment;
 
+    // The latest segment of small changes.
+    private Segment? _small;
+
     // The first change that is in memory; of those below First nothing is asked any more.
     private long _from = 1;
 
@@ -301,9 +304,9 @@ internal sealed class History
     {
         if (_segments.Count == 0 || _segments[^1] is var last && last.Bytes.Length - last.Used < length)
         {
-            // Small stores have small ones.
-            var size = (int)Math.Clamp(Bytes, 4 * 1024, SegmentSize);
-            _segments.Add(new Segment(GC.AllocateUninitializedArray<byte>(Math.Max(size, length))));
+            // A large change has a segment of its own, and the next small one continues in the array before it.
+            if (length > SegmentSize / 16) _segments.Add(new Segment(GC.AllocateUninitializedArray<byte>(length)));
+            else _segments.Add(_small = new Segment(BytesForSmall(length)));
         }
 
         var to = _segments[^1];
@@ -311,4 +314,9 @@ internal sealed class History
         to.Used += length;
         return to.Bytes.Span.Slice(offset, length);
     }
+
+    private Memory<byte> BytesForSmall(int length) => _small?.Bytes.Length - _small?.Used >= length
+        ? _small!.Bytes[_small.Used..]
+        // Small stores have small ones.
+        : GC.AllocateUninitializedArray<byte>(Math.Max((int)Math.Clamp(Bytes, 4 * 1024, SegmentSize), length));
 }

@@ -40,6 +40,13 @@ internal sealed class KeyTable
     /// order.</summary>
     public long Bytes => _records.LiveBytes + BytesOfKey * (long)Count;
 
+    /// <inheritdoc cref="RecordMemory.Quota"/>
+    public long Quota
+    {
+        get => _records.Quota;
+        set => _records.Quota = value;
+    }
+
     /// <summary>About the most that the keys take in a checkpoint.</summary>
     public long FileBytes => _records.FileBytes;
 

@@ -15,7 +15,7 @@ internal readonly record struct RecordAddress(int Segment, int Offset);
 /// </summary>
 /// <remarks>Invariant: removed records take at most half as many bytes as the others, apart from a few segments. Beyond
 /// that, what is left in the emptiest segment moves to the end: so for two bytes that are copied one is freed at
-/// least.</remarks>
+/// least. Near the <see cref="Quota"/> they take at most an eighth, at the cost of more copying.</remarks>
 /// <param name="moved">Told which slot's record is where from now on.</param>
 internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 {
@@ -54,6 +54,9 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 
     /// <summary>What the records and those that were removed but not cleaned away take.</summary>
     public long UsedBytes { get; private set; }
+
+    /// <summary>The memory that the records should stay within, removed ones included.</summary>
+    public long Quota { get; set; } = long.MaxValue;
 
     /// <summary>The key of a record.</summary>
     public ReadOnlyMemory<byte> Key(RecordAddress address)
@@ -136,7 +139,8 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     public void Remove(RecordAddress address)
     {
         Release(address);
-        if (UsedBytes - LiveBytes > LiveBytes / 2 + 2 * SegmentSize) Clean();
+        var tolerated = UsedBytes > Quota ? LiveBytes / 8 : LiveBytes / 2;
+        if (UsedBytes - LiveBytes > tolerated + 2 * SegmentSize) Clean();
     }
 
     private void Release(RecordAddress address)

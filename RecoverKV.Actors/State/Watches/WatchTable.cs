@@ -51,8 +51,8 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     /// <summary>Of ranges that are neither a key nor a prefix: each write looks at all of them.</summary>
     public const int MaxRanges = 4096;
 
-    // The bounds of all watched ranges together.
-    private const long MaxKeyBytes = 256 * 1024 * 1024;
+    // What a watch takes beside the bounds of its range.
+    private const int BytesOfWatch = 640;
 
     // What is read from history in one step: a millisecond or so. With each change all ranges are looked at.
     private const int StepCost = 8192 * ChangeCost;
@@ -74,7 +74,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     private readonly List<Watch> _found = [];
     private readonly HashSet<Watch> _told = [];
 
-    private long _keyBytes;
+    private long _bytes;
 
     // Since the last step that read history: many revisions may be applied at once.
     private long _bytesTold;
@@ -89,6 +89,9 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
 
     /// <summary>How many there are.</summary>
     public int Count => _present.Count + _late.Count;
+
+    /// <summary>The most bytes of all watches, with the bounds of their ranges.</summary>
+    public long MaxBytes { get; init; } = long.MaxValue;
 
     private History History => state.Keys.History;
 
@@ -109,7 +112,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             return;
         }
 
-        if (Count >= MaxWatches || caller.Share.Watches >= Share.Of(MaxWatches) || _keyBytes >= MaxKeyBytes
+        if (Count >= MaxWatches || caller.Share.Watches >= Share.Of(MaxWatches) || _bytes >= MaxBytes
             || WatchIndex.IsSlow(request.Range) && _present.Ranges + _late.Ranges >= MaxRanges)
         {
             tell(caller, new WatchAnswer(request.Id, WatchStatus.Busy, [], 0));
@@ -121,7 +124,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         if (!_watches.TryGetValue(caller, out var own)) _watches.Add(caller, own = []);
         own.Add(watch.Id, watch);
         caller.Share.Watches++;
-        _keyBytes += watch.Range.Bytes;
+        _bytes += BytesOfWatch + watch.Range.Bytes;
         tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], from - 1));
         var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
             && watch.Range.IsAtOrAboveFrom(highest.Bytes.Span) && watch.Range.IsBelowTo(lowest.Bytes.Span);
@@ -135,7 +138,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         if (!_watches.TryGetValue(caller, out var own) || !own.Remove(id, out var watch)) return;
         if (own.Count == 0) _watches.Remove(caller);
         caller.Share.Watches--;
-        _keyBytes -= watch.Range.Bytes;
+        _bytes -= BytesOfWatch + watch.Range.Bytes;
         if (watch.IsLate) _allLate.Remove(watch);
         (watch.IsLate ? _late : _present).Remove(watch);
     }

@@ -52,7 +52,7 @@ internal static class NodeCommand
         // Under `up` a Ctrl-C reaches the whole group of processes; the parent says when to leave.
         using var interrupt = new InterruptSource(ignoreInteractive: stopWithInput, hangUp: true);
         if (stopWithInput) WatchInput(terminal.Input, interrupt);
-        GcTuner.Start();
+        GcTuner.Start(settings.Memory);
         try
         {
             await using var server = await RecoverKvServer.StartAsync(settings, log, interrupt.Token);

@@ -27,7 +27,7 @@ public class NodeSettingsSpec
         var self = new MemberId(new NodeId("b"), Guid.NewGuid());
 
         // The agreed settings of an older cluster are part of the wire protocol.
-        var options = NodeSettings.Load(NodeSettings.Parse(Minimal)).WithLimits(areSmall: true)
+        var options = With("memory-limit = 8GiB").WithLimits(areSmall: true)
             .ProtocolOptions(self.Incarnation, 7, 8);
 
         Assert.Equal(["a", "b", "c"], options.Nodes.Select(n => n.Name));
@@ -41,9 +41,10 @@ public class NodeSettingsSpec
                 Run = 7,
                 Seed = 8,
                 MemoryQuota = options.MemoryQuota,
+                HistoryBesideQuota = 136 * 1024 * 1024,
+                SmallWriteBytes = 1024,
             },
             options);
-        Assert.InRange(options.MemoryQuota, 16L * 1024 * 1024, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
         Assert.Equal(
             [
                 "recoverkv.members = [a@10.0.0.1:4051, b@host-b.example:4052, c@127.0.0.1:4053]",
@@ -104,7 +105,7 @@ public class NodeSettingsSpec
         { "actors.public-port", "0", "24071", s => s.ActorApi.PublicPort },
         { "actors.port-in-use", "fail", "warn", s => s.ActorApi.IsOptional },
         { "actors.max-requests", "16384", "1", s => s.ActorApi.MaxRequests },
-        { "actors.max-watches", "1024", "1", s => s.ActorApi.MaxWatches },
+        { "actors.max-watches", "auto", "1", s => s.ActorApi.MaxWatches },
         { "etcd.enabled", "off", "on", s => s.Etcd.Enabled },
         { "etcd.host", "127.0.0.1", "0.0.0.0", s => s.Etcd.Host },
         { "etcd.port", "2379", "22379", s => s.Etcd.Port },
@@ -138,19 +139,20 @@ public class NodeSettingsSpec
         { "limits.value", "1536KiB", "0.5MiB", s => Protocol(s).MaxValueBytes },
         { "limits.transaction", "128", "1", s => Protocol(s).MaxTransactionOperations },
         { "history.keep-time", "5m", "8760h", s => Protocol(s).HistoryTime },
-        { "history.keep-bytes", "64MiB", "0", s => Protocol(s).HistoryBytes },
+        { "history.keep-bytes", "auto", "0", s => Protocol(s).HistoryBytes },
         { "batch.requests", "512", "1", s => Protocol(s).BatchRequests },
         { "batch.bytes", "256KiB", "1B", s => Protocol(s).BatchBytes },
         { "batch.in-flight", "4", "5", s => Protocol(s).BatchesInFlight },
         { "waiting.requests", "16384", "10", s => Protocol(s).WaitingRequests },
-        { "waiting.bytes", "64MiB", "1GiB", s => Protocol(s).WaitingBytes },
+        { "waiting.bytes", "auto", "1GiB", s => Protocol(s).WaitingBytes },
         { "waiting.reads", "65536", "11", s => Protocol(s).WaitingReads },
-        { "waiting.read-bytes", "64MiB", "1MiB", s => Protocol(s).WaitingReadBytes },
+        { "waiting.read-bytes", "auto", "1MiB", s => Protocol(s).WaitingReadBytes },
         { "fetch.entries", "2048", "12", s => Protocol(s).FetchEntries },
         { "fetch.bytes", "512KiB", "13KiB", s => Protocol(s).FetchBytes },
         { "fetch.in-flight", "4", "14", s => Protocol(s).FetchesInFlight },
-        { "log-memory", "16MiB", "0B", s => Protocol(s).LogBytesInMemory },
+        { "log-memory", "auto", "0B", s => Protocol(s).LogBytesInMemory },
         { "log.keep", "64MiB", "0B", s => Protocol(s).LogBytesKept },
+        { "memory-limit", "auto", "300MiB", s => s.Memory.Limit },
         { "quota.memory", "auto", "16MiB", s => Protocol(s).MemoryQuota },
         { "quota.disk", "auto", "64MiB", s => s.Quota.Disk ?? long.MaxValue },
         { "checkpoint.writes", "1000000", "1000", s => s.Checkpoint.Writes },

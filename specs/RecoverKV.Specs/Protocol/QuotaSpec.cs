@@ -50,6 +50,39 @@ public sealed class QuotaSpec
     }
 
     [Fact]
+    public void Key_history_beyond_its_allowance_makes_writes_wait_but_not_deletions()
+    {
+        var kit = Sequencer(log: 1, options: o => o with { MemoryQuota = 2 * KeyBytes, HistoryBesideQuota = 0 });
+        kit.Submit(Ann, R(2), R(3));
+        kit.AllAcknowledge(2);
+        kit.AllAcknowledge(3);
+        Assert.DoesNotContain(kit.Submit(Ann, Delete(5)), e => e is Effect.AnswerWrite);
+        kit.AllAcknowledge(4);
+
+        kit.Submit(Ann, R(4))
+            .Exactly(Refuses(Ann, R(4), WriteStatus.Busy, "waiting for the key history to be compacted"));
+    }
+
+    [Fact]
+    public void Small_writes_have_room_when_the_queue_is_full_of_bytes()
+    {
+        var size = R(2).Encoded.Length;
+        var large = WriteRequestCodec.Create(1, 9, 0, [new WriteOperation(OperationKind.Put, new("k"), new byte[99])]);
+        var kit = Sequencer(log: 1, options: o => o with
+        {
+            BatchRequests = 1,
+            BatchesInFlight = 1,
+            WaitingBytes = 2 * size,
+            SmallWriteBytes = size,
+        });
+        var ann = Ann;
+        Assert.DoesNotContain(kit.Submit(ann, R(2), R(3)), e => e is Effect.AnswerWrite);
+
+        kit.Submit(ann, large).Exactly(Refuses(ann, large, WriteStatus.Busy));
+        kit.Submit(ann, R(4)).Nothing();
+    }
+
+    [Fact]
     public void A_retry_of_what_was_taken_gets_its_answer()
     {
         var kit = Sequencer(log: 1);

@@ -1,0 +1,103 @@
+namespace RecoverKV.Actors.Configuration;
+
+/// <summary>
+/// Divides a node's memory limit among the data and all buffers. Each gets a share of what the process does not need
+/// for itself, but at least enough for the largest messages, and no more than it can make use of.
+/// </summary>
+/// <remarks>The managed heap gets three quarters of the limit, as .NET gives it in a container. The rest is for code,
+/// stacks, SQLite and the kernel's socket buffers. The shares leave part of the heap free for garbage.</remarks>
+/// <param name="Limit">The memory of the node, in bytes.</param>
+/// <param name="FrameSize">The largest message.</param>
+internal sealed record MemoryBudget(long Limit, int FrameSize)
+{
+    private const string Path = "memory-limit";
+    private const long KiB = 1024, MiB = 1024 * KiB;
+
+    // What a process takes without data and clients.
+    private const long Base = 128 * MiB;
+
+    /// <summary>The memory of the container, or else of the machine.</summary>
+    public static long Machine { get; } = MachineOf(GC.GetGCMemoryInfo());
+
+    /// <summary>Whether the limit is configured, and not a share of <see cref="Machine"/>.</summary>
+    public bool IsExplicit { get; private init; }
+
+    /// <summary>The managed heap.</summary>
+    public long Heap => Limit / 4 * 3;
+
+    /// <summary>Keys and values.</summary>
+    public long Quota => Math.Max(16 * MiB, (Limit - Base) / 5 * 2);
+
+    /// <summary>The key history. Under load it takes up to twice as much until it is compacted.</summary>
+    public long History => Share(16, 4 * MiB, 64 * MiB);
+
+    /// <summary>Committed entries that are kept for peers.</summary>
+    public long Log => Share(64, MiB, 16 * MiB);
+
+    /// <summary>Entries that a replica has received while it catches up, and cannot write or apply yet.</summary>
+    public long CatchUp => Frames(16, 256 * MiB);
+
+    /// <summary>Messages that wait to be sent to one peer.</summary>
+    public long PeerLink => Frames(16, 64 * MiB);
+
+    /// <summary>Writes that wait for a uid.</summary>
+    public long WaitingWrites => Share(32, 2L * FrameSize, 64 * MiB);
+
+    /// <summary>Reads that wait for a commit.</summary>
+    public long WaitingReads => Share(64, FrameSize, 64 * MiB);
+
+    /// <summary>Large messages that native clients are sending.</summary>
+    public long NativeRequests => Frames(24, 128 * MiB);
+
+    /// <summary>Responses that native clients have not read.</summary>
+    public long NativeResponses => Frames(24, 48 * MiB);
+
+    /// <summary>Requests that the fronts are receiving or handling, with the copies that they make.</summary>
+    public long Requests => Frames(12, 1024 * MiB);
+
+    /// <summary>Responses that the fronts are collecting or sending.</summary>
+    public long Responses => Frames(12, 2048 * MiB);
+
+    /// <summary>What the fronts receive of requests that wait for memory: one <see cref="Window"/> of each.</summary>
+    public long Backlog => Share(12, 4 * MiB, 1000 * MiB);
+
+    /// <summary>How much a client may send on a stream or a socket before the node reads it.</summary>
+    public int Window => (int)Share(16 * KiB, 64 * KiB, 768 * KiB);
+
+    /// <summary>The bookkeeping of watches, in the replica and again in the fronts.</summary>
+    public long Watches => Share(16, 4 * MiB, 256 * MiB);
+
+    /// <summary>Watch events that wait in the fronts.</summary>
+    public long Events => Share(32, 4 * MiB, 512 * MiB);
+
+    /// <summary>The number of the fronts' calls and streams, which take about 16 KiB each.</summary>
+    public int Calls => (int)Share(128 * KiB, 1024, 64 * 1024);
+
+    /// <summary>The number of connections to one port.</summary>
+    public int Connections => (int)Share(256 * KiB, 1024, int.MaxValue);
+
+    /// <param name="read">The settings.</param>
+    /// <param name="sharers">How many nodes share the machine.</param>
+    /// <param name="frameSize">The largest message.</param>
+    /// <exception cref="InvalidSettingsException">The limit is invalid.</exception>
+    public static MemoryBudget Read(SettingsReader read, int sharers, int frameSize)
+    {
+        if (read.IsAuto(Path)) return new MemoryBudget(Machine / sharers, frameSize);
+        var limit = read.Size(Path, 2 * Base, 1024 * 1024 * 1024 * MiB);
+        if (limit > Machine) read.Warn(Path, $"this process has only {SettingsReader.ShowSize(Machine)}");
+        return new MemoryBudget(limit, frameSize) { IsExplicit = true };
+    }
+
+    // Where the heap is limited, .NET reports that limit as the available memory. The threshold is 90% of the whole.
+    private static long MachineOf(GCMemoryInfo gc)
+    {
+        var (available, threshold) = (gc.TotalAvailableMemoryBytes, gc.HighMemoryLoadThresholdBytes);
+        var bytes = available > threshold ? available : Math.Min(available / 3 * 4, threshold / 9 * 10);
+        return (bytes + MiB / 2) / MiB * MiB;
+    }
+
+    private long Share(long divisor, long least, long most) =>
+        Math.Max(least, Math.Min((Limit - Base) / divisor, most));
+
+    private long Frames(long divisor, long most) => Share(divisor, 4L * FrameSize, most);
+}
