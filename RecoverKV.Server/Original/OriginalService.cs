@@ -33,7 +33,8 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
                 ? Answer(Codes.Done)
                 : throw Refusal.UnknownClient(request.ClientID));
         Add<KillRequest>(
-            "stopServer", RequestKind.Admin, (store, request, end) => DoneAsync(_orders.StopAsync(store, request, end)));
+            "stopServer", RequestKind.Admin,
+            (store, request, end) => DoneAsync(_orders.StopAsync(store, request, end)));
         Add<PartitionRequest>(
             "partitionServer", RequestKind.Admin,
             (store, request, end) => DoneAsync(_orders.PartitionAsync(store, request, end)));

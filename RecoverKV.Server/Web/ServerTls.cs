@@ -30,7 +30,8 @@ internal static class ServerTls
         var warnings = new RateLimitedLog(port.Log);
         listen.KestrelServerOptions.ApplicationServices = Services.Value;
         // Kestrel adds the port's protocols to the options.
-        listen.UseHttps(new TlsHandshakeCallbackOptions { HandshakeTimeout = HandshakeTimeout, OnConnection = Options });
+        listen.UseHttps(
+            new TlsHandshakeCallbackOptions { HandshakeTimeout = HandshakeTimeout, OnConnection = Options });
 
         ValueTask<SslServerAuthenticationOptions> Options(TlsHandshakeCallbackContext handshake)
         {

@@ -80,7 +80,7 @@ public sealed class EtcdMembersSpec
     }
 
     [Fact]
-    public async Task A_learner_serves_only_its_status_and_serializable_reads()
+    public async Task A_learner_serves_only_its_status_serializable_reads_and_snapshots()
     {
         await using var node = await EtcdNode.StartAsync();
         await node.Client.PutAsync("k");
@@ -95,6 +95,17 @@ public sealed class EtcdMembersSpec
             var refusal = await Assert.ThrowsAsync<RpcException>(() => call);
             Assert.Equal("etcdserver: rpc not supported for learner", refusal.Status.Detail);
         }
+
+        (string, StatusCode)[] codes = [("3.5", StatusCode.Unavailable), ("3.6", StatusCode.FailedPrecondition)];
+        foreach (var (version, code) in codes)
+        {
+            var client = node.Client.With(version, "client-api-version");
+            Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => client.PutAsync("k"))).StatusCode);
+        }
+
+        using var snapshot =
+            await node.Client.Http.PostAsync(new Uri("/v3/maintenance/snapshot", UriKind.Relative), null);
+        Assert.Contains("\"blob\"", await snapshot.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [ProgramFact("etcdctl", "apt-get install etcd-client")]
