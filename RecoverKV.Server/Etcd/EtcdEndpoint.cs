@@ -46,7 +46,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         var routes = new HttpRoutes(_backend, maintenance);
         routes.AddTo(_routes, Methods);
         new GrpcHealth(routes.IsServingAsync, _server.Stopping).AddTo(_grpc);
-        metrics?.AddTo(_routes);
+        if (metrics is not null) _routes.Get("/metrics", metrics.ScrapeAsEtcdAsync);
     }
 
     /// <summary>Starts to listen. Requests wait or fail until the node has started.</summary>
@@ -83,7 +83,8 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         // A client that does not read its watch events only holds its own bounded buffers.
         kestrel.Limits.MinResponseDataRate = null;
         // As in etcd, idle connections stay open. TCP's keep-alive finds those whose client has gone.
-        kestrel.Limits.KeepAliveTimeout = Timeout.InfiniteTimeSpan;
+        // Kestrel's infinite timeout overflows in HTTP/2, and expires at once.
+        kestrel.Limits.KeepAliveTimeout = TimeSpan.FromDays(365);
     }
 
     private Task ServeAsync(HttpContext http) => GrpcRoutes.IsGrpc(http.Request)

@@ -35,7 +35,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
             });
         _gateway = new GatewayLink(node);
         new Probes(node, _gateway).AddTo(Routes);
-        metrics?.AddTo(Routes);
+        if (metrics is not null) Routes.Get("/metrics", metrics.ScrapeAsync);
         if (settings.Console != ConsoleAccess.Off) _console = new ConsoleRoutes(Routes, node, _server.Stopping);
     }
 

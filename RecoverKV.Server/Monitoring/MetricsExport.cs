@@ -8,7 +8,6 @@ using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Server.Store;
-using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Monitoring;
 
@@ -54,14 +53,24 @@ internal sealed class MetricsExport : IDisposable
     }
 
     /// <summary>Serves <c>/metrics</c>.</summary>
-    public void AddTo(Routes routes) => routes.Get("/metrics", async http =>
+    public async Task ScrapeAsync(HttpContext http)
     {
         await _gauges.RefreshAsync();
         // The exporter offers its handler only as a middleware.
         _scrape ??= new ApplicationBuilder(new ServiceCollection().BuildServiceProvider())
             .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, null, null, null).Build();
         await _scrape(http);
-    });
+    }
+
+    /// <summary>Serves <c>/metrics</c> as plain text, with the line that <c>etcdctl check datascale</c> reads. It
+    /// cannot parse the empty list of labels that the exporter would write.</summary>
+    public async Task ScrapeAsEtcdAsync(HttpContext http)
+    {
+        const string name = "process_resident_memory_bytes";
+        http.Request.Headers.Accept = http.Request.Headers.AcceptEncoding = default;
+        await ScrapeAsync(http);
+        await http.Response.WriteAsync($"# TYPE {name} gauge\n{name} {Environment.WorkingSet}\n", http.RequestAborted);
+    }
 
     /// <inheritdoc/>
     public void Dispose()

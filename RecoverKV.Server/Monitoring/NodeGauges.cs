@@ -28,9 +28,6 @@ internal sealed class NodeGauges : IDisposable
         meter.CreateObservableGauge(
             "recoverkv.certificate.expiry.timestamp", ObserveCertificate, "s",
             "When this node's certificate expires, in Unix time.");
-        // `etcdctl check datascale` reads it.
-        meter.CreateObservableGauge(
-            "process.resident_memory", () => Environment.WorkingSet, "By", "The resident memory of the process.");
     }
 
     /// <summary>Asks the node for its status.</summary>

@@ -70,12 +70,12 @@ internal sealed class SilentConnections(int maxConnections)
         }
     }
 
-    // The oldest has had its grace period too.
+    // Those before the entry have had their grace period too.
     private void CloseIfExcess(LinkedListNode<ConnectionContext> entry)
     {
         lock (_gate)
         {
-            if (entry.List is not null && _silent.Count > _maxSilent) CloseOldest();
+            while (entry.List is not null && _silent.Count > _maxSilent) CloseOldest();
         }
     }
 

@@ -29,10 +29,24 @@ public sealed class EtcdPortSpec(SharedEtcdNode shared) : IClassFixture<SharedEt
         for (var i = 0; i < 5; i++)
         {
             using var socket = await ConnectAsync(Port);
-            await socket.SendAsync("GET /health HTTP/1.0\r\nHost: x\r\n\r\n"u8.ToArray());
+            var response = ReadToEndAsync(socket);
+            await socket.SendAsync("GET /health HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
             socket.Shutdown(SocketShutdown.Send);
-            Assert.StartsWith("HTTP/1.1 200 ", await ReadToEndAsync(socket), StringComparison.Ordinal);
+            Assert.StartsWith("HTTP/1.1 200 ", await response, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task An_unused_HTTP2_connection_stays_open_and_ends_without_a_reset()
+    {
+        using var socket = await ConnectAsync(Port);
+        // The preface, and an empty SETTINGS frame.
+        await socket.SendAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0"u8.ToArray());
+        var received = ReadToEndAsync(socket);
+        await Task.Delay(TimeSpan.FromSeconds(3));
+        Assert.False(received.IsCompleted);
+        socket.Shutdown(SocketShutdown.Send);
+        Assert.NotEmpty(await received);
     }
 
     [Fact]
