@@ -57,6 +57,9 @@ internal sealed record ChaosOptions
     /// <summary>Whether authentication is enabled. That needs <see cref="Tls"/>.</summary>
     public bool Auth { get; init; }
 
+    /// <summary>The users of etcd's clients, one for each worker of a process.</summary>
+    public string[] EtcdUsers => Auth ? [.. Enumerable.Range(1, Workers).Select(n => $"user{n}")] : [];
+
     /// <summary>Where the data, logs and histories go; null for a temporary folder that is deleted after a good
     /// run.</summary>
     public string? Folder { get; init; }

@@ -62,6 +62,18 @@ internal static class ChaosReport
                 "Of these through etcd's API: writes, failed conditions, reads, unknown",
                 $"{Number(etcd.Writes)}, {Number(etcd.Refused)}, {Number(etcd.Reads)}, {Number(etcd.Unknown)}");
             Row("Watch events through etcd's API", Number(result.Coordination?.EtcdEvents ?? 0));
+            var (reads, exempt) = result.ReadBacks;
+            var methods = reads.CountBy(read => read.Method).OrderBy(count => count.Key, StringComparer.Ordinal)
+                .Select(count => $"{count.Key.Split('/')[1]} {Number(count.Value)}");
+            Row(
+                "Responses checked by a serializable read at the same node",
+                $"{Number(reads.Count)} ({string.Join(", ", methods)}); {Number(exempt)} more were near a restart");
+            if (options.Auth)
+            {
+                Row(
+                    "Users whose puts through etcd's API were among them",
+                    Number(reads.Where(read => read.Method == "KV/Put").DistinctBy(read => read.User).Count()));
+            }
         }
 
         Row(

@@ -1,4 +1,5 @@
 using RecoverKV.Chaos.Coordination;
+using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.Faults;
 using RecoverKV.Chaos.History;
 
@@ -23,6 +24,8 @@ internal sealed record ChaosResult
 
     /// <summary>Whether the search for an order came to an end.</summary>
     public required bool Decided { get; init; }
+
+    public required ReadBackCheck ReadBacks { get; init; }
 
     public required long Compared { get; init; }
 

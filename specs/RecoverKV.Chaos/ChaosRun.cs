@@ -73,7 +73,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         // The load goes on: while its writes are acknowledged, leases must end in time.
         if (nemesis.Violation is null) await companions.EndHoldersAsync();
         var history = await clients.EndAsync(violations);
-        if (options.EtcdClients > 0) violations.AddRange(EtcdUse.Of(history).Lacks);
+        var readBacks = ReadBackCheck.Of(clients.ReadBacks, cluster.All.SelectMany(node => node.Restarts));
+        if (options.EtcdClients > 0) violations.AddRange([.. EtcdUse.Of(history).Lacks, .. readBacks.Violations]);
         var whole = history;
         CoordinationResult? coordination = null;
         if (nemesis.Violation is null)
@@ -113,6 +114,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Faults = nemesis.Records,
             Violations = violations,
             Decided = decided,
+            ReadBacks = readBacks,
             Compared = cluster.Compared,
             FoldersMoved = nemesis.FoldersMoved,
             Starts = cluster.All.Sum(n => n.Starts),
@@ -122,13 +124,22 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         };
     }
 
-    // The faults and the membership changes need the role root.
-    private static async Task EnableAuthAsync(ChaosCluster cluster)
+    // The faults and the membership changes need the role root. The users of etcd's API share the load's keys, and each
+    // has keys of its own.
+    private async Task EnableAuthAsync(ChaosCluster cluster)
     {
+        foreach (var user in options.EtcdUsers) cluster.Tls!.AddUser(user);
         string[][] commands =
         [
             ["user", "add", "root", "--no-password"],
             ["user", "add", CertificateFolder.Client, "--no-password", "--role", "root"],
+            .. options.EtcdUsers.SelectMany(user => new string[][]
+            {
+                ["role", "add", user],
+                ["role", "grant-permission", user, "readwrite", Words.Prefix, "--prefix"],
+                ["role", "grant-permission", user, "readwrite", EtcdSideLoad.PrefixOf(user), "--prefix"],
+                ["user", "add", user, "--no-password", "--role", user],
+            }),
             ["auth", "enable"],
         ];
         foreach (var command in commands)

@@ -41,11 +41,13 @@ internal static partial class Program
         check.SetAction(Check);
         var client = new Command("client")
         {
-            Contact, UsesEtcd, HistoryPath, FirstWorker, Workers, Think, ValueBytes, Seed,
+            Contact, UsesEtcd, Users, HistoryPath, FirstWorker, Workers, Think, ValueBytes, Seed,
         };
         client.Hidden = true;
         client.SetAction((o, _) => LoadProcess.RunAsync(
-            o.GetRequiredValue(Contact).Split(','), o.GetValue(UsesEtcd), o.GetRequiredValue(HistoryPath),
+            o.GetRequiredValue(Contact).Split(','), o.GetValue(UsesEtcd),
+            o.GetRequiredValue(Users).Split(',', StringSplitOptions.RemoveEmptyEntries),
+            o.GetRequiredValue(HistoryPath),
             o.GetValue(FirstWorker), o.GetValue(Workers), TimeSpan.FromMilliseconds(o.GetValue(Think)),
             o.GetValue(ValueBytes), o.GetValue(Seed)));
         foreach (var (name, act) in new (string, Func<string[], Task<int>>)[]

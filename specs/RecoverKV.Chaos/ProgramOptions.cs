@@ -77,7 +77,7 @@ internal static partial class Program
 
     private static readonly Option<bool> Auth = new("--auth")
     {
-        Description = "Authentication is enabled, and clients are the user that their certificate names. Implies --tls."
+        Description = "Authentication is enabled, and each etcd worker is another user. Implies --tls."
     };
 
     private static readonly Option<int> Contenders = new("--contenders")
@@ -152,6 +152,8 @@ internal static partial class Program
     private static readonly Option<string> Contact = new("--contact") { Required = true };
 
     private static readonly Option<bool> UsesEtcd = new("--etcd");
+
+    private static readonly Option<string> Users = new("--users") { DefaultValueFactory = _ => "" };
 
     private static readonly Option<string> HistoryPath = new("--history") { Required = true };
 

@@ -20,6 +20,7 @@ public sealed class ChaosSpec(ITestOutputHelper output)
         Assert.Contains(result.History, h => h.Uid != 0);
         Assert.Contains(result.History, h => h.Uid == 0 && !h.IsEtcd);
         Assert.Contains(result.History, h => h.IsEtcd);
+        Assert.NotEmpty(result.ReadBacks.Checked);
         Assert.NotEqual(0, result.Compared);
         Assert.NotEqual(0, result.Coordination!.Events);
         Assert.NotEqual(0, result.Coordination.EtcdEvents);

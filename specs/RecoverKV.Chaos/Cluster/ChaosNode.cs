@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Network;
 
 namespace RecoverKV.Chaos.Cluster;
@@ -10,6 +12,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     : IDisposable
 {
     private readonly StreamWriter _log = new(folder + ".log", append: true) { AutoFlush = true };
+    private readonly ConcurrentQueue<Restart> _restarts = new();
     private Process? _process;
     private bool _killed;
 
@@ -37,6 +40,9 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
 
     /// <summary>How many runs it took.</summary>
     public int Starts { get; private set; }
+
+    /// <summary>When its replica began anew, with a new process or within one.</summary>
+    public IEnumerable<Restart> Restarts => _restarts;
 
     /// <summary>How many checkpoints it has written, as its log tells.</summary>
     public int Checkpoints { get; private set; }
@@ -69,12 +75,22 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
 
         Starts++;
         (_killed, LastError) = (false, null);
+        _restarts.Enqueue(Restart.OfProcess(number, MonotonicClock.Now));
+        var replicas = 0;
+        void Take(string? line)
+        {
+            if (Is(line, "NodeRestarting")
+                || (Is(line, "ReplicaStarted") && Interlocked.Increment(ref replicas) > 1))
+                _restarts.Enqueue(Restart.Logged(number, MonotonicClock.Now));
+            Log(line);
+        }
+
         var process = new Process { StartInfo = start };
-        process.OutputDataReceived += (_, line) => Log(line.Data);
+        process.OutputDataReceived += (_, line) => Take(line.Data);
         process.ErrorDataReceived += (_, line) =>
         {
             if (!string.IsNullOrWhiteSpace(line.Data)) LastError = line.Data;
-            Log(line.Data);
+            Take(line.Data);
         };
         process.Start();
         process.BeginOutputReadLine();
@@ -124,6 +140,9 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
 
     [GeneratedRegex(@"Checkpoint of \d+ keys at uid \d+, ")]
     private static partial Regex WroteCheckpoint();
+
+    private static bool Is(string? line, string logEvent) =>
+        line?.EndsWith($" {logEvent}]", StringComparison.Ordinal) == true;
 
     private void Log(string? line)
     {

@@ -35,6 +35,18 @@ internal sealed class ChaosTls
             }
             : null;
 
+    /// <summary>The same with the certificate of a user from <see cref="AddUser"/>, if one is named.</summary>
+    public static TlsOptions? InheritedAs(string? user) => user is not null && Inherited is { } tls
+        ? tls with
+        {
+            Certificate = Path.Combine(Path.GetDirectoryName(tls.Certificate)!, $"{user}.pem"),
+            Key = Path.Combine(Path.GetDirectoryName(tls.Key)!, $"{user}.key"),
+        }
+        : Inherited;
+
+    /// <summary>Issues the certificate of a further user.</summary>
+    public void AddUser(string user) => _folder.MakeClient(user, Days);
+
     /// <summary>New certificates for all, in the place of the old ones.</summary>
     public void Exchange()
     {

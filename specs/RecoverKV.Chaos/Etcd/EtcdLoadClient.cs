@@ -10,16 +10,10 @@ using Version = RecoverKV.Client.Contracts.Version;
 namespace RecoverKV.Chaos.Etcd;
 
 /// <summary>The load's calls through etcd's API. An operation on one key without a condition is a Range, Put or
-/// DeleteRange, and all others are transactions. Half of the calls require a leader. Thread-safe.</summary>
+/// DeleteRange, and all others are transactions. Thread-safe.</summary>
 internal sealed class EtcdLoadClient(EtcdChannels channels) : ILoadClient
 {
-    // Longer than the front waits for a read lease or a connection, so that its own errors are seen too.
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(12);
-
     public bool IsEtcd => true;
-
-    private static CallOptions Options =>
-        new(Random.Shared.Next(2) == 0 ? EtcdChannels.RequireLeader : null, DateTime.UtcNow + Deadline);
 
     /// <summary>Whether an error promises that a write was not applied: it is one of etcd's own other than a timeout,
     /// or no connection could be opened.</summary>
@@ -33,7 +27,7 @@ internal sealed class EtcdLoadClient(EtcdChannels channels) : ILoadClient
         try
         {
             if (keys is not [var key]) return await TxnAsync(new() { Success = { keys.Select(Get) } });
-            var range = await channels.CallAsync<Api.RangeResponse>("Range", Get(key).RequestRange, Options);
+            var range = await channels.CallAsync<Api.RangeResponse>("KV/Range", Get(key).RequestRange, r => r.Header);
             return Applied(range.Header, range.Kvs.SingleOrDefault());
         }
         catch (RpcException)
@@ -49,11 +43,12 @@ internal sealed class EtcdLoadClient(EtcdChannels channels) : ILoadClient
             switch (operations)
             {
                 case [{ Kind: OperationKind.Put, ExpectedUid: null } one]:
-                    var put = await channels.CallAsync<Api.PutResponse>("Put", Change(one).RequestPut, Options);
+                    var put = await channels.CallAsync<Api.PutResponse>(
+                        "KV/Put", Change(one).RequestPut, r => r.Header);
                     return Applied(put.Header, put.PrevKv);
                 case [{ Kind: OperationKind.Delete, ExpectedUid: null } one]:
                     var delete = await channels.CallAsync<Api.DeleteRangeResponse>(
-                        "DeleteRange", Change(one).RequestDeleteRange, Options);
+                        "KV/DeleteRange", Change(one).RequestDeleteRange, r => r.Header);
                     return Applied(delete.Header, delete.PrevKvs.SingleOrDefault());
                 default:
                     return await TxnAsync(new()
@@ -102,7 +97,7 @@ internal sealed class EtcdLoadClient(EtcdChannels channels) : ILoadClient
 
     private async Task<LoadResult> TxnAsync(Api.TxnRequest request)
     {
-        var txn = await channels.CallAsync<Api.TxnResponse>("Txn", request, Options);
+        var txn = await channels.CallAsync<Api.TxnResponse>("KV/Txn", request, r => r.Header);
         var before = txn.Responses.Select(response =>
             response.ResponsePut?.PrevKv
             ?? (response.ResponseRange?.Kvs ?? response.ResponseDeleteRange?.PrevKvs)?.SingleOrDefault());

@@ -48,7 +48,7 @@ internal sealed class EtcdWatcherProcess(EtcdChannels channels)
 
     private async Task StreamAsync()
     {
-        using var call = channels.Watch(new CallOptions(EtcdChannels.RequireLeader));
+        using var call = channels.Watch(channels.Next(), new CallOptions(EtcdChannels.RequireLeader));
         await SendAsync(call, new()
         {
             CreateRequest = new()

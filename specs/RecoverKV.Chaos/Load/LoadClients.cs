@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json;
 using RecoverKV.Chaos.Cluster;
+using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.History;
 
 namespace RecoverKV.Chaos.Load;
@@ -9,6 +12,11 @@ namespace RecoverKV.Chaos.Load;
 internal sealed class LoadClients
 {
     private readonly List<(Process Process, string History)> _clients = [];
+    private readonly ConcurrentQueue<ReadBack> _readBacks = new();
+    private readonly List<Task> _reading = [];
+
+    /// <summary>What the clients of etcd's API have reported.</summary>
+    public IReadOnlyCollection<ReadBack> ReadBacks => _readBacks;
 
     /// <summary>Starts them, and waits until all are connected.</summary>
     /// <param name="cluster">The store.</param>
@@ -26,7 +34,7 @@ internal sealed class LoadClients
             string Number(int n) => n.ToString(CultureInfo.InvariantCulture);
             var process = Process.Start(Commands.Of(cluster.Network.AtClients(Commands.Program("recoverkv-chaos",
                 "client", "--contact", string.Join(',', etcd ? cluster.EtcdEndpoints : cluster.Contacts),
-                "--etcd", $"{etcd}", "--history", file,
+                "--etcd", $"{etcd}", "--users", string.Join(',', options.EtcdUsers), "--history", file,
                 "--first-worker", Number(1 + i * options.Workers), "--workers", Number(options.Workers),
                 "--think", Number((int)options.Think.TotalMilliseconds), "--value-bytes", Number(options.ValueBytes),
                 "--seed", Number(options.Seed * 1000 + i * 100)))))!;
@@ -42,6 +50,7 @@ internal sealed class LoadClients
         {
             if (await process.StandardOutput.ReadLineAsync() != "ready")
                 throw new ChaosException("a client did not start");
+            clients._reading.Add(clients.ReadAsync(process.StandardOutput));
         }
 
         return clients;
@@ -53,6 +62,7 @@ internal sealed class LoadClients
     public async Task<List<HistoryEntry>> EndAsync(List<string> violations)
     {
         foreach (var (process, _) in _clients) process.StandardInput.Close();
+        await Task.WhenAll(_reading);
         var history = new List<HistoryEntry>();
         foreach (var (process, file) in _clients)
         {
@@ -69,5 +79,11 @@ internal sealed class LoadClients
         }
 
         return history;
+    }
+
+    private async Task ReadAsync(StreamReader output)
+    {
+        while (await output.ReadLineAsync() is { } line)
+            _readBacks.Enqueue(JsonSerializer.Deserialize<ReadBack>(line)!);
     }
 }

@@ -14,7 +14,8 @@ internal static class Words
     /// <summary>Keys at a time.</summary>
     public const int KeysOfSlice = 6;
 
-    private const string Prefix = "chaos/";
+    /// <summary>With what all keys of the load begin.</summary>
+    public const string Prefix = "chaos/";
 
     /// <summary>All keys of a run, those of who coordinates included.</summary>
     public static readonly KeyRange All = KeyRange.Prefix(Prefix);
