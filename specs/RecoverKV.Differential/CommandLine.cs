@@ -27,7 +27,8 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private readonly Option<Target> _target = new("--target")
     {
-        Description = "What is compared with etcd: the state machine, or a node's etcd port through gRPC or JSON.",
+        Description = "What is compared with etcd: the state machine, a node's etcd port through gRPC or JSON, or "
+            + "that of a follower with serializable reads.",
         DefaultValueFactory = _ => Target.State,
     };
 
@@ -114,10 +115,14 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     private static async Task<string?> RunAsync(
         Target target, ulong seed, int requests, Tally tally, CancellationToken cancellation)
     {
-        var (atPort, grpc) = (target != Target.State, target == Target.Grpc);
+        var (atPort, grpc) = (target != Target.State, target is Target.Grpc or Target.Follower);
         await using var etcd = new EtcdStore(await EtcdProcess.StartAsync(), grpc);
-        await using IStore ours =
-            atPort ? new EtcdStore(await NodeProcess.StartAsync(), grpc) : new StateStore(seed, tally);
+        await using IStore ours = target switch
+        {
+            Target.State => new StateStore(seed, tally),
+            Target.Follower => new EtcdStore(await LocalCluster.StartAsync(nodes: 3), grpc, serializable: true),
+            _ => new EtcdStore(await LocalCluster.StartAsync(nodes: 1), grpc),
+        };
         var run = new DifferentialRun(atPort ? new ErrorsInOrder(etcd) : etcd, ours, seed, tally, atPort);
         return await run.RunAsync(requests, cancellation) is { } difference
             ? $"{difference}\nagain: {Report.Command(target)} --seed {seed} --operations {run.Asked}"

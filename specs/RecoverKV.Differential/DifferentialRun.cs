@@ -83,6 +83,8 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
         }
 
         if (expected.Refusal is { } refusal) tally.Add($"refused: {refusal}");
+        if (expected.Outcome is { } outcome && ValueBytes(outcome) > ClientLimits.FrameBytesLeast)
+            tally.Add($"{KindOf(request)} with more than 64 KiB of results");
         _requests.Learn(request, expected);
         Remember($"{Words.Of(request)}\n    {Words.Of(expected)}");
         return expected;
@@ -156,6 +158,13 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
     private static DifferenceException Difference(string asked, string? expected, string? found) =>
         new($"{asked}\n  etcd:      {expected}\n  RecoverKV: {found}");
 
+    private static int ValueBytes(OperationOutcome outcome) =>
+        outcome.Transaction?.Outcomes.Sum(ValueBytes) ?? outcome.Items.Sum(item => item.Value.Length);
+
+    private static bool Writes(TransactionOperation operation) => operation is TransactionOperation.Nested nested
+        ? nested.Transaction.Then.Concat(nested.Transaction.Else).Any(Writes)
+        : operation is not TransactionOperation.Read;
+
     private static string KindOf(Request request) => request switch
     {
         Request.Operate { Operation: var operation } => operation switch
@@ -163,7 +172,7 @@ internal sealed class DifferentialRun(IStore etcd, IStore other, ulong seed, Tal
             TransactionOperation.Put => "puts",
             TransactionOperation.Delete => "deletions",
             TransactionOperation.Read => "reads",
-            _ => "transactions",
+            _ => Writes(operation) ? "transactions" : "read-only transactions",
         },
         Request.Order { Command: Compact } => "compactions",
         Request.Auth => "requests about users and roles",

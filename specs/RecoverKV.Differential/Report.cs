@@ -45,6 +45,7 @@ internal static class Report
     {
         Target.Grpc => " through gRPC",
         Target.Json => " through JSON",
+        Target.Follower => " at a follower",
         _ => "",
     };
 }

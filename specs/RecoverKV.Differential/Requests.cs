@@ -9,7 +9,7 @@ namespace RecoverKV.Differential;
 /// bad.</summary>
 /// <param name="random">Draws them.</param>
 /// <param name="atPort">Adds what etcd's API takes and the native one refuses: ranges that end before they start, and
-/// negative numbers. It also adds users and roles.</param>
+/// negative numbers. It also adds users and roles, large values, and more transactions that only read.</param>
 internal sealed class Requests(Prng random, bool atPort)
 {
     private const double Bad = 0.01;
@@ -23,6 +23,9 @@ internal sealed class Requests(Prng random, bool atPort)
 
     private static readonly ReadOnlyMemory<byte>[] Values =
         [default, "0"u8.ToArray(), "1"u8.ToArray(), "10"u8.ToArray()];
+
+    // A few of these make a result that exceeds the smallest frame size.
+    private static readonly ReadOnlyMemory<byte> LargeValue = Enumerable.Repeat((byte)'x', 16 * 1024).ToArray();
 
     // Revisions of keys that were read: conditions on others hardly ever hold.
     private readonly Queue<long> _seen = new([1]);
@@ -72,10 +75,11 @@ internal sealed class Requests(Prng random, bool atPort)
 
     private Request KeysOrLeases() => random.Below(1000) switch
     {
-        < 250 => new Request.Operate(Put(AnyKey())),
+        < 250 => new Request.Operate(WithLargeValue(Put(AnyKey()))),
         < 340 => new Request.Operate(new TransactionOperation.Delete(Range(), random.Chance(0.5))),
         < 600 => new Request.Operate(new TransactionOperation.Read(WithNegative(Query()))),
-        < 920 => new Request.Operate(new TransactionOperation.Nested(Transaction(2))),
+        < 920 => new Request.Operate(new TransactionOperation.Nested(
+            Transaction(2, readsOnly: atPort && random.Chance(0.2)))),
         < 955 => new Request.Order(new GrantLease(Lease(), random.Chance(0.1)
             ? 9_000_000_001_000
             : 1000 * random.Between(100_000, 100_003))),
@@ -135,6 +139,9 @@ internal sealed class Requests(Prng random, bool atPort)
             random.Chance(keepLease ? 0.1 : 0.3) ? Lease() : 0, 0, random.Chance(0.4), keepValue, keepLease);
     }
 
+    private TransactionOperation.Put WithLargeValue(TransactionOperation.Put put) =>
+        atPort && !put.KeepValue && random.Chance(0.7) ? put with { Value = LargeValue } : put;
+
     private RangeQuery Query() => new()
     {
         Range = Range(),
@@ -165,14 +172,14 @@ internal sealed class Requests(Prng random, bool atPort)
 
     private long Seen() => random.Pick([.. _seen]) + random.Below(2);
 
-    private Transaction Transaction(int depth)
+    private Transaction Transaction(int depth, bool readsOnly)
     {
-        if (atPort && random.Chance(Bad)) return PutAndDelete(AnyKey());
+        if (atPort && !readsOnly && random.Chance(Bad)) return PutAndDelete(AnyKey());
         // Most of them change no key twice.
         var keys = new Queue<Key>(random.Sample(Keys, Keys.Length));
         return new Transaction(
-            [.. Enumerable.Range(0, random.Below(4)).Select(_ => Condition())], Operations(keys, depth),
-            Operations(keys, depth));
+            [.. Enumerable.Range(0, random.Below(4)).Select(_ => Condition())], Operations(keys, depth, readsOnly),
+            Operations(keys, depth, readsOnly));
     }
 
     // The one way to change a key twice in a revision.
@@ -183,21 +190,21 @@ internal sealed class Requests(Prng random, bool atPort)
         return new Transaction([], [Alone(Put(key)), Alone(new TransactionOperation.Delete(KeyRange.Only(key)))], []);
     }
 
-    private TransactionOperation[] Operations(Queue<Key> keys, int depth)
+    private TransactionOperation[] Operations(Queue<Key> keys, int depth, bool readsOnly)
     {
         var count = random.Chance(Bad) ? EtcdProcess.TransactionLimit + 1 : random.Below(4);
-        return [.. Enumerable.Range(0, count).Select(_ => Operation(keys, depth))];
+        return [.. Enumerable.Range(0, count).Select(_ => Operation(keys, depth, readsOnly))];
     }
 
-    private TransactionOperation Operation(Queue<Key> keys, int depth)
+    private TransactionOperation Operation(Queue<Key> keys, int depth, bool readsOnly)
     {
         var key = random.Chance(0.9) && keys.TryDequeue(out var next) ? next : AnyKey();
-        return random.Below(10) switch
+        return (readsOnly ? 6 + random.Below(4) : random.Below(10)) switch
         {
             < 4 => Put(key),
             < 6 => new TransactionOperation.Delete(
                 random.Chance(0.7) ? KeyRange.Only(key) : KnownDifferences.WithEnd(Range()), random.Chance(0.5)),
-            9 when depth > 0 => new TransactionOperation.Nested(Transaction(depth - 1)),
+            9 when depth > 0 => new TransactionOperation.Nested(Transaction(depth - 1, readsOnly)),
             _ => new TransactionOperation.Read(Query()),
         };
     }

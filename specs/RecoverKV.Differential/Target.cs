@@ -11,4 +11,7 @@ internal enum Target
 
     /// <summary>A node's etcd port, through the JSON gateway.</summary>
     Json,
+
+    /// <summary>The etcd port of a follower among three nodes, through gRPC and with serializable reads.</summary>
+    Follower,
 }

@@ -89,6 +89,8 @@ internal static class Words
     // Bytes that are no letters as numbers.
     private static string Of(ReadOnlyMemory<byte> bytes)
     {
+        // The whole responses are compared too wherever values are large.
+        if (bytes.Length > 100) return $"{Of(bytes[..4])}… ({bytes.Length} bytes)";
         var text = new StringBuilder("'");
         foreach (var b in bytes.Span)
         {

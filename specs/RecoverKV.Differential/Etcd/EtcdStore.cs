@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Differential.Etcd;
@@ -9,11 +10,12 @@ internal sealed class EtcdStore : IStore
 {
     private readonly IEtcdServer _server;
     private readonly IEtcdTransport _transport;
+    private readonly bool _serializable;
     private readonly Dictionary<string, string> _tokens = [];
 
-    public EtcdStore(IEtcdServer server, bool grpc = false)
+    public EtcdStore(IEtcdServer server, bool grpc = false, bool serializable = false)
     {
-        _server = server;
+        (_server, _serializable) = (server, serializable);
         var connections = new SocketsHttpHandler { ConnectCallback = ConnectAsync, UseProxy = false };
         _transport = grpc ? new GrpcTransport(connections) : new JsonTransport(connections);
         if (server is EtcdProcess) _transport = new ClosedHoles(_transport);
@@ -22,6 +24,7 @@ internal sealed class EtcdStore : IStore
     public async Task<Answer> DoAsync(Request request)
     {
         var (path, body) = EtcdRequests.Of(request);
+        if (_serializable) MakeSerializable(body);
         var response = await _transport.CallAsync(path, body, TokenOf(request.User));
         if (response["token"] is { } token) _tokens[((Request.Auth)request).Name] = (string)token!;
         if (path == "auth/disable" && !response.ContainsKey("error")) _tokens.Clear();
@@ -39,6 +42,13 @@ internal sealed class EtcdStore : IStore
         _transport.Dispose();
         _server.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private static void MakeSerializable(JsonNode? node)
+    {
+        if (node is JsonObject range && range.ContainsKey("serializable")) range["serializable"] = true;
+        else if (node is JsonObject other) foreach (var (_, field) in other) MakeSerializable(field);
+        else if (node is JsonArray list) foreach (var item in list) MakeSerializable(item);
     }
 
     private string? TokenOf(string? user) => user is null ? null : _tokens.GetValueOrDefault(user);

@@ -1,80 +1,117 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
+using System.Text.Json.Nodes;
 
 namespace RecoverKV.Differential.Etcd;
 
-/// <summary>A RecoverKV cluster of one node, in a process of the real program, with etcd's API on a free loopback port.
-/// </summary>
-internal sealed class NodeProcess : IEtcdServer
+/// <summary>A RecoverKV cluster in processes of the real program, with etcd's API on free loopback ports. Of several
+/// nodes, a follower is the one that is called.</summary>
+internal sealed class LocalCluster : IEtcdServer
 {
+    // A fail-over on a busy machine would show as a difference. With small frames, many results exceed a message
+    // between the nodes.
+    private const string OfSeveralNodes = """
+        lease = 3s, silence-limit = 3s, tolerated-delay = 1s
+        frame-size = 64KiB, limits.value = 23KiB, batch.bytes = 32KiB, fetch.bytes = 32KiB
+        """;
+
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("recoverkv-differential-").FullName;
-    private readonly Process _process;
+    private readonly IPEndPoint[] _endpoints;
+    private readonly Process[] _processes;
     private string? _lastError;
 
-    private NodeProcess()
+    private LocalCluster(int nodes)
     {
-        var port = Testing.Ports.Next(2);
-        Address = new IPEndPoint(IPAddress.Loopback, port + 1);
-        var config = Path.Combine(_folder, "node.conf");
+        var first = Testing.Ports.Next(2 * nodes);
+        var indexes = Enumerable.Range(0, nodes).ToArray();
+        var members = string.Join(", ", indexes.Select(i => $"\"n{i}@127.0.0.1:{first + i}\""));
+        _endpoints = [.. indexes.Select(i => new IPEndPoint(IPAddress.Loopback, first + nodes + i))];
+        _processes = [.. indexes.Select(i => Start($"n{i}", members, _endpoints[i].Port))];
+        Address = _endpoints[0];
+    }
+
+    public EndPoint Address { get; private set; }
+
+    /// <summary>Starts one, and waits until all nodes are ready.</summary>
+    /// <exception cref="IOException">A node ended instead, or took too long.</exception>
+    public static async Task<LocalCluster> StartAsync(int nodes)
+    {
+        var cluster = new LocalCluster(nodes);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var clock = Stopwatch.StartNew();
+        while (!cluster._processes.Any(process => process.HasExited) && clock.Elapsed < StartTimeout)
+        {
+            var follows = await Task.WhenAll(cluster._endpoints.Select(endpoint => FollowsAsync(http, endpoint)));
+            if (!follows.Contains(null))
+            {
+                if (nodes > 1) cluster.Address = cluster._endpoints[Array.IndexOf(follows, true)];
+                return cluster;
+            }
+
+            await Task.Delay(50);
+        }
+
+        cluster.Dispose();
+        throw new IOException($"the cluster does not start: {cluster._lastError}");
+    }
+
+    public void Dispose()
+    {
+        foreach (var process in _processes)
+        {
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+        }
+
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    // Null while the node is not ready.
+    private static async Task<bool?> FollowsAsync(HttpClient http, IPEndPoint node)
+    {
+        try
+        {
+            (await http.GetAsync($"http://{node}/readyz")).EnsureSuccessStatusCode().Dispose();
+            using var response = await http.PostAsync($"http://{node}/v3/maintenance/status", new StringContent("{}"));
+            var status = JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
+            return (string?)status["leader"] is { } leader ? leader != (string?)status["header"]!["member_id"] : null;
+        }
+        catch (HttpRequestException)
+        {
+            return null;
+        }
+    }
+
+    private Process Start(string node, string members, int etcdPort)
+    {
+        var config = Path.Combine(_folder, $"{node}.conf");
         File.WriteAllText(config, $$"""
             recoverkv {
-              node = a
-              members = ["a@127.0.0.1:{{port}}"]
-              data = "{{_folder.Replace('\\', '/')}}/data"
+              node = {{node}}
+              members = [{{members}}]
+              data = "{{_folder.Replace('\\', '/')}}/{{node}}"
+              secret = "by which these nodes know each other"
               durability = os
               history.keep-time = 1h
               limits.transaction = {{EtcdProcess.TransactionLimit}}
-              etcd { enabled = on, port = {{((IPEndPoint)Address).Port}} }
+              etcd { enabled = on, port = {{etcdPort}} }
+              {{(_endpoints.Length > 1 ? OfSeveralNodes : "")}}
             }
             """);
         var program = Path.Combine(AppContext.BaseDirectory, "recoverkv.dll");
-        _process = Process.Start(
+        var process = Process.Start(
             new ProcessStartInfo("dotnet", [program, "node", "--config", config, "--stop-with-stdin"])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
             })!;
-        _process.ErrorDataReceived += (_, line) => _lastError = line.Data ?? _lastError;
-        _process.BeginErrorReadLine();
-        _process.BeginOutputReadLine();
-    }
-
-    public EndPoint Address { get; }
-
-    /// <summary>Starts one, and waits until it is ready.</summary>
-    /// <exception cref="IOException">It ended instead, or took too long.</exception>
-    public static async Task<NodeProcess> StartAsync()
-    {
-        var node = new NodeProcess();
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        for (var clock = Stopwatch.StartNew(); !node._process.HasExited && clock.Elapsed < StartTimeout;)
-        {
-            try
-            {
-                using var response = await http.GetAsync($"http://{node.Address}/readyz");
-                if (response.IsSuccessStatusCode) return node;
-            }
-            catch (HttpRequestException)
-            {
-                // It does not listen yet.
-            }
-
-            await Task.Delay(50);
-        }
-
-        node.Dispose();
-        throw new IOException($"the node does not start: {node._lastError}");
-    }
-
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        process.ErrorDataReceived += (_, line) => _lastError = line.Data ?? _lastError;
+        process.BeginErrorReadLine();
+        process.BeginOutputReadLine();
+        return process;
     }
 }

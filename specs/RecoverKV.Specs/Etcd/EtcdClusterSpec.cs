@@ -1,3 +1,4 @@
+using System.Globalization;
 using RecoverKV.Server.Etcd.Api;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
@@ -7,6 +8,23 @@ namespace RecoverKV.Specs.Etcd;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class EtcdClusterSpec
 {
+    // What the STM of etcd's Go client does with the isolation ReadCommitted: it reads serializably, and its commit has
+    // no condition.
+    [LinuxFact]
+    public async Task Increments_with_serializable_reads_at_a_follower_lose_nothing()
+    {
+        await using var cluster = await EtcdCluster.StartAsync();
+        using var etcd = new EtcdClient(cluster.Ports[(await cluster.SequencerAsync() + 1) % 3]);
+        async Task<int> ReadAsync(bool serializable) =>
+            (await etcd.RangeAsync(new() { Key = B("n"), Serializable = serializable })).Kvs is [var counter]
+                ? int.Parse(counter.Value.Span, CultureInfo.InvariantCulture)
+                : 0;
+
+        for (var i = 0; i < 200; i++) await etcd.TxnAsync(PutOp("n", $"{await ReadAsync(serializable: true) + 1}"));
+
+        Assert.Equal(200, await ReadAsync(serializable: false));
+    }
+
     [LinuxFact]
     public async Task Clients_of_another_node_see_no_error_and_no_repetition_when_the_sequencer_is_killed()
     {
