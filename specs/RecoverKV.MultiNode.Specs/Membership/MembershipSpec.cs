@@ -35,6 +35,7 @@ public sealed class MembershipSpec() : MultiNodeSpec(RecoverKvStore.RemoteConfig
 
         foreach (var (old, name) in new[] { ("n1", "n6"), ("n2", "n7"), ("n3", "n8") })
         {
+            await UntilAsync("all are in-sync", members => members.All(m => m.IsInSync));
             await _admin.MoveSequencerAsync(old == "n2" ? "n6" : old);
             var node = _cluster.NewJoiner(name);
             await _admin.ReplaceMemberAsync(old, name, node.Endpoint);

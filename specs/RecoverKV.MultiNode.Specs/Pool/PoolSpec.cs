@@ -33,10 +33,11 @@ public sealed class PoolSpec : MultiNodeSpec
         var cluster = await StartClusterAsync(3, Settings);
         var spare = await cluster.StartJoinerAsync("spare", "recoverkv.spare = on");
         TestNode[] all = [.. cluster.Nodes];
-        var statuses = await OnePoolAsync(cluster, all);
+        await OnePoolAsync(cluster, all);
+        var statuses = await cluster.WaitUntilAsync("one node leads", s => s.Values.Any(node => node.IsSequencer));
         var runs = all.Select(node => node.Run).ToList();
         var pools = all.ToDictionary(node => node, PoolOf);
-        var sequencer = all.First(node => statuses[node]!.IsSequencer);
+        var sequencer = all.First(node => statuses[node] is { IsSequencer: true });
         var follower = all.First(node => node != sequencer);
         await using var client = await RecoverKvClient.ConnectAsync(cluster.Endpoints[..3]);
 

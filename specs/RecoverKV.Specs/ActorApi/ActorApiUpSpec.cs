@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using System.Text.Json;
 using Akka.Actor;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
@@ -26,9 +25,7 @@ public sealed class ActorApiUpSpec : ActorApiKit
             .Select(port => Sys.ActorSelection(ActorEndpoint.StorePathOf(false, "127.0.0.1", port))).ToList();
         var local = Sys.ActorOf(RecoverKvStore.Props(up.Contact.Split(',')));
         var pids = await up.PidsAsync();
-        using var status = JsonDocument.Parse((await up.RunAsync(["status", "--json"])).Output);
-        var sequencer = status.RootElement.GetProperty("nodes").EnumerateArray().ToList()
-            .FindIndex(node => node.GetProperty("isSequencer").GetBoolean());
+        var sequencer = await up.SequencerAsync();
 
         var session = (await AskAsync<SessionOpened>(stores[sequencer], new OpenSession())).Session;
         var puts = Enumerable.Range(1, 2000)

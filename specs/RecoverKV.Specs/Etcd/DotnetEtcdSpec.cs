@@ -11,7 +11,8 @@ public sealed class DotnetEtcdSpec : IDisposable
 {
     private const int Ttl = 12;
 
-    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
+    // It covers the start of the cluster and three restarts, each of which can take a minute on a busy machine.
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(8));
     private readonly ConcurrentQueue<(long Revision, string Key)> _acknowledged = new();
     private readonly ConcurrentQueue<(long Revision, string Key)> _events = new();
 
@@ -27,8 +28,9 @@ public sealed class DotnetEtcdSpec : IDisposable
         var lease = await PutWithLeaseAsync(client, "leased");
         var held = await client.LockAsync(new V3Lockpb.LockRequest { Name = B("mutex"), Lease = lease });
         await PutWithLeaseAsync(client, "abandoned");
+        // The call returns before the node has created the watch, so a watch from now on could miss the first puts.
         await client.WatchAsync(
-            new WatchRequest { CreateRequest = new() { Key = B("k/"), RangeEnd = EndOf("k/") } },
+            new WatchRequest { CreateRequest = new() { Key = B("k/"), RangeEnd = EndOf("k/"), StartRevision = 1 } },
             (WatchResponse response) =>
             {
                 foreach (var change in response.Events) _events.Enqueue(Identity(change.Kv));
@@ -59,6 +61,7 @@ public sealed class DotnetEtcdSpec : IDisposable
         {
             var target = _acknowledged.Count + 20;
             while (_acknowledged.Count < target && !writing.IsCompleted) await Task.Delay(20, Timeout);
+            Assert.False(Timeout.IsCancellationRequested, "the spec has timed out");
             foreach (var task in new[] { renewing, writing, waiting })
                 Assert.False(task.IsCompleted, $"a background call has ended: {task.Exception}");
             foreach (var key in new[] { "leased", held.Key.ToStringUtf8() })

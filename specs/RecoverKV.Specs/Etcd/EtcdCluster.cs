@@ -36,13 +36,8 @@ internal sealed class EtcdCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>The index of the sequencer's node.</summary>
-    public async Task<int> SequencerAsync()
-    {
-        using var client = new EtcdClient(Ports[0]);
-        var leader = (await client.StatusAsync()).Leader;
-        return Enumerable.Range(0, 3).Single(i => RecoverKV.Server.Etcd.Backend.MemberId($"node{i + 1}") == leader);
-    }
+    /// <inheritdoc cref="RunningUp.SequencerAsync"/>
+    public Task<int> SequencerAsync() => _up.SequencerAsync();
 
     /// <summary>Kills a node. <c>up</c> starts it again.</summary>
     public async Task KillAsync(int node)

@@ -15,12 +15,15 @@ namespace RecoverKV.Specs.Etcd;
 /// <summary>etcd's Cluster service, on nodes in this process.</summary>
 public sealed class EtcdMembersSpec
 {
-    private const string Secret = "secret = \"by which these nodes know each other\"";
+    // On an overloaded machine, the default tolerated delay would move the sequencer.
+    private const string Shared = "secret = \"by which these nodes know each other\", tolerated-delay = 1s";
     private const string Cluster = "etcdserverpb.Cluster";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private static Task<EtcdNode> JoinAsync(string name, int port, EtcdNode contact) => EtcdNode.StartAsync(
         $$"""
-        {{Secret}}, node = {{name}}, members = [], address = "127.0.0.1:{{port}}", join = ["{{contact.Address}}"]
+        {{Shared}}, node = {{name}}, members = [], address = "127.0.0.1:{{port}}", join = ["{{contact.Address}}"]
         grpc { enabled = on, port = {{port + 2}} }
         """,
         port: port);
@@ -29,10 +32,17 @@ public sealed class EtcdMembersSpec
         (await Assert.ThrowsAsync<RpcException>(
             () => node.Client.CallAsync<MemberListResponse>($"{Cluster}/{method}", request))).Status.Detail;
 
+    private static async Task AwaitRemovalAsync(EtcdNode node)
+    {
+        var removed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var registration = node.Own.Removed.Register(removed.SetResult);
+        await removed.Task.WaitAsync(Timeout);
+    }
+
     [Fact]
     public async Task Refusals_have_the_texts_of_etcd()
     {
-        await using var node = await EtcdNode.StartAsync(Secret);
+        await using var node = await EtcdNode.StartAsync(Shared);
         var add = new MemberAddRequest { PeerURLs = { $"http://127.0.0.1:{RunningUp.FreePorts()}" } };
         var added = await node.Client.CallAsync<MemberAddResponse>($"{Cluster}/MemberAdd", add);
         using var list = await node.Client.Http.PostAsync(
@@ -57,8 +67,9 @@ public sealed class EtcdMembersSpec
     [Fact]
     public async Task A_joined_node_has_the_raised_limits_and_outlives_the_first_one()
     {
-        await using var first = await EtcdNode.StartAsync($"{Secret}, limits.value = 1KiB");
-        await using var admin = await RecoverKvClient.ConnectAsync(first.Address);
+        await using var first = await EtcdNode.StartAsync($"{Shared}, limits.value = 1KiB");
+        await using var admin = await RecoverKvClient.ConnectAsync(
+            first.Address, new() { Deadline = Timeout, ConnectTimeout = Timeout });
         var large = new string('v', 1900 * 1024);
         await Assert.ThrowsAsync<RpcException>(() => first.Client.PutAsync("k", large));
         await admin.RaiseLimitsAsync(maxValueBytes: large.Length);
@@ -112,7 +123,7 @@ public sealed class EtcdMembersSpec
     [Trait(Tier.Name, Tier.Slow)]
     public async Task Etcdctl_adds_promotes_updates_and_removes_members()
     {
-        await using var a = await EtcdNode.StartAsync(Secret);
+        await using var a = await EtcdNode.StartAsync(Shared);
         var port = RunningUp.FreePorts();
         var mistyped = port + 3;
         Task<string> RunAsync(string command) => EtcdctlSpec.RunAsync(a.Url, command);
@@ -136,6 +147,8 @@ public sealed class EtcdMembersSpec
             await RunAsync("etcdctl endpoint status --cluster"));
 
         Assert.Contains("removed", await RunAsync($"etcdctl member remove {Backend.MemberId("a"):x}"));
+        // The new sequencer confirms the removal. Until the old one has heard of it, it accepts calls and fails them.
+        await AwaitRemovalAsync(a);
         await EtcdctlSpec.RunAsync($"{a.Url},{b.Url}", "for i in 1 2 3 4; do etcdctl put k $i; done");
     }
 }

@@ -7,8 +7,10 @@ namespace RecoverKV.Specs.Etcd;
 public sealed class EtcdctlSpec
 {
     // `expect TEXT FILE` waits for a background job's output. `stop` ends the jobs, as the end of a script does.
+    // Most commands start their 5 s timeout before they read ETCDCTL_COMMAND_TIMEOUT, so it has to be an option.
     private const string Prelude = """
         exec 2>&1
+        shopt -s expand_aliases; alias etcdctl='etcdctl --dial-timeout 30s --command-timeout 30s'
         expect() { until grep -qs "$1" "$2"; do sleep 0.05; done; }
         stop() { for job in $(jobs -p); do kill $job && wait $job || true; done 2> /dev/null; }
         trap stop EXIT
@@ -114,7 +116,7 @@ public sealed class EtcdctlSpec
     internal static async Task<string> RunAsync(string endpoints, string script)
     {
         using var folder = new TemporaryFolder();
-        var start = new ProcessStartInfo("timeout", ["60", "bash", "-ec", $"{Prelude}\n{script}"])
+        var start = new ProcessStartInfo("timeout", ["120", "bash", "-ec", $"{Prelude}\n{script}"])
         {
             RedirectStandardOutput = true,
             WorkingDirectory = folder.Path,

@@ -36,6 +36,8 @@ public sealed class MoveLeaderSpec
         Assert.Equal("etcdserver: bad leader transferee", await ErrorAsync(sequencer, "node9"));
         foreach (var step in new[] { 1, 2, 0, 2, 2 })
         {
+            // Only an in-sync node can take over, and the previous sequencer has to be admitted again first.
+            if (step != 0) Assert.Equal(sequencer, await cluster.SequencerAsync());
             var next = (sequencer + step) % 3;
             await MoveAsync(sequencer, $"node{next + 1}");
             Assert.Equal(Backend.MemberId($"node{next + 1}"), (await clients[next].StatusAsync()).Leader);

@@ -11,7 +11,7 @@ public sealed class PythonEtcd3Spec
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var script = Path.Combine(AppContext.BaseDirectory, "Etcd", "python_etcd3.py");
-        string[] arguments = ["120", "/usr/bin/python3", script, .. cluster.Ports.Select(port => $"{port}")];
+        string[] arguments = ["480", "/usr/bin/python3", script, .. cluster.Ports.Select(port => $"{port}")];
         using var python = Process.Start(new ProcessStartInfo("timeout", arguments)
         {
             RedirectStandardInput = true,

@@ -37,7 +37,7 @@ public sealed class RescueCommandSpec : IDisposable
             Assert.Contains("node1 is in use by pid ", error, StringComparison.Ordinal);
             Assert.False(Directory.Exists(New));
             nodes = [.. (await up.PidsAsync()).Select(Process.GetProcessById)];
-            kept = await AliveAsync(up, folders);
+            kept = folders[await up.SequencerAsync()];
         }
 
         foreach (var node in nodes)
@@ -95,17 +95,6 @@ public sealed class RescueCommandSpec : IDisposable
         Directory.CreateSymbolicLink(link, Old);
         foreach (var args in new[] { new[] { New, Old, link }, [Path.Combine(link, "new"), Old] })
             Assert.Equal(2, (await RunAsync(["rescue", .. args])).Code);
-    }
-
-    /// <summary>The folder of a node that has all that was acknowledged.</summary>
-    private static async Task<string> AliveAsync(RunningUp up, string[] folders)
-    {
-        while (true)
-        {
-            foreach (var folder in folders)
-                if ((await up.RunAsync(["status", Path.GetFileName(folder)])).Code == 0) return folder;
-            up.Timeout.ThrowIfCancellationRequested();
-        }
     }
 
     private static async Task<(int Code, string Output, string Error)> RunAsync(string[] args)

@@ -3,6 +3,8 @@ using System.Globalization;
 using System.Net.NetworkInformation;
 using System.Text.Json;
 using System.Threading.Channels;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Host;
@@ -11,7 +13,7 @@ namespace RecoverKV.Specs.Host;
 internal sealed class RunningUp : IAsyncDisposable
 {
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
-    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(120));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(5));
 
     private readonly string _data;
 
@@ -124,6 +126,22 @@ internal sealed class RunningUp : IAsyncDisposable
                     .Select(n => n.GetProperty("pid").GetInt32())];
             if (pids.All(p => p > 0)) return pids;
             Timeout.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>The index of the sequencer's node, once all nodes are in-sync and follow it. A node that merely serves
+    /// may be outside the in-sync set, or not know the sequencer yet.</summary>
+    public async Task<int> SequencerAsync()
+    {
+        await using var client = await RecoverKvClient.ConnectAsync(
+            Contact.Split(','), new() { ConnectTimeout = TimeSpan.FromMinutes(1) });
+        while (true)
+        {
+            var nodes = (await client.GetStatusAsync(Timeout)).Nodes;
+            if (nodes.FirstOrDefault(node => node.IsSequencer) is { } sequencer
+                && nodes.All(node => node.Mode == NodeMode.Alive && node.Epoch == sequencer.Epoch))
+                return Enumerable.Range(0, 3).Single(i => sequencer.Node == $"node{i + 1}");
+            await Task.Delay(20, Timeout);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Host;
 
@@ -86,7 +87,8 @@ public sealed class UpSpec : IDisposable
         Assert.Matches("^uid [0-9]+\nold \n$", output);
         var uid = output.Split(' ', '\n')[1];
         Assert.Equal((0, $"uid {uid}\n@home\n", ""), await up.RunAsync(["get", "a key", "--with-uid"]));
-        Assert.Equal((0, "@home\n", ""), await up.RunAsync(["get", "a key", "--stale"]));
+        // A follower may not have applied the put yet.
+        await Poll.UntilAsync(() => up.RunAsync(["get", "a key", "--stale"]), read => read == (0, "@home\n", ""));
         Assert.Equal(
             (1, "", $"recoverkv: condition failed: the key has uid {uid}\n"),
             await up.RunAsync(["cas", "a key", "x", "--absent"]));

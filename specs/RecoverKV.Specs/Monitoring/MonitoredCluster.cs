@@ -33,7 +33,7 @@ public sealed class MonitoredCluster : IAsyncLifetime
         // With these timeouts, a busy machine causes no election that would disturb the counts.
         Nodes = [.. Names.Select((name, i) => new MonitoredNode(_folder, name, $$"""
             members = [{{members}}]
-            lease = 3s, silence-limit = 10s, campaign-timeout = 5s
+            lease = 3s, silence-limit = 10s, campaign-timeout = 5s, tolerated-delay = 1s
             http { enabled = on, port = {{_ports[3 + i]}} }
             etcd { enabled = on, port = {{EtcdPorts[i]}} }
             actors { enabled = on, port = {{ActorPorts[i]}} }

@@ -46,7 +46,6 @@ public sealed class EtcdctlAuthSpec
         var prelude = $$"""
             export ETCDCTL_CACERT='{{tls}}/authority.pem' ETCDCTL_CERT='{{tls}}/client.pem'
             export ETCDCTL_KEY='{{tls}}/client.key' CN='{{Principal.Of(certificate).Name}}'
-            export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
             root() { etcdctl --user root:secret "$@"; }
             """;
         var endpoints = cluster.Endpoints.Replace("http:", "https:", StringComparison.Ordinal);
