@@ -62,7 +62,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
         Pool = new NodePool(
             system, () => owner.View, new OwnGateway(received => Connect(Principal.Node, received, static () => true)),
             folder.Cluster);
-        _rootReset = new RootReset(settings, folder, Logging.GetLogger(system, typeof(RootReset)).Write)
+        _rootReset = new RootReset(
+                new LocalLink(settings, () => this), folder, Logging.GetLogger(system, typeof(RootReset)).Write)
             .RunAsync(owner.End);
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
@@ -86,6 +87,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
 
     /// <summary>When the certificate that it uses now expires; null without TLS.</summary>
     internal DateTimeOffset? CertificateExpiry => ListenerContext.Of(System)?.Tls?.Current.Certificate?.NotAfter;
+
+    /// <summary>How far its replica is.</summary>
+    internal ReplicaProgress Progress => _owner.Progress;
 
     /// <summary>Its part in the pool.</summary>
     internal NodePool Pool { get; }
@@ -331,6 +335,8 @@ public sealed class RecoverKvNode : IAsyncDisposable
         private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task HasLeft => _left.Task;
+
+        public ReplicaProgress Progress { get; } = new();
 
         public MembershipFeed Feed => feed;
 

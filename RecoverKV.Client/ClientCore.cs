@@ -60,13 +60,15 @@ internal sealed class ClientCore
     /// <param name="from">The node; null if no view has named it.</param>
     internal void Received(IClientMessage message, NodeRoute? from)
     {
+        Principal? principal = null;
+        if (message is Forwarded forwarded) (principal, message) = forwarded;
         var now = _clock();
         from?.Heard(now);
         switch (message)
         {
             case WriteReplies replies:
                 Map.Offer(replies.View, from);
-                Writes.Receive(replies, from);
+                Writes.Receive(replies, from, principal);
                 break;
             case ReadReplies replies:
                 Map.Offer(replies.View, from);
@@ -78,7 +80,7 @@ internal sealed class ClientCore
                 break;
             case WatchReplies replies:
                 Map.Offer(replies.View, from);
-                Watches.Receive(replies, from);
+                Watches.Receive(replies, from, principal);
                 break;
             case LeaseReply reply:
                 Map.Offer(reply.View, from);

@@ -11,7 +11,8 @@ internal sealed class ClientSource : IAsyncDisposable
     private readonly IReadOnlyList<string>? _contactPoints;
     private readonly RecoverKvClientOptions _options;
     private readonly bool _followsNewCluster;
-    private Task<RecoverKvClient> _connected;
+    private readonly Func<Task<RecoverKvClient>>? _borrow;
+    private Task<RecoverKvClient> _connected = null!;
     private volatile string? _lastFailure;
 
     /// <summary>Starts to connect.</summary>
@@ -29,6 +30,13 @@ internal sealed class ClientSource : IAsyncDisposable
     /// <summary>Provides a client that its owner has connected and will dispose.</summary>
     internal ClientSource(RecoverKvClient client) => (_options, _connected) = (client.Options, Task.FromResult(client));
 
+    /// <summary>Provides a client that another source owns and may replace.</summary>
+    internal ClientSource(Func<Task<RecoverKvClient>> current, RecoverKvClientOptions options) =>
+        (_borrow, _options) = (current, options);
+
+    /// <inheritdoc cref="RecoverKvClientOptions.UserSetting"/>
+    internal string? UserSetting => _options.UserSetting;
+
     /// <summary>The time within which a call completes, and for which it should wait for the client.</summary>
     internal TimeSpan Deadline => _options.Deadline;
 
@@ -40,6 +48,7 @@ internal sealed class ClientSource : IAsyncDisposable
     {
         get
         {
+            if (_borrow is not null) return _borrow();
             lock (_gate)
             {
                 if (_followsNewCluster && _connected is { IsCompletedSuccessfully: true, Result.IsReplaced: true })
@@ -68,6 +77,7 @@ internal sealed class ClientSource : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_borrow is not null) return;
         await _end.CancelAsync().ConfigureAwait(false);
         Task<RecoverKvClient> last;
         lock (_gate) last = _connected;

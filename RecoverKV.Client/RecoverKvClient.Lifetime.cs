@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Diagnostics;
@@ -8,7 +9,6 @@ namespace RecoverKV.Client;
 // Connecting, receiving messages and shutting down.
 public sealed partial class RecoverKvClient
 {
-    private readonly RecoverKvClientOptions _options;
     private readonly Func<long> _clock = static () => NodeConnections.Now;
     private readonly NodeConnections _connections;
     private readonly ClientCore _core;
@@ -19,12 +19,14 @@ public sealed partial class RecoverKvClient
     private readonly TaskCompletionSource _found = new();
     private readonly ContactPoint[] _contacts;
     private readonly PasswordLogin? _login;
-    private int _disposed;
+    private readonly StrongBox<int> _disposed = new();
+    private RecoverKvClientOptions _options;
 
     private RecoverKvClient(RecoverKvClientOptions options, ContactPoint[] contacts)
     {
         (_options, _contacts) = (options, contacts);
-        var idleSweep = TimeSpan.FromMilliseconds(options.IsFront ? Timing.FrontIdleSweep : Timing.IdleSweep);
+        var local = options.LocalNode;
+        var idleSweep = TimeSpan.FromMilliseconds(local is null ? Timing.IdleSweep : Timing.FrontIdleSweep);
         _sweeps = new SweepTimer(Loop, idleSweep, Sweep, IsIdle);
         _poolQueue = new PoolQueue(Loop, _sweeps.Wake);
         _telemetry = new ClientTelemetry(contacts[0], _poolQueue.Add);
@@ -37,13 +39,11 @@ public sealed partial class RecoverKvClient
         };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
-        (_core.Map.AskContacts, _core.Map.PollsUnasked) = (AskContacts, options.IsInUse is null);
-        if (options.Zone is not null || options.OwnNode is not null)
-            _core.Map.Preference = new ReadPreference(options.Zone, options.OwnNode);
-        _core.Map.LoginFailure = () => _connections.Login?.Failure;
-        _connections.IsFront = options.IsFront;
-        if (options.LocalNode is { } node)
-            _connections.UseLocal(node, options.Delegation?.Principal ?? Principal.Anonymous);
+        (_core.Map.AskContacts, _core.Map.LocalNode) = (AskContacts, local);
+        if (options.Zone is not null || local is not null)
+            _core.Map.Preference = new ReadPreference(options.Zone, local?.Address);
+        _core.Map.LoginFailure = () => _connections.ForwarderFailure ?? _connections.Login?.Failure;
+        if (local is not null) _connections.Forward(local, options.Delegation!);
         _sweeps.Wake();
     }
 
@@ -56,18 +56,16 @@ public sealed partial class RecoverKvClient
     internal bool IsReplaced => Map.Replaced is not null;
 
     /// <summary>Whether it was disposed of.</summary>
-    internal bool IsDisposed => Volatile.Read(ref _disposed) != 0;
+    internal bool IsDisposed => Volatile.Read(ref _disposed.Value) != 0;
 
     /// <summary>Why a node refused the client's password, as a sentence; null if none did.</summary>
     internal string? LoginFailure => _login?.Failure is { } failure ? $"T{failure[1..]}." : null;
-
-    private bool IsUnused => _options.IsInUse?.Invoke() == false;
 
     private ClusterView View => Map.Table!.View;
 
     private long Deadline => _clock() + (long)_options.Deadline.TotalMilliseconds;
 
-    private Administration Admin => new(Map, _core.PendingRequests, _clock, _options.Deadline, _options.ChaosSecret);
+    private Administration Admin => new(Map, Requests, _clock, _options.Deadline, _options.ChaosSecret);
 
     /// <summary>
     /// Closes the client. Each pending call fails with <see cref="NotDoneException"/> or, if it is a write that may
@@ -77,7 +75,7 @@ public sealed partial class RecoverKvClient
 
     private async Task CloseAsync()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
+        if (_principal is not null || Interlocked.Exchange(ref _disposed.Value, 1) != 0) return;
         _core.Close("the client was closed.");
         // Closing a socket while the loop waits for it would reset the connection.
         await Loop.YieldAsync().ConfigureAwait(false);
@@ -186,7 +184,7 @@ public sealed partial class RecoverKvClient
         _sweeps.Wake();
     }
 
-    private bool IsIdle() => !IsDisposed && _poolQueue.IsIdle && (IsUnused || _core.IsIdle);
+    private bool IsIdle() => !IsDisposed && _poolQueue.IsIdle && _core.IsIdle;
 
     private bool Sweep()
     {
@@ -194,7 +192,6 @@ public sealed partial class RecoverKvClient
         try
         {
             _poolQueue.Sweep();
-            if (IsUnused) return true;
             _connections.Sweep(_clock(), node => Map.Choosing || Map.Find(node) is not null);
             _core.Sweep();
         }

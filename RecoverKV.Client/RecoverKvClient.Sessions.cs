@@ -15,7 +15,8 @@ public sealed partial class RecoverKvClient
     /// <summary>Opens a session. Its id is the uid of the result.</summary>
     internal Task<WriteResult> OpenSessionAsync() => _core.Writes.Submit(
         [], returnPrevious: false, 64, Deadline, CancellationToken.None,
-        callerNumber: new CallerNumber(default, 0, Random.Shared.NextInt64(1, long.MaxValue)));
+        callerNumber: new CallerNumber(default, 0, Random.Shared.NextInt64(1, long.MaxValue)),
+        principal: _principal);
 
     /// <summary>Submits a write of one operation.</summary>
     internal Task<WriteResult> SubmitAsync(WriteOperation operation, bool returnPrevious, CallerNumber? number) =>

@@ -129,10 +129,11 @@ public sealed partial class RecoverKvClient
         Command command, long deadline, CancellationToken cancellation, CallerNumber? callerNumber = null)
     {
         var broken = CommandLimits.Broken(command, View, out var bytes);
-        if (!_options.WritesReservedKeys) broken ??= ReservedPrefix.Broken(command);
+        if (!WritesReservedKeys) broken ??= ReservedPrefix.Broken(command);
         return broken is not null
             ? Task.FromException<WriteResult>(Refuse(broken))
-            : ForCaller(_core.Writes.Submit([], false, bytes, deadline, cancellation, command, null, callerNumber));
+            : ForCaller(_core.Writes.Submit(
+                [], false, bytes, deadline, cancellation, command, null, callerNumber, _principal));
     }
 
     /// <summary>Executes any command, and returns its result with the revision.</summary>

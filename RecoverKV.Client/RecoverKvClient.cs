@@ -260,12 +260,13 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
         WriteOperation[] operations, bool returnPrevious, Func<WriteResult, Task<WriteResult>>? fillPrevious,
         CallerNumber? callerNumber, CancellationToken cancellationToken)
     {
-        if (!_options.WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
+        if (!WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
             return Task.FromException<WriteResult>(reserved);
         return Limits.Broken(operations, View, out var bytes) is { } broken
             ? Task.FromException<WriteResult>(Refuse(broken))
             : ForCaller(_core.Writes.Submit(
-                operations, returnPrevious, bytes, Deadline, cancellationToken, null, fillPrevious, callerNumber));
+                operations, returnPrevious, bytes, Deadline, cancellationToken, null, fillPrevious, callerNumber,
+                _principal));
     }
 
     // The pipeline's task is made for the application. If the client itself awaits it, it must continue on the loop.
@@ -443,7 +444,7 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
         Key[] keys, ReadConsistency consistency, Func<ReadAnswer, T> result, CancellationToken cancellation)
     {
         if (Limits.Broken(keys, consistency, View) is { } broken) return Task.FromException<T>(Refuse(broken));
-        var read = new PendingRead<T>(keys, consistency, Deadline, result);
+        var read = new PendingRead<T>(keys, consistency, Deadline, result) { Principal = _principal };
         read.CancelWith(cancellation);
         if (_core.Reads.Submit(read)) return read.Task;
         // Nobody gets the task.

@@ -56,24 +56,15 @@ public sealed record RecoverKvClientOptions
     /// their <c>recoverkv.chaos-secret</c>; null: none.</summary>
     internal string? ChaosSecret { get; init; }
 
-    /// <summary>Whether keys of <see cref="ReservedPrefix"/> may be written: by the gRPC endpoint only.</summary>
-    internal bool WritesReservedKeys => Delegation?.Principal.Kind == PrincipalKind.GrpcEndpoint;
-
-    /// <summary>Whether the client serves a front of a node, which counts the requests in its own metrics.</summary>
-    internal bool IsFront { get => field || LocalNode is not null; init; }
-
-    /// <summary>For whom a client that is part of a node acts; null for other clients.</summary>
+    /// <summary>The credentials of a client that is part of a node; null for other clients.</summary>
     internal Delegation? Delegation { get; init; }
 
-    /// <summary>Whether any call is in flight; null if the owner does not tell. If it does, the client asks for views
-    /// and probes nodes only for its calls. That matters in a front with a client for each of many users.</summary>
-    internal Func<bool>? IsInUse { get; init; }
+    /// <summary>The setting that names the user of a front's client, for errors; null for other clients.</summary>
+    internal string? UserSetting { get; init; }
 
-    /// <summary>The node in this process, or null.</summary>
+    /// <summary>The node in this process, whose forwarder the client is; null for other clients. A forwarder logs in
+    /// as a node, and makes its calls through <see cref="RecoverKvClient.ActingFor"/>.</summary>
     internal ILocalNode? LocalNode { get; init; }
-
-    /// <inheritdoc cref="ReadPreference.OwnNode"/>
-    internal ContactPoint? OwnNode { get => field ?? LocalNode?.Address; init; }
 
     /// <summary>Receives changes of the connections and of the sequencer, or null.</summary>
     internal IClusterListener? Listener { get; init; }

@@ -62,6 +62,7 @@ internal sealed class NodeFronts : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         while (_running.TryPop(out var front)) await front.DisposeAsync();
+        await Store.DisposeAsync();
         _disposed.TrySetResult();
         _export?.Dispose();
         _meter?.Dispose();

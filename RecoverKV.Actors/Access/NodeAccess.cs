@@ -69,7 +69,8 @@ internal sealed class NodeAccess : IExtension
         origin.IsEncrypted || origin.IsLoopback || _settings.AllowsPasswordsWithoutTls;
 
     /// <summary>Logs in with a password, and issues a token.</summary>
-    public async Task<Login> LoginAsync(string name, string password, Origin origin)
+    public async Task<Login> LoginAsync(
+        string name, string password, Origin origin, CancellationToken cancellation = default)
     {
         var isCurrent = await RefreshAsync().ConfigureAwait(false);
         var state = State;
@@ -78,7 +79,7 @@ internal sealed class NodeAccess : IExtension
             return isCurrent ? NotEnabled : Unavailable;
         if (!AcceptsPasswords(origin)) return NeedsTls(user?.Name, origin);
         var status = Principal.IsName(name) && Encoding.UTF8.GetByteCount(password) <= PasswordHash.MaxPasswordBytes
-            ? await _passwords.VerifyAsync(name, user, password, origin).ConfigureAwait(false)
+            ? await _passwords.VerifyAsync(name, user, password, origin, cancellation).ConfigureAwait(false)
             : LoginStatus.Refused;
         if (status == LoginStatus.Done)
         {

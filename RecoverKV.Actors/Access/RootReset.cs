@@ -1,6 +1,5 @@
-using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
@@ -12,10 +11,10 @@ namespace RecoverKV.Actors.Access;
 /// Resets a lost root password. A command leaves the hash of a new one in the data directory of a stopped node. After
 /// its next start, the node submits the change through the log, so that all replicas stay equal.
 /// </summary>
-/// <param name="settings">The node's settings.</param>
+/// <param name="node">The node.</param>
 /// <param name="folder">Its data directory.</param>
 /// <param name="log">Its log.</param>
-internal sealed class RootReset(NodeSettings settings, DataFolder folder, Action<LoggedEvent> log)
+internal sealed class RootReset(LocalLink node, DataFolder folder, Action<LoggedEvent> log)
 {
     /// <summary>The name of the file in the data directory.</summary>
     public const string FileName = "reset-root";
@@ -59,7 +58,9 @@ internal sealed class RootReset(NodeSettings settings, DataFolder folder, Action
         {
             var hash = Convert.FromBase64String(await File.ReadAllTextAsync(_file, stop).ConfigureAwait(false));
             if (!PasswordHash.IsValid(hash)) throw new FormatException("it does not hold a password hash");
-            while (await TrySubmitAsync(hash, stop).ConfigureAwait(false) is { } problem)
+            var forwarder = node.StartForwarder();
+            await using var closing = forwarder.ConfigureAwait(false);
+            while (await TrySubmitAsync(forwarder, hash, stop).ConfigureAwait(false) is { } problem)
             {
                 _problems.Report($"Cannot reset the password of root yet: {problem}");
                 await Task.Delay(Pause, stop).ConfigureAwait(false);
@@ -84,21 +85,15 @@ internal sealed class RootReset(NodeSettings settings, DataFolder folder, Action
     }
 
     /// <summary>Returns what prevented the change, or null on success. Every step can be repeated.</summary>
-    private async Task<string?> TrySubmitAsync(byte[] hash, CancellationToken stop)
+    private static async Task<string?> TrySubmitAsync(ClientSource forwarder, byte[] hash, CancellationToken stop)
     {
-        var options = new RecoverKvClientOptions
-        {
-            Tls = settings.Tls.ForClient(),
-            Delegation = new Delegation(Principal.Node, ClusterSecret.ForDelegation(settings)),
-        };
         try
         {
-            var client = await RecoverKvClient.ConnectAsync([settings.Self.Endpoint], options, stop)
-                .ConfigureAwait(false);
-            await using (client.ConfigureAwait(false)) await SubmitAsync(client, hash, stop).ConfigureAwait(false);
+            var client = await forwarder.GetAsync(stop).ConfigureAwait(false);
+            await SubmitAsync(client.ActingFor(Principal.Node), hash, stop).ConfigureAwait(false);
             return null;
         }
-        catch (Exception e) when (e is RecoverKvException or ArgumentException)
+        catch (RecoverKvException e)
         {
             return e.Message.TrimEnd('.');
         }

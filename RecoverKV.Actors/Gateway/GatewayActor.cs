@@ -35,12 +35,23 @@ internal sealed class GatewayActor : UntypedActor
     public static Props PropsFor(NodeSettings settings) => Props.Create(() => new GatewayActor(settings));
 
     /// <inheritdoc/>
-    protected override void OnReceive(object message)
+    protected override void OnReceive(object message) => Route(message, Sender);
+
+    private void Route(object message, IActorRef sender)
     {
         switch (message)
         {
-            case WriteBatch when _sequencer is not null:
-                _sequencer.Forward(message);
+            case Forwarded or ForwardedWrites when IConnection.PrincipalOf(sender) != Principal.Node:
+                sender.Tell(new Unsupported(ClientCodec.ManifestOf(message)));
+                break;
+            case WriteBatch or ForwardedWrites when _sequencer is not null:
+                _sequencer.Tell(message, sender);
+                break;
+            case ForwardedWrites writes:
+                foreach (var batch in writes.Batches) Route(batch, sender);
+                break;
+            case Forwarded(var principal, var request):
+                Route(request, new ForwardedSender(sender, principal));
                 break;
             case UseSequencer next:
                 // Stopped from here, a sequencer that has resigned first redirects every write that was sent to it.
@@ -55,25 +66,25 @@ internal sealed class GatewayActor : UntypedActor
                 (_replica, _sequencer) = (null, null);
                 break;
             case UnknownMessage unknown:
-                Sender.Tell(new Unsupported(unknown.Manifest));
+                sender.Tell(new Unsupported(unknown.Manifest));
                 break;
-            case StopNode stop when Refusal(stop, stop.Id, stop.Secret) is { } refusal:
-                Sender.Tell(refusal);
+            case StopNode stop when Refusal(stop, stop.Id, stop.Secret, sender) is { } refusal:
+                sender.Tell(refusal);
                 break;
-            case PartitionNode partition when Refusal(partition, partition.Id, partition.Secret) is { } refusal:
-                Sender.Tell(refusal);
+            case PartitionNode partition when Refusal(partition, partition.Id, partition.Secret, sender) is { } refusal:
+                sender.Tell(refusal);
                 break;
             case StopNode stop:
-                Stop(stop);
+                Stop(stop, sender);
                 break;
             case ClientConnection.Gone:
-                _replica?.Forward(message);
+                _replica?.Tell(message, sender);
                 break;
             case IClientMessage when _replica is not null:
-                _replica.Forward(message);
+                _replica.Tell(message, sender);
                 break;
             case IClientMessage:
-                AnswerWithoutReplica(message);
+                AnswerWithoutReplica(message, sender);
                 break;
             default:
                 Unhandled(message);
@@ -83,9 +94,9 @@ internal sealed class GatewayActor : UntypedActor
 
     // Fault injection needs the setting and the role root, or else the chaos secret. The gRPC endpoint has the secret
     // for its clients, so its user still needs the role. All this must work without a replica.
-    private AdminReply? Refusal(IClientMessage order, long id, string? secret)
+    private AdminReply? Refusal(IClientMessage order, long id, string? secret, IActorRef sender)
     {
-        var (access, principal) = (NodeAccess.Of(Context.System), IConnection.PrincipalOf(Sender));
+        var (access, principal) = (NodeAccess.Of(Context.System), IConnection.PrincipalOf(sender));
         var hasSecret = _settings.ChaosSecret.Length > 0 && secret is not null
             && CryptographicOperations.FixedTimeEquals(
                 Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(_settings.ChaosSecret));
@@ -95,12 +106,12 @@ internal sealed class GatewayActor : UntypedActor
         if (!hasSecret && !access.IsLoaded) return new AdminReply(id, false, OutOfService);
         var denial = new AccessRules(access.State, principal).Check(Requirements.Of(order), ActionText.Of(order));
         if (denial is not null)
-            access.Audit.Replied(principal, IConnection.OriginOf(Sender), denial.Error, denial.Text);
+            access.Audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);
         else if (access.State.IsEnabled) access.Audit.Administered(principal, ActionText.Of(order));
         return denial?.ToOrder(id);
     }
 
-    private void Stop(StopNode stop)
+    private void Stop(StopNode stop, IActorRef sender)
     {
         if (!stop.Clean)
         {
@@ -110,57 +121,60 @@ internal sealed class GatewayActor : UntypedActor
 
         if (_replica is null)
         {
-            Sender.Tell(new AdminReply(stop.Id, false, OutOfService));
+            sender.Tell(new AdminReply(stop.Id, false, OutOfService));
             return;
         }
 
         _replica.Tell(ReplicaActor.Leave.Instance);
-        Sender.Tell(new AdminReply(stop.Id, true));
+        sender.Tell(new AdminReply(stop.Id, true));
     }
 
     private string OutOfService => Stopwatch.GetElapsedTime(0) - _startedAt < TimeSpan.FromSeconds(2)
         ? "the replica is starting"
         : "the replica is out of service: it is replaying its journal, or its journal failed (see the node's log)";
 
-    private void AnswerWithoutReplica(object message)
+    private void AnswerWithoutReplica(object message, IActorRef sender)
     {
         switch (message)
         {
             case WriteBatch batch:
-                Sender.Tell(new WriteReplies(
+                sender.Tell(new WriteReplies(
                     [.. batch.Requests.Select(
                         r => new WriteAnswer(r.Session, r.Number, WriteStatus.NotSequencer, 0, []))]));
                 break;
             case ReadBatch batch:
-                Sender.Tell(new ReadReplies(
+                sender.Tell(new ReadReplies(
                     [.. batch.Reads.Select(r => new ReadAnswer(r.Id, ReadStatus.NotAlive, []))]));
                 break;
             case ScanRequest scan:
-                Sender.Tell(new ScanReply(scan.Id, ReadStatus.NotAlive, [], default));
+                sender.Tell(new ScanReply(scan.Id, ReadStatus.NotAlive, [], default));
                 break;
             case WatchRequest watch:
-                Sender.Tell(new WatchReplies([new WatchAnswer(watch.Id, WatchStatus.NotAlive, [], 0)]));
+                sender.Tell(new WatchReplies([new WatchAnswer(watch.Id, WatchStatus.NotAlive, [], 0)]));
                 break;
             case LeaseRequest leases:
-                Sender.Tell(new LeaseReply(leases.Id, ReadStatus.NotAlive, []));
+                sender.Tell(new LeaseReply(leases.Id, ReadStatus.NotAlive, []));
                 break;
             case MembershipRequest request:
-                Sender.Tell(new MembershipReply(request.Id, MembershipStatus.NotSequencer, OutOfService));
+                sender.Tell(new MembershipReply(request.Id, MembershipStatus.NotSequencer, OutOfService));
+                break;
+            case TransactionQuery query:
+                sender.Tell(new TransactionReply(query.Id, null));
                 break;
             case AccessRequest request:
-                Sender.Tell(new AccessReply(request.Id, ReadStatus.NotAlive));
+                sender.Tell(new AccessReply(request.Id, ReadStatus.NotAlive));
                 break;
             case NodeStatusRequest request:
                 var self = _settings.Self;
-                Sender.Tell(new NodeStatus(
+                sender.Tell(new NodeStatus(
                     request.Id, self.Node.Name, self.Host, self.Port, Environment.ProcessId, NodeMode.Zombie, 0, false,
                     null, 0, 0, 0, 0, OutOfService));
                 break;
             case PartitionNode partition:
-                Sender.Tell(new AdminReply(partition.Id, false, OutOfService));
+                sender.Tell(new AdminReply(partition.Id, false, OutOfService));
                 break;
             case CheckpointNode checkpoint:
-                Sender.Tell(new AdminReply(checkpoint.Id, false, OutOfService));
+                sender.Tell(new AdminReply(checkpoint.Id, false, OutOfService));
                 break;
         }
     }

@@ -20,13 +20,14 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
 
     private const int MaxCallers = 10_000;
     private static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(30);
-    private readonly Dictionary<IActorRef, Caller> _callers = [];
+    private readonly Dictionary<(IActorRef Link, Principal? For), Caller> _callers = [];
     private readonly List<Caller> _waiting = [];
     private TimeSpan _forgetAt;
 
     private sealed class Caller(IActorRef client) : ICaller
     {
         public IActorRef Client { get; } = client;
+        public IActorRef Link { get; } = ForwardedSender.KeyOf(client).Link;
         public Share Share { get; } = new();
         public TimeSpan UsedAt { get; set; }
         public List<WriteAnswer> Writes { get; set; } = [];
@@ -35,17 +36,18 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         public List<WatchAnswer> Watches { get; set; } = [];
 
         public bool TakesMore =>
-            Client is not (ClientConnection { TakesChanges: false } or LocalConnection { TakesChanges: false });
+            Link is not (ClientConnection { TakesChanges: false } or LocalConnection { TakesChanges: false });
     }
 
     /// <summary>The caller that stands for a client.</summary>
     public ICaller Of(IActorRef client, TimeSpan now)
     {
-        if (!_callers.TryGetValue(client, out var caller))
+        var key = ForwardedSender.KeyOf(client);
+        if (!_callers.TryGetValue(key, out var caller))
         {
             // Who is forgotten is simply made anew; who waits for an answer is known to those who will give it.
             if (_callers.Count >= MaxCallers) Forget(_ => true);
-            _callers.Add(client, caller = new Caller(client));
+            _callers.Add(key, caller = new Caller(client));
         }
 
         (caller.UsedAt, caller.Share.Principal) = (now, IConnection.PrincipalOf(client));
@@ -69,8 +71,17 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
             if (caller.Share is { Watches: 0, Reads: 0, Lookups: 0 } && isOld(caller)) _callers.Remove(client);
     }
 
-    /// <summary>A client is gone.</summary>
-    public ICaller? Gone(IActorRef client) => _callers.Remove(client, out var caller) ? caller : null;
+    /// <summary>A connection has ended. Returns its callers, of which a forwarder has one for each principal.</summary>
+    public List<ICaller> Gone(IActorRef link)
+    {
+        var gone = new List<ICaller>();
+        var keys = IConnection.PrincipalOf(link) == Principal.Node
+            ? _callers.Keys.Where(key => key.Link.Equals(link))
+            : [(link, null)];
+        foreach (var key in keys)
+            if (_callers.Remove(key, out var caller)) gone.Add(caller);
+        return gone;
+    }
 
     /// <summary>The replica stops: who watches must go on elsewhere.</summary>
     public void EndWatches(IActorRef sender)
@@ -107,7 +118,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     {
         if (caller.ReadBytes == 0) return caller.Client is not ClientConnection first || first.HasMemoryFor(bytes);
         bytes += caller.ReadBytes;
-        return bytes <= StepBytes && (caller.Client is not ClientConnection connection || connection.MayAnswer(bytes));
+        return bytes <= StepBytes && (caller.Link is not ClientConnection connection || connection.MayAnswer(bytes));
     }
 
     /// <summary>A page with a single item may be too large, if the node took larger values once.</summary>

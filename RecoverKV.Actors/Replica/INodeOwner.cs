@@ -6,6 +6,9 @@ namespace RecoverKV.Actors.Replica;
 /// counts.</summary>
 internal interface INodeOwner
 {
+    /// <summary>Where the replica publishes its progress.</summary>
+    ReplicaProgress Progress { get; }
+
     /// <summary>The replica has started, or has accepted another view. Every call counts.</summary>
     void ViewChanged(ClusterView view);
 

@@ -17,7 +17,6 @@ internal sealed partial class ReplicaActor
     private void CarryOut()
     {
         var effects = _core.Effects;
-        if (effects.Count == 0) return;
         foreach (var effect in effects)
         {
             switch (effect)
@@ -87,6 +86,7 @@ internal sealed partial class ReplicaActor
                     _owner.StartOver(over.Reason);
                     break;
                 case Effect.Left:
+                    _owner.Progress.Left();
                     _owner.Leaves();
                     _checkpoints.BeginLast(_owner.Left);
                     break;
@@ -100,6 +100,8 @@ internal sealed partial class ReplicaActor
         }
 
         effects.Clear();
+        // After the effects, so that whoever waits for a change of the users finds it in NodeAccess.
+        _owner.Progress.Advance(_core, Now);
         if (_facts.Count > 0)
         {
             PersistAllAsync(_facts.ToArray(), FactPersisted);

@@ -54,6 +54,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private NodeReport _report = null!;
     private ReplicaTicks _ticks = null!;
     private AccessGate _gate = null!;
+    private TransactionQueries _transactions = null!;
 
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
     private readonly Callers _callers;
@@ -180,6 +181,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _log);
         _ticks = new ReplicaTicks(_core, Timers, Now);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
+        _transactions = new TransactionQueries(_core.State, _access.Audit, Context);
         _access.State = _core.State.Access;
         _storeWriter.Tell(CheckpointWriter.MoveLog.Instance);
         // R10: an earlier run may have copied a part of a peer's state.
@@ -195,6 +197,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core.HealFrom(Now, peers);
         }
 
+        _owner.Progress.Started(_core);
         Follow(_core.View);
         CarryOut();
         _room.Tick(Now, isIdle: false);
@@ -212,6 +215,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     protected override void PostStop()
     {
         _folder.SilentSince = Now;
+        _owner.Progress.Stopped();
         _callers.EndWatches(_gateway);
         if (_replay is null) _checkpoints.Stop();
         base.PostStop();
@@ -272,6 +276,12 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             case WatchProgressRequest:
                 _core.ReportWatchProgress(Caller);
                 break;
+            case TransactionQuery query:
+                _transactions.Begin(query);
+                break;
+            case TransactionQueries.Step step:
+                _transactions.Continue(step);
+                break;
             case PartitionNode partition:
                 // The gateway has checked it.
                 SetPartition(partition);
@@ -304,7 +314,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _core.Ask(Now, Caller, leases);
                 break;
             case ClientConnection.Gone:
-                if (_callers.Gone(Sender) is { } gone) _core.EndWatches(gone);
+                foreach (var gone in _callers.Gone(Sender)) _core.EndWatches(gone);
                 break;
             case JournalTrouble trouble:
                 _core.DiskTrouble(Now, trouble.What);
@@ -380,6 +390,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);
         _callers.Tick(now);
+        _owner.Progress.Tick(_core, now);
         if (_folder.Cluster != _core.Cluster) RememberStore();
     }
 

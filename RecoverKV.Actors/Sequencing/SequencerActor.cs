@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Protocol;
@@ -70,11 +71,16 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
             case SequencerInput input:
                 _sequencer.Receive(now, input);
                 break;
-            case WriteBatch writes when ClusterIdMismatch.Refusal(writes, _view.Cluster, _currentView) is { } refusal:
-                Sender.Tell(refusal, _gateway);
-                break;
             case WriteBatch writes:
-                _sequencer.Submit(now, _callers.Of(Sender, now), writes.Requests);
+                Submit(now, Sender, writes, isLast: true);
+                break;
+            case ForwardedWrites(var batches):
+                for (var i = 0; i < batches.Count; i++)
+                {
+                    var sender = new ForwardedSender(Sender, batches[i].Principal);
+                    Submit(now, sender, (WriteBatch)batches[i].Message, isLast: i == batches.Count - 1);
+                }
+
                 break;
             case Ticker.Tick:
                 _sequencer.Tick(now, isHeartbeatDue: _ticker.IsIdle);
@@ -94,6 +100,13 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
         }
 
         CarryOut();
+    }
+
+    private void Submit(TimeSpan now, IActorRef sender, WriteBatch writes, bool isLast)
+    {
+        if (ClusterIdMismatch.Refusal(writes, _view.Cluster, _currentView) is { } refusal)
+            sender.Tell(refusal, _gateway);
+        else _sequencer.Submit(now, _callers.Of(sender, now), writes.Requests, isLast);
     }
 
     // What the sequencer of an idle cluster receives.

@@ -76,7 +76,8 @@ public sealed partial class KeyValueState
             if (query.Revision < Compacted)
                 return new ScanReply(request.Id, ReadStatus.Compacted, [], default, Revision: Compacted);
             revision = query.Revision;
-            if (request.Cursor.IsEmpty || !HasBug(InjectedBugs.PagesMoveOn)) point = _keys.History.LastOf(revision);
+            if (request.Cursor.IsEmpty || !HasBug(InjectedBugs.PagesMoveOn))
+                point = _keys.History.LastOf(revision) + query.Changes;
         }
 
         var maxItems = Math.Clamp(request.MaxItems, 1, MaxItemsOfPage);
@@ -105,6 +106,10 @@ public sealed partial class KeyValueState
             request.Id, ReadStatus.Done, items, next, Uid: Applied.Value, Revision: revision,
             Count: query is { CountOnly: true } ? count : 0);
     }
+
+    /// <summary>A run of a transaction on the keys as they were at a revision, which changes nothing.</summary>
+    internal TransactionRun RunOnHistory(long revision) =>
+        new(_keys, _leases, Uid.Zero, revision + 1, _keys.History.LastOf(revision), isRetry: true, room: 0);
 
     // The hash table finds one key several times faster than the order of keys does.
     private IEnumerable<(ReadOnlyMemory<byte> Key, KeyRecord? Record)> Within(

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Connection;
+
 namespace RecoverKV.Client.Akka.Store;
 
 /// <summary>Turns the failures of the native client into replies.</summary>
@@ -34,6 +36,12 @@ internal static class Failures
         _ when request is StoreWrite => new OutcomeUnknown(FailureReason.Unavailable, failure.Message),
         _ => new NotApplied(FailureReason.Unavailable, failure.Message),
     };
+
+    /// <summary>The reply as the clients of a node's store actor get it, whose user a setting names.</summary>
+    internal static StoreReply NamingSetting(StoreReply reply, string? setting) =>
+        reply is StoreFailure { Reason: FailureReason.Unauthenticated } failure
+            ? failure with { Message = Refusals.NamingSetting(failure.Message, setting) }
+            : reply;
 
     private static StoreFailure Transient(StoreRequest request, FailureReason reason, string message) =>
         request is StoreWrite { Session: not null }

@@ -197,7 +197,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private void Finish(Pending pending, StoreReply reply)
     {
         Release(pending);
-        pending.Reply(reply);
+        pending.Reply(Failures.NamingSetting(reply, _clients.UserSetting));
     }
 
     private void Release(Pending pending)

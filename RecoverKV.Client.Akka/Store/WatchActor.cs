@@ -178,7 +178,7 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
 
     private void End(StoreFailure? failure)
     {
-        if (failure is not null) Send(failure);
+        if (failure is not null) Send(Failures.NamingSetting(failure, client.Options.UserSetting));
         _hasEnded = true;
         Context.Stop(Self);
     }

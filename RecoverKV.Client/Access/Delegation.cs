@@ -9,10 +9,6 @@ namespace RecoverKV.Client.Contracts;
 /// <param name="Secret">The cluster's secret; empty where certificates alone authenticate nodes.</param>
 internal sealed record Delegation(Principal Principal, Lazy<byte[]> Secret)
 {
-    /// <summary>The setting that names the user of a front, for the error if it is empty; null for other
-    /// clients.</summary>
-    internal string? Setting { get; init; }
-
     /// <summary>The login for the connection to this "host:port", on which a node has sent this nonce.</summary>
     internal LoginRequest Request(string address, ReadOnlySpan<byte> nonce) =>
         new() { ActsAs = Principal, Proof = Proof(Secret.Value, address, nonce, Principal) };

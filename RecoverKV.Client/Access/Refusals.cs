@@ -5,6 +5,14 @@ namespace RecoverKV.Client.Connection;
 /// <summary>Interprets the replies that carry an <see cref="AccessError"/>. Stateless.</summary>
 internal static class Refusals
 {
+    /// <summary>How a node says that a request has no user.</summary>
+    internal const string NotLoggedIn = "the client has not logged in";
+
+    /// <summary>The message of a refusal for a front whose clients cannot log in, because a setting names their
+    /// user.</summary>
+    internal static string NamingSetting(string message, string? setting) =>
+        setting is null ? message : message.Replace(NotLoggedIn, $"{setting} is not set", StringComparison.Ordinal);
+
     /// <summary>The exception for a refusal.</summary>
     /// <param name="error">The node's reason, other than <see cref="AccessError.None"/>.</param>
     /// <param name="outcome">The start of the message, such as "The read failed".</param>

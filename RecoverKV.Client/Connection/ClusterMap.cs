@@ -69,8 +69,14 @@ internal sealed class ClusterMap
     internal NotDoneException Refusal(AccessError error, string outcome, string? text) =>
         Refusals.ExceptionOf(error, outcome, Refusals.NeedsLogin(error) ? LoginFailure() ?? text : text);
 
-    /// <summary>Whether it also asks for views that no call needs, which keeps a connection to every node.</summary>
-    internal bool PollsUnasked { get; set; } = true;
+    /// <summary>The node whose forwarder the client is; null for other clients.</summary>
+    internal ILocalNode? LocalNode { get; set; }
+
+    /// <summary>Why the callers of a forwarder should turn to another node; null unless neither its node nor the
+    /// forwarder itself reaches a sequencer.</summary>
+    internal string? CutOff => LocalNode is { IsCutOff: true } && _table?.Sequencer is not { IsThere: true }
+        ? "this node has lost contact with its cluster; use another node."
+        : null;
 
     /// <summary>The nodes that get the reads first; null for none. Set before the first view.</summary>
     internal ReadPreference? Preference { get; set; }
@@ -200,8 +206,7 @@ internal sealed class ClusterMap
         }
 
         if (now < _nextPoll) return;
-        var polls = PollsUnasked || Array.Exists(table.Nodes, node => node.IsStranger);
-        if (!_wanted && (!polls || now < _nextPoll + Timing.IdlePoll)) return;
+        if (!_wanted && now < _nextPoll + Timing.IdlePoll) return;
         _nextPoll = now + Timing.Poll + _random.Next(Timing.Poll + 1);
         Interlocked.CompareExchange(ref _askContactsAt, now + Timing.ContactFallback, 0);
         // Two of them: one may be dead, or on the wrong side of a partition.

@@ -8,10 +8,12 @@ internal interface ILocalNode
     /// <summary>Its address in the cluster's views.</summary>
     ContactPoint Address { get; }
 
-    /// <summary>Connects a client, and returns the function that sends a request. That function returns false while the
-    /// node is not running.</summary>
-    /// <param name="principal">For whom the client acts.</param>
+    /// <summary>Whether it has been without a sequencer for longer than an election takes.</summary>
+    bool IsCutOff { get; }
+
+    /// <summary>Connects its forwarder, and returns the function that sends a request.</summary>
     /// <param name="received">Receives the replies on a thread of the node, so it must be brief.</param>
-    /// <param name="lost">Called when the node has stopped, so that replies may be missing.</param>
-    Func<IClientMessage, bool> Connect(Principal principal, Action<IClientMessage> received, Action lost);
+    /// <param name="lost">Called when the node is not running, so that replies may be missing.</param>
+    /// <param name="takesChanges">Whether the client can take more watch events now.</param>
+    Action<IClientMessage> Connect(Action<IClientMessage> received, Action lost, Func<bool> takesChanges);
 }

@@ -58,6 +58,10 @@ public sealed record RangeQuery
     /// <summary>Returns only keys that were created at or before this revision. 0 means no bound.</summary>
     public long MaxCreateRevision { get; init; }
 
+    /// <summary>How many changes of the revision after <see cref="Revision"/> it also sees, as a read in the middle of
+    /// a transaction does. It is not encoded, so only a scan within a node's process can use it.</summary>
+    internal long Changes { get; init; }
+
     /// <summary>Whether a key is within the bounds of revisions.</summary>
     internal bool Admits(long created, long modified) =>
         (MinModRevision == 0 || modified >= MinModRevision) && (MaxModRevision == 0 || modified <= MaxModRevision)

@@ -45,13 +45,14 @@ internal sealed partial class WatchKeeper
 
     /// <summary>Begins a watch, and ends it with the enumeration.</summary>
     internal IAsyncEnumerable<WatchEvent> EventsAsync(
-        KeyRange range, WatchOptions options, CancellationToken cancellation) =>
-        new BatchedEnumerable<WatchEvent>(BatchesAsync(range, options, cancellation), cancellation);
+        KeyRange range, WatchOptions options, CancellationToken cancellation, Principal? principal = null) =>
+        new BatchedEnumerable<WatchEvent>(BatchesAsync(range, options, principal, cancellation), cancellation);
 
     private async IAsyncEnumerable<WatchEvent[]> BatchesAsync(
-        KeyRange range, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellation)
+        KeyRange range, WatchOptions options, Principal? principal,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var watch = Open(range, options);
+        var watch = Open(range, options, principal);
         try
         {
             while (await _loop.ResumeAfterAsync(watch.Batches.WaitToReadAsync(cancellation).AsTask())
@@ -67,9 +68,9 @@ internal sealed partial class WatchKeeper
     }
 
     /// <summary>Begins a watch.</summary>
-    internal OpenWatch Open(KeyRange range, WatchOptions options)
+    internal OpenWatch Open(KeyRange range, WatchOptions options, Principal? principal = null)
     {
-        var watch = new OpenWatch(range, options);
+        var watch = new OpenWatch(range, options, principal);
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_closed is not null, typeof(RecoverKvClient));
@@ -139,7 +140,7 @@ internal sealed partial class WatchKeeper
     {
         lock (_gate)
         {
-            if (_map.Replaced is { } why) EndAll(why);
+            if ((_map.Replaced ?? _map.CutOff) is { } why) EndAll(why);
             foreach (var stream in _streams.Values.Where(t => t.HasFailed(now)).ToList())
                 foreach (var watch in stream.Watches.ToList()) GoElsewhere(watch);
             foreach (var watch in _beginning.ToList())
@@ -214,7 +215,7 @@ internal sealed partial class WatchKeeper
         _told.Add(watch.Id, watch);
         if (!_streams.TryGetValue(node, out var stream)) _streams.Add(node, stream = new WatchStream(node, now));
         stream.Watches.Add(watch);
-        _outgoing.Enqueue((node, watch.Request(table.View.Cluster)));
+        _outgoing.Enqueue((node, Forwarded.For(watch.Principal, watch.Request(table.View.Cluster))));
     }
 
     /// <summary>Each node in its turn, of those that may answer; the last one only if there is no other.</summary>
@@ -234,7 +235,8 @@ internal sealed partial class WatchKeeper
 
     private void Cancel(OpenWatch watch)
     {
-        if (watch.Node is { } node) _outgoing.Enqueue((node, new CancelWatch(watch.Id)));
+        if (watch.Node is { } node)
+            _outgoing.Enqueue((node, Forwarded.For(watch.Principal, new CancelWatch(watch.Id))));
         Leave(watch);
     }
 

@@ -13,17 +13,18 @@ internal sealed partial class WritePipeline
     private string? _whyRefused;
 
     /// <summary>Answers came. A view that came with them has been offered to the map already.</summary>
-    internal void Receive(WriteReplies replies, NodeRoute? from)
+    internal void Receive(WriteReplies replies, NodeRoute? from, Principal? principal = null)
     {
         var ended = new List<(PendingWrite Write, WriteAnswer Answer)>(replies.Answers.Count);
         bool coalescer;
         lock (_gate)
         {
             var now = _clock();
+            var writer = principal is null ? _own : _forwarded.GetValueOrDefault(principal);
             bool busy = false, silent = false, redirected = false;
             foreach (var answer in replies.Answers.Items())
             {
-                if (Find(answer) is not { } write) continue;
+                if (writer is null || Find(writer, answer) is not { } write) continue;
                 _inFlight.Land(write.InFlightBatch);
                 // A node's word about an older copy does not tell where the newer one is.
                 var older = from is not null && from != write.SentTo;
@@ -36,7 +37,7 @@ internal sealed partial class WritePipeline
                         busy = true;
                         SendAgain(write);
                         break;
-                    case WriteStatus.Full when write != _opening:
+                    case WriteStatus.Full when write != writer.Opening:
                         write.NotTaken();
                         if (older) break;
                         if (!write.MaybeTaken)
@@ -67,7 +68,7 @@ internal sealed partial class WritePipeline
                         break;
                     default:
                         if (write.UnderWay) _window.Answered(write.Bytes, write.SentAt, now);
-                        if (write == _opening) busy |= !Opened(answer);
+                        if (write == writer.Opening) busy |= !Opened(writer, answer);
                         else Release(write);
                         ended.Add((write, answer));
                         break;
@@ -86,11 +87,14 @@ internal sealed partial class WritePipeline
     }
 
     /// <summary>The answer names the request; a late or repeated answer finds none.</summary>
-    private PendingWrite? Find(WriteAnswer answer)
+    /// <remarks>R16: a caller that names the session of another principal must not get that one's answers.</remarks>
+    private PendingWrite? Find(Writer writer, WriteAnswer answer)
     {
-        if (_callerNumbered.TryGetValue((answer.Session, answer.Number), out var write)) return write;
-        if (answer.Session == 0) return _opening?.Number == answer.Number ? _opening : null;
-        return _sessions.TryGetValue(answer.Session, out var session) ? session.Find(answer.Number) : null;
+        if (_callerNumbered.TryGetValue((writer, answer.Session, answer.Number), out var write)) return write;
+        if (answer.Session == 0) return writer.Opening?.Number == answer.Number ? writer.Opening : null;
+        return _sessions.TryGetValue(answer.Session, out var session) && session.Writer == writer
+            ? session.Find(answer.Number)
+            : null;
     }
 
     /// <summary>The first redirection is followed at once; whatever repeats itself slows down.</summary>
@@ -101,13 +105,13 @@ internal sealed partial class WritePipeline
     }
 
     /// <summary>False if it must be tried again.</summary>
-    private bool Opened(WriteAnswer answer)
+    private bool Opened(Writer writer, WriteAnswer answer)
     {
-        _opening = null;
+        EndOpening(writer);
         if (answer.Status == WriteStatus.Invalid)
         {
             // Nothing can be written; say it rather than ask for ever.
-            while (_waiting.Take() is { } write)
+            while (_waiting.Take(writer) is { } write)
                 write.Fail(answer.Error != AccessError.None
                     ? Failure(answer)
                     : new NotDoneException($"The write was not applied: no session could be opened. {answer.Text}"));
@@ -115,8 +119,7 @@ internal sealed partial class WritePipeline
         }
 
         if (answer.Status != WriteStatus.Done || answer.Uid <= 0) return false;
-        _session = new SessionWindow { Id = answer.Uid };
-        _sessions[answer.Uid] = _session;
+        _sessions[answer.Uid] = writer.Session = new SessionWindow(writer) { Id = answer.Uid };
         return true;
     }
 
@@ -170,7 +173,7 @@ internal sealed partial class WritePipeline
     /// </summary>
     private void SessionLost(PendingWrite write)
     {
-        if (write.Session == _session) _session = null;
+        if (write.Session == write.Writer.Session) write.Writer.Session = null;
         if (write.IsSureOfCopies)
         {
             BackToWaiting(write);

@@ -32,12 +32,14 @@ internal sealed partial class WritePipeline
     private readonly ByteWindow _window = new();
     private readonly BatchCoalescer _coalescer;
 
-    /// <summary>New writes get numbers of this one; null until it is open.</summary>
-    private SessionWindow? _session;
+    // The writer of a client that is no forwarder, and those of a forwarder.
+    private readonly Writer _own = new(null);
+    private readonly Dictionary<Principal, Writer> _forwarded = [];
 
-    /// <summary>The request that opens a session.</summary>
-    private PendingWrite? _opening;
+    /// <summary>The writers whose sessions are being opened.</summary>
+    private readonly HashSet<Writer> _opening = [];
 
+    private long _forgetAt;
     private long _lastOrder;
     private long _pauseUntil;
     private int _refusals;
@@ -58,9 +60,11 @@ internal sealed partial class WritePipeline
     internal Task<WriteResult> Submit(
         WriteOperation[] operations, bool returnPrevious, int bytes, long deadline,
         CancellationToken cancellation, Command? command = null,
-        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null)
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null,
+        Principal? principal = null)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) is not null, typeof(RecoverKvClient));
+        if (principal is not null) bytes += ForwardingCodec.Overhead;
         var write = new PendingWrite(operations, bytes, deadline)
         {
             ReturnPrevious = returnPrevious,
@@ -77,7 +81,7 @@ internal sealed partial class WritePipeline
                 return write.Task;
             }
 
-            write.Order = ++_lastOrder;
+            (write.Order, write.Writer) = (++_lastOrder, WriterOf(principal));
             _waiting.Add(write);
         }
 
@@ -120,16 +124,11 @@ internal sealed partial class WritePipeline
         {
             _inFlight.Sweep(now);
             if (_map.Replaced is { } replaced) EndAll(replaced);
-            while (_waiting.First is { } write && (write.Deadline <= now || write.Task.IsCompleted))
-            {
-                _waiting.Take();
-                write.GiveUp(_map.Explain(_map.Table?.Sequencer is null ? "the cluster has no sequencer (leader)."
-                    : _whyRefused is { } why ? $"{why}."
-                    : "the sequencer did not accept it in time."));
-            }
-
+            foreach (var writer in _waiting.Writers) SweepWaiting(writer, now);
             foreach (var write in AllOpen().ToList()) SweepOpen(write, now);
-            if (_opening is not null && _waiting.Count == 0) _opening = null;
+            foreach (var writer in _opening)
+                if (writer.First is null) EndOpening(writer);
+            if (now >= _forgetAt) ForgetUnusedWriters(now);
         }
 
         Send();
@@ -145,9 +144,47 @@ internal sealed partial class WritePipeline
         }
     }
 
+    private Writer WriterOf(Principal? principal)
+    {
+        if (principal is null) return _own;
+        if (!_forwarded.TryGetValue(principal, out var writer)) _forwarded[principal] = writer = new Writer(principal);
+        writer.UsedAt = _clock();
+        return writer;
+    }
+
+    // No write has a deadline that is as long as the time after which its writer is forgotten.
+    private void ForgetUnusedWriters(long now)
+    {
+        _forgetAt = now + Timing.UnusedSession;
+        foreach (var (principal, writer) in _forwarded)
+        {
+            if (now - writer.UsedAt < Timing.UnusedSession) continue;
+            _forwarded.Remove(principal);
+            if (writer.Session is { } session) _sessions.Remove(session.Id);
+        }
+    }
+
+    private void SweepWaiting(Writer writer, long now)
+    {
+        while (writer.First is { } write && (write.Deadline <= now || write.Task.IsCompleted))
+        {
+            _waiting.Take(writer);
+            write.GiveUp(_map.Explain(_map.Table?.Sequencer is null ? "the cluster has no sequencer (leader)."
+                : _whyRefused is { } why ? $"{why}."
+                : "the sequencer did not accept it in time."));
+        }
+    }
+
+    private void EndOpening(Writer writer)
+    {
+        writer.Opening = null;
+        _opening.Remove(writer);
+    }
+
     private void EndAll(string reason)
     {
-        while (_waiting.Take() is { } write) write.GiveUp(reason);
+        foreach (var writer in _waiting.Writers)
+            while (_waiting.Take(writer) is { } write) write.GiveUp(reason);
         foreach (var write in AllOpen())
         {
             NotUnderWay(write);
@@ -157,21 +194,26 @@ internal sealed partial class WritePipeline
         _sessions.Clear();
         _callerNumbered.Clear();
         _again.Clear();
-        _session = null;
-        // Nobody has its task.
-        _ = _opening?.Task.Exception;
-        _opening = null;
+        _own.Session = null;
+        _forwarded.Clear();
+        foreach (var writer in _opening)
+        {
+            // Nobody has its task.
+            _ = writer.Opening!.Task.Exception;
+            EndOpening(writer);
+        }
     }
 
     private IEnumerable<PendingWrite> AllOpen()
     {
         foreach (var session in _sessions.Values)
         {
+            if (session.IsEmpty) continue;
             foreach (var write in session.Open) yield return write;
         }
 
         foreach (var write in _callerNumbered.Values) yield return write;
-        if (_opening is not null) yield return _opening;
+        foreach (var writer in _opening) yield return writer.Opening!;
     }
 
     private void SweepOpen(PendingWrite write, long now)
@@ -233,22 +275,22 @@ internal sealed partial class WritePipeline
     private void Release(PendingWrite write)
     {
         NotUnderWay(write);
-        if (write == _opening)
+        if (write == write.Writer.Opening)
         {
-            _opening = null;
+            EndOpening(write.Writer);
             return;
         }
 
         _inFlight.Land(write.InFlightBatch);
         if (write.CallerNumber is { } own)
         {
-            _callerNumbered.Remove((own.Session, own.Number));
+            _callerNumbered.Remove((write.Writer, own.Session, own.Number));
             return;
         }
 
         var session = write.Session!;
         session.Remove(write);
-        if (session.IsEmpty && session != _session) _sessions.Remove(session.Id);
+        if (session.IsEmpty && session != write.Writer.Session) _sessions.Remove(session.Id);
     }
 
     private void Send()
@@ -262,22 +304,34 @@ internal sealed partial class WritePipeline
         try
         {
             while (Gather() is { } message)
-            {
-                var requests = new List<WriteRequest>(message.Writes.Count);
-                foreach (var write in message.Writes)
-                {
-                    if (write.Encode(message.LowWater) is { } request) requests.Add(request);
-                    else Forget(write);
-                }
-
-                if (requests.Count > 0) _send(message.To, new WriteBatch(requests, message.Store));
-            }
+                if (Encode(message) is { } encoded) _send(message.To, encoded);
         }
         catch
         {
             lock (_gate) _sending = false;
             throw;
         }
+    }
+
+    /// <summary>A batch for each run of one writer's writes; null if all calls have ended.</summary>
+    private IClientMessage? Encode(Message message)
+    {
+        var (writes, requests) = (message.Writes, new List<WriteRequest>());
+        List<Forwarded>? forwarded = null;
+        for (var i = 0; i < writes.Count; i++)
+        {
+            var write = writes[i];
+            if (write.Encode() is { } request) requests.Add(request);
+            else Forget(write);
+            if (requests.Count == 0 || (i + 1 < writes.Count && writes[i + 1].Writer == write.Writer)) continue;
+            var batch = new WriteBatch(requests, message.Cluster);
+            // A client has either its own writer or forwarded ones.
+            if (write.Writer.Principal is not { } principal) return batch;
+            (forwarded ??= []).Add(new Forwarded(principal, batch));
+            requests = [];
+        }
+
+        return forwarded is null ? null : new ForwardedWrites(forwarded);
     }
 
     // Its call ended before anything of it was sent.
@@ -319,7 +373,7 @@ internal sealed partial class WritePipeline
             _again.Dequeue();
             write.Queued = false;
             if (!IsOpen(write)) continue;
-            if (write.Session is not null && write.Session != _session && !write.MaybeTaken)
+            if (write.Session is not null && write.Session != write.Writer.Session && !write.MaybeTaken)
             {
                 // Its session is gone, and no copy of it is left: the next session takes it.
                 BackToWaiting(write);
@@ -330,46 +384,58 @@ internal sealed partial class WritePipeline
             room -= write.Bytes;
         }
 
-        CollectWaiting(writes, room);
+        // A writer whose next write does not fit keeps its turn, and so begins the next message.
+        for (var turns = _waiting.Writers.Count; turns > 0 && CollectWaiting(_waiting.Next, writes, ref room); turns--)
+            _waiting.EndTurn();
         if (writes.Count == 0) return null;
         var flight = _inFlight.Depart(now, writes.Count);
         foreach (var write in writes) write.Sent(sequencer, flight, now);
-        return new Message(sequencer, writes, _session?.LowWater ?? 0, table.View.Cluster);
+        return new Message(sequencer, writes, table.View.Cluster);
     }
 
-    private void CollectWaiting(List<PendingWrite> writes, int room)
+    /// <summary>Adds a writer's writes to a message. Returns false if not even one fits.</summary>
+    private bool CollectWaiting(Writer writer, List<PendingWrite> writes, ref int room)
     {
-        while (_window.HasRoom && _waiting.First is { } write && Fits(write, writes.Count, room))
+        var before = writes.Count;
+        while (writer.First is { } write)
         {
+            if (!_window.HasRoom || !Fits(write, writes.Count, room)) return writes.Count > before;
             if (write.Task.IsCompleted)
             {
-                _waiting.Take();
+                _waiting.Take(writer);
                 continue;
             }
 
             if (write.CallerNumber is { } own)
             {
-                _waiting.Take();
+                _waiting.Take(writer);
                 if (!TryOpen(write, own)) continue;
-                Depart(write, writes);
-                room -= write.Bytes;
-                continue;
             }
-
-            if (_session is null)
+            else if (writer.Session is { IsFull: false } session)
             {
-                if (_opening is not null) return;
-                _opening = new PendingWrite([], 0, long.MaxValue) { Number = _random.NextInt64(1, long.MaxValue) };
-                Depart(_opening, writes);
-                return;
+                _waiting.Take(writer);
+                session.Add(write);
+            }
+            else
+            {
+                if (writer is { Session: null, Opening: null }) OpenSession(writer, writes, ref room);
+                break;
             }
 
-            if (_session.IsFull) return;
-            _waiting.Take();
-            _session.Add(write);
             Depart(write, writes);
             room -= write.Bytes;
         }
+
+        return true;
+    }
+
+    private void OpenSession(Writer writer, List<PendingWrite> writes, ref int room)
+    {
+        var number = _random.NextInt64(1, long.MaxValue);
+        writer.Opening = new PendingWrite([], 0, long.MaxValue) { Writer = writer, Number = number };
+        _opening.Add(writer);
+        Depart(writer.Opening, writes);
+        room -= ForwardingCodec.Overhead;
     }
 
     private void Depart(PendingWrite write, List<PendingWrite> with)
@@ -380,8 +446,9 @@ internal sealed partial class WritePipeline
     }
 
     private bool IsOpen(PendingWrite write) =>
-        write == _opening || write.Session is { } session && session.Find(write.Number) == write
-        || write.CallerNumber is { } own && _callerNumbered.GetValueOrDefault((own.Session, own.Number)) == write;
+        write == write.Writer.Opening || write.Session is { } session && session.Find(write.Number) == write
+        || write.CallerNumber is { } own
+        && _callerNumbered.GetValueOrDefault((write.Writer, own.Session, own.Number)) == write;
 
     private void BackToWaiting(PendingWrite write)
     {
@@ -393,6 +460,6 @@ internal sealed partial class WritePipeline
     private static bool Fits(PendingWrite write, int count, int room) =>
         count == 0 || count < Timing.MessageCalls && write.Bytes <= room;
 
-    /// <summary>What to send where. Only writes without a wire form yet get the low-water mark.</summary>
-    private sealed record Message(NodeRoute To, List<PendingWrite> Writes, long LowWater, Guid Store);
+    /// <summary>What to send where.</summary>
+    private sealed record Message(NodeRoute To, List<PendingWrite> Writes, Guid Cluster);
 }

@@ -87,7 +87,7 @@ internal sealed class Runner
         PortSetting = "--grpc-port (0 disables gRPC)",
         Contact = [.. _cluster.Nodes.Select(n => n.Address)],
         Servers = new ServerNames(() => _cluster.Options.GrpcServers),
-        Tls = NodeStore.Tls(settings),
+        Tls = settings.Tls.ForClient(),
         User = settings.Grpc.User,
         Secret = ClusterSecret.ForDelegation(settings),
         ChaosSecret = _options.ChaosSecret,

@@ -5,7 +5,6 @@ using Akka.Actor;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Store;
@@ -25,8 +24,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(100);
 
-    private readonly NodeSettings _settings;
-    private readonly NodeMetrics _metrics;
+    private readonly NodeStore _node;
     private readonly List<Socket> _listeners;
     private readonly Address _address;
     private readonly NodeCredentials? _credentials;
@@ -38,11 +36,10 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private Task<EndpointSystem>? _system;
     private volatile bool _isDisposed;
 
-    private ActorEndpoint(
-        NodeSettings settings, List<Socket> listeners, NodeCredentials? credentials, Action<LoggedEvent> log,
-        NodeMetrics metrics)
+    private ActorEndpoint(NodeStore node, List<Socket> listeners, NodeCredentials? credentials, Action<LoggedEvent> log)
     {
-        (_settings, _listeners, _credentials, _metrics) = (settings, listeners, credentials, metrics);
+        (_node, _listeners, _credentials) = (node, listeners, credentials);
+        var settings = node.Settings;
         var api = settings.ActorApi;
         Port = ((IPEndPoint)listeners[0].LocalEndPoint!).Port;
         _address = new Address(
@@ -88,7 +85,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
                 port = ((IPEndPoint)listener.LocalEndPoint!).Port;
             }
 
-            return new ActorEndpoint(node.Settings, listeners, credentials, log, node.Metrics);
+            return new ActorEndpoint(node, listeners, credentials, log);
         }
         catch (SocketException e)
         {
@@ -108,7 +105,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (_system is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.HasEnded: true })
-                _system = Task.Run(() => EndpointSystem.StartAsync(_settings, _address, _warnings, _metrics));
+                _system = Task.Run(() => EndpointSystem.StartAsync(_node, _address, _warnings));
             return _system;
         }
     }

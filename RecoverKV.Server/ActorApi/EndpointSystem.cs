@@ -2,8 +2,6 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Serialization;
-using RecoverKV.Actors.Configuration;
-using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
@@ -15,7 +13,7 @@ using RecoverKV.Server.Store;
 namespace RecoverKV.Server.ActorApi;
 
 /// <summary>The actor system behind the port of the actor API. Its only actor of its own is the store actor, which
-/// reaches the cluster as any client does. The node's <c>akka</c> settings do not apply to it.</summary>
+/// uses the node's forwarder. The node's <c>akka</c> settings do not apply to it.</summary>
 internal sealed class EndpointSystem
 {
     public const string Name = "recoverkv";
@@ -32,13 +30,12 @@ internal sealed class EndpointSystem
     public bool HasEnded => Connections.IsClosed;
 
     /// <summary>Starts the system and its store actor.</summary>
-    /// <param name="settings">The settings of the node.</param>
+    /// <param name="node">The node.</param>
     /// <param name="address">The address of the system, without Akka's protocol prefix.</param>
     /// <param name="warnings">Receives the system's log.</param>
-    /// <param name="metrics">Counts the requests and connections.</param>
-    public static async Task<EndpointSystem> StartAsync(
-        NodeSettings settings, Address address, RateLimitedLog warnings, NodeMetrics metrics)
+    public static async Task<EndpointSystem> StartAsync(NodeStore node, Address address, RateLimitedLog warnings)
     {
+        var (settings, metrics) = (node.Settings, node.Metrics);
         var connections = new ClientConnections(address, FrameSizes.For(settings.FrameSize), warnings, metrics);
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConfigOf(connections.FrameSize)),
@@ -48,20 +45,9 @@ internal sealed class EndpointSystem
             () => ActorSystem.Create(Name, setup), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
         var api = settings.ActorApi;
-        // Also without a user, because the client would otherwise be the user that the node's certificate names.
-        var delegation = new Delegation(Principal.Named(api.User), ClusterSecret.ForDelegation(settings))
-        {
-            Setting = "recoverkv.actors.user",
-        };
-        var options = new RecoverKvClientOptions
-        {
-            Tls = NodeStore.Tls(settings),
-            IsFront = true,
-            OwnNode = new(settings.Self.Host, settings.Self.Port),
-            Delegation = delegation,
-        };
+        var options = new RecoverKvClientOptions { UserSetting = "recoverkv.actors.user" };
         var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };
-        ClientSource Connect() => new(NodeStore.Contact(settings), options, followsNewCluster: true);
+        ClientSource Connect() => node.ClientOf(Principal.Named(api.User), options);
         system.ActorOf(StoreActor.PropsFor(Connect, limits, new ActorRequests(metrics).Answered), StoreName);
         return new EndpointSystem(system, connections);
     }

@@ -5,6 +5,7 @@ using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -14,16 +15,18 @@ using RecoverKV.Server.Web;
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>
-/// The cluster, as the services of etcd's API use it. Reads and watches go straight to the gateway of this node. Writes
-/// and keep-alives must reach the sequencer, so they go through a native client, whose session makes each write take
-/// effect once across a fail-over. That client uses a socket only if the sequencer is on another node. Services
-/// make their requests through a <see cref="Caller"/>. Thread-safe.
+/// The node's store, with etcd's headers and errors. As an etcd member does, it answers a write only when its own
+/// replica has applied it, and makes calls wait while it is starting or busy. Services make their requests through a
+/// <see cref="Caller"/>. Thread-safe.
 /// </summary>
-internal sealed class Backend(NodeStore own) : IAsyncDisposable
+internal sealed class Backend(NodeStore own)
 {
     /// <summary>For how long a read waits for this node's read lease, which covers an election. After that the client
     /// is better served by another node.</summary>
     public static readonly TimeSpan ReadTimeout = GatewayLink.Timeout;
+
+    /// <summary>For how long a call waits for a node that is starting or busy, as with etcd's defaults.</summary>
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(7);
 
     /// <summary>The pause before a request that this node has refused is sent again.</summary>
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
@@ -32,7 +35,6 @@ internal sealed class Backend(NodeStore own) : IAsyncDisposable
 
     private readonly RequestLimits _limits = LimitsOf(own.Settings);
     private readonly RequestLimits _smallLimits = LimitsOf(own.Settings.WithLimits(areSmall: true));
-    private readonly GatewayLink _gateway = new(own, Principal.Node);
     private volatile CachedStatus? _status;
     private volatile ViewFacts? _facts;
 
@@ -47,8 +49,13 @@ internal sealed class Backend(NodeStore own) : IAsyncDisposable
     /// <summary>Counts the calls and connections.</summary>
     public NodeMetrics Metrics => own.Metrics;
 
-    /// <summary>The connections of the callers.</summary>
-    public UserClients Clients { get; } = new(own);
+    /// <inheritdoc cref="ReplicaProgress.CutOff"/>
+    public CancellationToken CutOff => own.Progress?.CutOff ?? default;
+
+    /// <summary>The error for a call that this node could not serve in time. <c>no leader</c> ends the watches of
+    /// etcd's Go client for good, so it is said only when it is true.</summary>
+    public RpcException Unavailable =>
+        own.Progress is { LacksSequencer: true } ? EtcdErrors.NoLeader : EtcdErrors.TimedOut;
 
     /// <summary>Checks passwords, tokens and access rules.</summary>
     public Logins Logins => LazyInitializer.EnsureInitialized(ref field, () => new Logins(this));
@@ -113,8 +120,9 @@ internal sealed class Backend(NodeStore own) : IAsyncDisposable
     public async Task<NodeStatus> StatusAsync(CancellationToken cancellation)
     {
         // The port opens before the node has started.
-        await own.Started.WaitAsync(ReadTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await LearnClusterAsync() ?? throw EtcdErrors.NoLeader;
+        await own.Started.WaitAsync(RequestTimeout, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await LearnClusterAsync() ?? throw Unavailable;
     }
 
     /// <summary>The status of this node a moment ago.</summary>
@@ -148,17 +156,23 @@ internal sealed class Backend(NodeStore own) : IAsyncDisposable
     public async Task<Api.ResponseHeader> HeaderAsync(CancellationToken cancellation) =>
         Header((await StatusAsync(cancellation)).Revision);
 
+    /// <summary>Waits while the node is starting, because its replica may lack writes that it has answered.</summary>
+    public async ValueTask StartedAsync(CancellationToken cancellation)
+    {
+        var since = Environment.TickCount64;
+        while (own.Progress is not { IsStarting: false }) await PauseAsync(since, RequestTimeout, cancellation);
+    }
+
     /// <inheritdoc cref="Caller.ScanAsync"/>
     public async ValueTask<ScanReply> ScanAsync(
         Principal principal, ScanRequest request, CancellationToken cancellation)
     {
-        // The health checks must not wait for a place among the users' clients.
-        using var client = principal == Principal.Node ? null : await BorrowAsync(principal, cancellation);
-        var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
-        do
+        // The health checks report at once that the node is starting.
+        if (principal != Principal.Node) await StartedAsync(cancellation);
+        for (var since = Environment.TickCount64; ;)
         {
             cancellation.ThrowIfCancellationRequested();
-            var page = await (client?.Gateway ?? _gateway).ScanAsync(request);
+            var page = await own.Gateway.ScanAsync(principal, request);
             switch (page?.Status)
             {
                 case ReadStatus.Done:
@@ -169,29 +183,53 @@ internal sealed class Backend(NodeStore own) : IAsyncDisposable
                 case ReadStatus.Invalid: throw EtcdErrors.Of(page.Error, page.Text);
             }
 
-            await Task.Delay(RetryPause, cancellation);
+            await PauseAsync(since, TimeoutAfter(page?.Status), cancellation);
         }
-        while (Environment.TickCount64 < end);
-
-        throw EtcdErrors.NoLeader;
     }
 
     /// <inheritdoc cref="Caller.AskAsync"/>
     public async ValueTask<AccessReply> AskAsync(
         Principal principal, AccessRequest request, CancellationToken cancellation)
     {
-        using var client = principal == Principal.Node ? null : await BorrowAsync(principal, cancellation);
-        var end = Environment.TickCount64 + (long)ReadTimeout.TotalMilliseconds;
-        do
+        await StartedAsync(cancellation);
+        for (var since = Environment.TickCount64; ;)
         {
-            var reply = await (client?.Gateway ?? _gateway).AskAsync(request);
+            var reply = await own.Gateway.AskAsync(principal, request);
             if (reply is { Status: ReadStatus.Done }) return reply;
             if (reply is { Status: ReadStatus.Invalid }) throw EtcdErrors.Of(reply.Error, reply.Text);
-            await Task.Delay(RetryPause, cancellation);
+            await PauseAsync(since, TimeoutAfter(reply?.Status), cancellation);
         }
-        while (Environment.TickCount64 < end);
+    }
 
-        throw EtcdErrors.NoLeader;
+    /// <inheritdoc cref="Caller.RunOnHistoryAsync"/>
+    public async ValueTask<TransactionOutcome> AskAsync(Principal principal, TransactionQuery query) =>
+        await own.Gateway.AskAsync(principal, query) switch
+        {
+            null => throw Unavailable,
+            { Transaction: { } outcome } => outcome,
+            { Status: WriteStatus.Compacted } => throw EtcdErrors.Compacted,
+            { Status: WriteStatus.RevisionUnknown } => throw EtcdErrors.Future,
+            var refusal => throw EtcdErrors.Of(refusal.Error, refusal.Text),
+        };
+
+    /// <summary>Makes a write, and waits until this node has applied it.</summary>
+    public async ValueTask<WriteResult> WriteAsync(
+        Principal principal, Func<RecoverKvClient, Task<WriteResult>> write, CancellationToken cancellation)
+    {
+        // A node that cannot apply a write could only report an unknown outcome, so it does not forward one.
+        var since = Environment.TickCount64;
+        while (own.Progress is not { IsStarting: false, CutOff.IsCancellationRequested: false })
+            await PauseAsync(since, RequestTimeout, cancellation);
+        var result = await CallAsync(principal, write, cancellation);
+        try
+        {
+            await own.Progress!.AppliedAsync(result.Uid).WaitAsync(RequestTimeout, cancellation);
+            return result;
+        }
+        catch (TimeoutException)
+        {
+            throw EtcdErrors.TimedOut;
+        }
     }
 
     /// <inheritdoc cref="Caller.CallAsync"/>
@@ -200,46 +238,32 @@ internal sealed class Backend(NodeStore own) : IAsyncDisposable
     {
         try
         {
-            using var client = await BorrowAsync(principal, cancellation);
-            var result = principal == Principal.Anonymous
-                ? await call(await client.GetAsync(cancellation))
-                : await client.CallAsync(call, cancellation);
+            var result = await call(await own.ClientAsync(principal, cancellation));
             if (_status is null) await LearnClusterAsync();
             return result;
         }
         catch (RecoverKvException e)
         {
-            throw EtcdErrors.Of(e);
+            throw EtcdErrors.Of(e) ?? Unavailable;
         }
         catch (ObjectDisposedException)
         {
-            throw EtcdErrors.NoLeader;
+            throw EtcdErrors.Stopped;
         }
     }
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync()
-    {
-        _gateway.Dispose();
-        return Clients.DisposeAsync();
-    }
+    private static TimeSpan TimeoutAfter(ReadStatus? status) =>
+        status == ReadStatus.NotAlive ? ReadTimeout : RequestTimeout;
 
-    private async ValueTask<UserClient> BorrowAsync(Principal principal, CancellationToken cancellation)
-    {
-        try
-        {
-            return await Clients.BorrowAsync(principal, cancellation);
-        }
-        catch (ObjectDisposedException)
-        {
-            throw EtcdErrors.NoLeader;
-        }
-    }
+    private Task PauseAsync(long since, TimeSpan timeout, CancellationToken cancellation) =>
+        Environment.TickCount64 - since < timeout.TotalMilliseconds
+            ? Task.Delay(RetryPause, cancellation)
+            : throw Unavailable;
 
     // Headers take the cluster id from the status. A call that began before the node had a view must ask again.
     private async Task<NodeStatus?> LearnClusterAsync()
     {
-        var status = await _gateway.StatusAsync();
+        var status = await own.Gateway.StatusAsync();
         if (status is { Epoch: > 0 })
             _status = new CachedStatus(status, Environment.TickCount64 + StatusMaxAgeMilliseconds);
         return status;

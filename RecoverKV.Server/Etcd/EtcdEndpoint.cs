@@ -62,18 +62,11 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     /// <summary>The memory that its calls hold.</summary>
     public CallBudget Budget => _backend.Budget;
 
-    /// <summary>The connections of its callers.</summary>
-    public UserClients Clients => _backend.Clients;
-
     /// <summary>The methods that it serves.</summary>
     public IReadOnlyList<EtcdMethod> Methods { get; }
 
     /// <summary>Ends the streams, and gives other calls a moment to finish.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _server.DisposeAsync();
-        await _backend.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     private static void Configure(KestrelServerOptions kestrel)
     {

@@ -50,10 +50,10 @@ internal static class EtcdErrors
     public static RpcException LearnerNotReady =>
         Server(StatusCode.FailedPrecondition, "can only promote a learner member which is in sync with leader");
 
-    /// <summary>The request was not applied, because the cluster could not be reached in time.</summary>
+    /// <summary>The request was not applied, because this node knows no sequencer.</summary>
     public static RpcException NoLeader => Server(StatusCode.Unavailable, "no leader");
 
-    /// <summary>The write may or may not be applied.</summary>
+    /// <summary>The node is busy or starting. A write may or may not be applied.</summary>
     public static RpcException TimedOut => Server(StatusCode.Unavailable, "request timed out");
 
     /// <summary>An error that etcd does not have, or that it reports without its prefix.</summary>
@@ -77,8 +77,8 @@ internal static class EtcdErrors
         _ => RpcCall.ResponseLost,
     };
 
-    /// <summary>The error for a failure of the native client.</summary>
-    public static RpcException Of(RecoverKvException failure) => failure switch
+    /// <summary>The error for a failure of the forwarder; null if it could not reach the sequencer.</summary>
+    public static RpcException? Of(RecoverKvException failure) => failure switch
     {
         NotDoneException { AccessError: not AccessError.None and var error } => Of(error, failure.Message),
         StoreFullException => NoSpace,
@@ -88,7 +88,7 @@ internal static class EtcdErrors
         RevisionUnknownException => Future,
         KeyUnknownException => KeyNotFound,
         InvalidRequestException => Other(StatusCode.InvalidArgument, failure.Message),
-        NotDoneException => NoLeader,
+        NotDoneException => null,
         _ => TimedOut,
     };
 

@@ -17,7 +17,6 @@ internal sealed class HttpEndpoint : IAsyncDisposable
     private const int MaxConnections = 1024;
 
     private readonly bool _needsCertificate;
-    private readonly GatewayLink _gateway;
     private readonly WebServer _server;
     private readonly ConsoleRoutes? _console;
 
@@ -33,8 +32,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
                 Credentials = settings.Tls ? node.Credentials : null,
                 ChecksCertificates = true,
             });
-        _gateway = new GatewayLink(node);
-        new Probes(node, _gateway).AddTo(Routes);
+        new Probes(node).AddTo(Routes);
         if (metrics is not null) Routes.Get("/metrics", metrics.ScrapeAsync);
         if (settings.Console != ConsoleAccess.Off) _console = new ConsoleRoutes(Routes, node, _server.Stopping);
     }
@@ -57,7 +55,6 @@ internal sealed class HttpEndpoint : IAsyncDisposable
     {
         await _server.DisposeAsync();
         if (_console is not null) await _console.DisposeAsync();
-        _gateway.Dispose();
     }
 
     // The handshake has verified any certificate that was presented. It requires none, because a kubelet has none.

@@ -7,7 +7,7 @@ using RecoverKV.Server.Web;
 namespace RecoverKV.Server.Http;
 
 /// <summary><c>/livez</c>, <c>/readyz</c> and <c>/status</c>. They ask only this node, and reveal no keys.</summary>
-internal sealed class Probes(NodeStore node, GatewayLink gateway)
+internal sealed class Probes(NodeStore node)
 {
     private const string Live = "/livez", Ready = "/readyz";
 
@@ -59,7 +59,7 @@ internal sealed class Probes(NodeStore node, GatewayLink gateway)
         await http.Response.WriteAsync(StatusJson.OfSelf(status), http.RequestAborted);
     }
 
-    private async ValueTask<NodeStatus?> StatusAsync() => node.IsRunning ? await gateway.StatusAsync() : null;
+    private async ValueTask<NodeStatus?> StatusAsync() => node.IsRunning ? await node.Gateway.StatusAsync() : null;
 
     private static Task RespondAsync(HttpContext http, string? failure) => http.WriteTextAsync(
         failure is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, failure ?? "ok");

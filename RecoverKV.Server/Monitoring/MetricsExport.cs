@@ -77,7 +77,6 @@ internal sealed class MetricsExport : IDisposable
     {
         _provider.Shutdown(ShutdownMilliseconds);
         _provider.Dispose();
-        _gauges.Dispose();
     }
 
     private sealed class OtlpReader(OtlpSettings settings, NodeGauges gauges)

@@ -8,19 +8,18 @@ namespace RecoverKV.Server.Monitoring;
 
 /// <summary>The gauges of a node. They show its status as of the last <see cref="RefreshAsync"/>. While the replica is
 /// out of service, only the mode and the role have a value. Thread-safe.</summary>
-internal sealed class NodeGauges : IDisposable
+internal sealed class NodeGauges
 {
     private static readonly NodeMode[] Modes = [NodeMode.Alive, NodeMode.Ready, NodeMode.Zombie];
     private static readonly OutsideReason[] Reasons = Enum.GetValues<OutsideReason>()[1..];
 
     private readonly NodeStore _node;
     private readonly Meter _meter;
-    private readonly GatewayLink _gateway;
     private volatile NodeStatus? _status;
 
     public NodeGauges(NodeStore node, Meter meter)
     {
-        (_node, _meter, _gateway) = (node, meter, new GatewayLink(node));
+        (_node, _meter) = (node, meter);
         AddRole();
         AddReplication();
         AddPool();
@@ -31,10 +30,7 @@ internal sealed class NodeGauges : IDisposable
     }
 
     /// <summary>Asks the node for its status.</summary>
-    public async Task RefreshAsync() => _status = _node.IsRunning ? await _gateway.StatusAsync() : null;
-
-    /// <inheritdoc/>
-    public void Dispose() => _gateway.Dispose();
+    public async Task RefreshAsync() => _status = _node.IsRunning ? await _node.Gateway.StatusAsync() : null;
 
     private void AddRole()
     {

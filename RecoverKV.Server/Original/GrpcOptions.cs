@@ -79,18 +79,11 @@ internal sealed record GrpcOptions
     public static int LongestWriteOf(int frameSize) => frameSize / 2 + SizeLimits.Default.Key;
 
     /// <summary>Creates the endpoint's client of the nodes. Its deadline leaves time for any fail-over.</summary>
-    public ClientSource ConnectToNodes() => new(
-        Contact,
-        new RecoverKvClientOptions
-        {
-            Deadline = TimeSpan.FromSeconds(30),
-            ChaosSecret = ChaosSecret,
-            Delegation = new(new Principal(PrincipalKind.GrpcEndpoint, User), Secret)
-            {
-                Setting = "recoverkv.grpc.user",
-            },
-            Tls = Tls,
-            LocalNode = LocalNode,
-        },
-        followsNewCluster: true);
+    public ClientSource ConnectToNodes()
+    {
+        var principal = new Principal(PrincipalKind.GrpcEndpoint, User);
+        var options = new RecoverKvClientOptions { Deadline = TimeSpan.FromSeconds(30), ChaosSecret = ChaosSecret };
+        return LocalNode?.ClientOf(principal, options)
+            ?? new(Contact, options with { Delegation = new(principal, Secret), Tls = Tls }, followsNewCluster: true);
+    }
 }

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using RecoverKV.Client;
+using RecoverKV.Client.Connection;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Original;
@@ -31,7 +32,8 @@ internal static class Refusal
         RefusalException refusal => new(refusal.Code, refusal.Message),
         InvalidRequestException => new(StatusCode.InvalidArgument, failure.Message),
         StoreFullException => new(StatusCode.ResourceExhausted, failure.Message),
-        AuthenticationFailedException => new(StatusCode.Unauthenticated, failure.Message),
+        AuthenticationFailedException =>
+            new(StatusCode.Unauthenticated, Refusals.NamingSetting(failure.Message, "recoverkv.grpc.user")),
         PermissionDeniedException => new(StatusCode.PermissionDenied, failure.Message),
         NotDoneException { Refused: true } => new(StatusCode.FailedPrecondition, failure.Message),
         NotDoneException => new(StatusCode.Unavailable, failure.Message),

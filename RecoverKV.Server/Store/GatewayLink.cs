@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Replica;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Store;
@@ -13,11 +14,12 @@ internal sealed class GatewayLink : IDisposable
     /// <summary>For how long a request waits for its reply.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
+    // A transaction may compare all keys.
+    private static readonly TimeSpan TransactionTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<long, Pending> _pending = new();
     private readonly NodeStore _own;
-    private readonly Principal _principal;
 
     // One timer for all requests, because a timer for each would cost more than a read.
     // It runs only while there are any.
@@ -26,34 +28,38 @@ internal sealed class GatewayLink : IDisposable
     private volatile Run? _run;
     private long _lastId;
 
-    /// <param name="own">The node.</param>
-    /// <param name="principal">For whom it asks; anonymous by default.</param>
-    public GatewayLink(NodeStore own, Principal? principal = null) =>
-        (_own, _principal, _sweeps) = (own, principal ?? Principal.Anonymous, new(_ => Sweep()));
+    public GatewayLink(NodeStore own) => (_own, _sweeps) = (own, new(_ => Sweep()));
 
     private sealed record Run(RecoverKvNode Node, LocalConnection Connection);
 
     // The reply arrives on the replica's executor, which must not run the caller's code.
-    private sealed class Pending() : TaskCompletionSource<IClientMessage?>(
+    private sealed class Pending(TimeSpan timeout) : TaskCompletionSource<IClientMessage?>(
         TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public long Deadline { get; } = Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
+        public long Deadline { get; } = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
     }
 
     private LocalConnection? Connection => _own.Current is not { } node ? null
         : _run is { } run && run.Node == node ? run.Connection
-        : (_run = new Run(node, node.Connect(_principal, Received, static () => true))).Connection;
+        : (_run = new Run(node, node.Connect(Principal.Node, Received, static () => true))).Connection;
 
-    public async ValueTask<ScanReply?> ScanAsync(ScanRequest request)
+    public async ValueTask<ScanReply?> ScanAsync(Principal principal, ScanRequest request)
     {
         var id = Interlocked.Increment(ref _lastId);
-        return await AskAsync(id, request with { Id = id }) as ScanReply;
+        return await AskAsync(id, new Forwarded(principal, request with { Id = id })) as ScanReply;
     }
 
-    public async ValueTask<AccessReply?> AskAsync(AccessRequest request)
+    public async ValueTask<AccessReply?> AskAsync(Principal principal, AccessRequest request)
     {
         var id = Interlocked.Increment(ref _lastId);
-        return await AskAsync(id, request with { Id = id }) as AccessReply;
+        return await AskAsync(id, new Forwarded(principal, request with { Id = id })) as AccessReply;
+    }
+
+    public async ValueTask<WriteAnswer?> AskAsync(Principal principal, TransactionQuery query)
+    {
+        var id = Interlocked.Increment(ref _lastId);
+        var reply = AskAsync(id, new Forwarded(principal, query with { Id = id }), TransactionTimeout);
+        return (await reply.WaitAsync(query.Cancellation) as TransactionReply)?.Answer;
     }
 
     public async ValueTask<NodeStatus?> StatusAsync()
@@ -69,10 +75,10 @@ internal sealed class GatewayLink : IDisposable
         foreach (var (id, _) in _pending) Complete(id, null);
     }
 
-    private Task<IClientMessage?> AskAsync(long id, IClientMessage request)
+    private Task<IClientMessage?> AskAsync(long id, IClientMessage request, TimeSpan? timeout = null)
     {
         if (Connection is not { } connection) return Task.FromResult<IClientMessage?>(null);
-        var reply = _pending[id] = new Pending();
+        var reply = _pending[id] = new Pending(timeout ?? Timeout);
         connection.SendInline(request);
         if (!reply.Task.IsCompleted) SweepSoon();
         return reply.Task;
@@ -80,9 +86,11 @@ internal sealed class GatewayLink : IDisposable
 
     private void Received(IClientMessage message)
     {
+        if (message is Forwarded forwarded) message = forwarded.Message;
         if (message is ScanReply page) Complete(page.Id, page);
         else if (message is NodeStatus status) Complete(status.Id, status);
         else if (message is AccessReply reply) Complete(reply.Id, reply);
+        else if (message is TransactionReply result) Complete(result.Id, result);
     }
 
     private void Complete(long id, IClientMessage? reply)

@@ -1,24 +1,27 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Replica;
 using RecoverKV.Client;
-using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Store;
 
-/// <summary>How an endpoint in a node's process reaches the cluster: as a client of its own node. An instance follows
-/// the node through its restarts within the process, and connects clients to its gateway directly.
-/// Thread-safe.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and needs no disposal.")]
-internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = null) : ILocalNode
+/// <summary>
+/// The one object that every front calls, with its client's principal. Reads go to this node's replica through
+/// <see cref="Gateway"/>. Whatever needs the sequencer goes through the node's one forwarder, which batches the writes
+/// of all principals. An instance follows the node through its restarts within the process. Thread-safe.
+/// </summary>
+internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = null) : IAsyncDisposable
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _standing = new();
+    private readonly Lock _forwarding = new();
+    private volatile ClientSource? _forwarder;
+    private bool _isDisposed;
     private volatile RecoverKvNode? _current;
     private volatile CancellationTokenSource _removed = new();
 
@@ -35,8 +38,11 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <exception cref="InvalidSettingsException">A file is invalid when they are first needed.</exception>
     public NodeCredentials? Credentials => field ??= NodeCredentials.Of(Settings);
 
-    /// <inheritdoc/>
-    public ContactPoint Address { get; } = new(settings.Self.Host, settings.Self.Port);
+    /// <summary>Sends requests to this node's replica.</summary>
+    public GatewayLink Gateway => LazyInitializer.EnsureInitialized(ref field, () => new GatewayLink(this));
+
+    /// <summary>How far this node's replica is; null before the first run.</summary>
+    public ReplicaProgress? Progress => _current?.Progress;
 
     /// <summary>The latest run of the node; null before the first.</summary>
     public RecoverKvNode? Current => _current;
@@ -54,21 +60,18 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <summary>Completes with the first run.</summary>
     public Task Started => _started.Task;
 
-    /// <summary>The contact points. The node tells its clients where the other nodes are.</summary>
-    public static string[] Contact(NodeSettings settings) =>
-        [string.Create(CultureInfo.InvariantCulture, $"{settings.Self.Host}:{settings.Self.Port}")];
+    // It has a thread, so it starts with its first use.
+    private ClientSource Forwarder => _forwarder ?? StartForwarder();
 
-    /// <summary>The node's certificate as a client certificate, or null without TLS.</summary>
-    public static TlsOptions? Tls(NodeSettings settings) => settings.Tls.ForClient();
+    /// <summary>The forwarder, acting for a principal.</summary>
+    /// <exception cref="NotDoneException">The node has not started in time.</exception>
+    /// <exception cref="ObjectDisposedException">The server is stopping.</exception>
+    public async ValueTask<RecoverKvClient> ClientAsync(Principal principal, CancellationToken cancellation) =>
+        (await Forwarder.GetAsync(cancellation)).ActingFor(principal);
 
-    /// <summary>The options of a front's client that acts for a principal, and reaches this node without a
-    /// socket.</summary>
-    public RecoverKvClientOptions ClientOptions(Principal principal) => new()
-    {
-        Tls = Tls(Settings),
-        LocalNode = this,
-        Delegation = new Delegation(principal, ClusterSecret.ForDelegation(Settings)),
-    };
+    /// <summary>The same with other options of calls, such as their deadline. It needs no disposal.</summary>
+    public ClientSource ClientOf(Principal principal, RecoverKvClientOptions options) =>
+        new(async () => (await Forwarder.Current).ActingFor(principal, options), options);
 
     /// <summary>The node has started, or has started again.</summary>
     public void Attach(RecoverKvNode node)
@@ -80,8 +83,23 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     }
 
     /// <inheritdoc/>
-    public Func<IClientMessage, bool> Connect(Principal principal, Action<IClientMessage> received, Action lost) =>
-        new LocalLinks(this).Connect(principal, received, lost);
+    public async ValueTask DisposeAsync()
+    {
+        lock (_forwarding) _isDisposed = true;
+        Gateway.Dispose();
+        if (Interlocked.Exchange(ref _forwarder, null) is { } forwarder) await forwarder.DisposeAsync();
+    }
+
+    private ClientSource StartForwarder()
+    {
+        lock (_forwarding)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            // The forwarder must not keep the context of the call that happens to start it.
+            using (ExecutionContext.SuppressFlow())
+                return _forwarder ??= new LocalLink(Settings, () => _current).StartForwarder();
+        }
+    }
 
     private void CheckStanding()
     {

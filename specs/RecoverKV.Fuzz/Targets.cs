@@ -38,6 +38,7 @@ public static class Targets
             random => new HandshakeResponse(random.Below(4), "why", new byte[16], new byte[32]).Encode(),
             HandshakeResponse.Decode),
         PeerFrame(),
+        Forwarding(),
         .. ActorApiTargets.All,
         .. RecordTarget.All,
         Settings(),
@@ -46,7 +47,15 @@ public static class Targets
     private static IEnumerable<Type> TypesOf<T>() =>
         typeof(T).Assembly.GetTypes()
             .Where(t => t.IsAssignableTo(typeof(T)) && !t.IsAbstract && t != typeof(Unreadable))
+            .Except([typeof(Forwarded), typeof(ForwardedWrites)])
             .OrderBy(t => t.Name);
+
+    private static Target Forwarding() => new(
+        "forwarded writes",
+        random => ClientCodec.Encode(new ForwardedWrites(
+            [new(Principal.Named("ann"), (WriteBatch)new Arbitrary(random).Of(typeof(WriteBatch)))])).ToArray(),
+        bytes => ClientCodec.Encode(ClientCodec.Decode("FW", bytes)),
+        e => e is FormatException);
 
     /// <summary>What a client sends to a node or a node to a client. What was taken can be sent on.</summary>
     private static Target ClientMessage(Type type)

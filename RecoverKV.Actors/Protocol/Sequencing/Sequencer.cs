@@ -78,11 +78,15 @@ internal sealed class Sequencer
 
     /// <summary>R3, R9: writes of one client, in the order of its calls. Each one is answered unless the sequencer
     /// fails.</summary>
-    public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests)
+    /// <param name="now">The local clock.</param>
+    /// <param name="caller">The client.</param>
+    /// <param name="requests">Its writes.</param>
+    /// <param name="isLast">False if writes of another client follow at once, which should share the batch.</param>
+    public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests, bool isLast = true)
     {
         _context.Now = now;
         if (_hasResigned || _latest is null || _replica.IsLeaving) _context.RedirectWrites(caller, requests);
-        else if (_admission.Submit(caller, requests, Conditions)) _active?.Batches.Send();
+        else if (_admission.Submit(caller, requests, Conditions) && isLast) _active?.Batches.Send();
     }
 
     /// <summary>A message from this node's replica.</summary>

@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
@@ -25,7 +26,7 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
     private Denial NoUser => principal switch
     {
         null or { Name.Length: 0 } =>
-            new Denial(AccessError.Unauthenticated, "authentication is enabled, and the client has not logged in"),
+            new Denial(AccessError.Unauthenticated, $"authentication is enabled, and {Refusals.NotLoggedIn}"),
         { Login: 0 } => new Denial(AccessError.PermissionDenied, $"permission denied: there is no {principal}"),
         _ => new Denial(
             AccessError.LoginEnded, $"the login of {principal} has ended: its password changed, or it was deleted"),
@@ -128,8 +129,10 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
         return null;
     }
 
-    private Denial? Check(Transaction transaction)
+    /// <summary>Checks the conditions and both branches.</summary>
+    public Denial? Check(Transaction transaction)
     {
+        if (!state.IsEnabled) return null;
         for (var i = 0; i < transaction.Conditions.Count; i++)
             if (CheckReading(transaction.Conditions[i].Range) is { } denial) return denial;
         return Check(transaction.Then) ?? Check(transaction.Else);
@@ -144,6 +147,7 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
 
     private Denial? Check(TransactionOperation operation) => operation switch
     {
+        TransactionOperation.Put or TransactionOperation.Delete when Rights is null => NoUser,
         TransactionOperation.Put put => Check(Rights!.Writable, put.Key, Writing)
             ?? (put.ReturnPrevious ? Check(Rights.Readable, put.Key, Reading) : null)
             ?? (put.Lease != 0 ? CheckWriting(put.Lease) : null),

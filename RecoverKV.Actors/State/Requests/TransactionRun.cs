@@ -214,14 +214,13 @@ internal sealed class TransactionRun(
         IEnumerable<KeyRecord> Deleted(KeyRange rest) => Existing(rest, false).Where(r => !IsKept(r, range));
         var outcome = delete.ReturnPrevious ? Fit(Deleted(range), 0) : new OperationOutcome([]);
         var before = _point;
-        if (isRetry) _point += Deleted(range).Count();
-        for (var rest = range; !isRetry;)
+        for (var rest = range; ;)
         {
             // The key table must not change while it is enumerated.
             var next = Deleted(rest).Take(DeletedAtOnce).Select(r => new Key(r.Key)).ToList();
             foreach (var key in next)
             {
-                keys.Delete(keys.Keys.Find(key), revision);
+                if (!isRetry) keys.Delete(keys.Keys.Find(key), revision);
                 _point++;
                 yield return 1;
             }

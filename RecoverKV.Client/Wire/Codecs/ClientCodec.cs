@@ -44,6 +44,8 @@ internal static class ClientCodec
         AccessReply => "UR",
         LoginRequest => "IQ",
         LoginReply => "IR",
+        Forwarded => "FM",
+        ForwardedWrites => "FW",
         UnknownMessage => "U",
         Unsupported => "N",
         _ => throw NoMessage(o),
@@ -79,6 +81,8 @@ internal static class ClientCodec
         AccessReply m => AccessCodec.Encode(m),
         LoginRequest m => LoginCodec.Encode(m),
         LoginReply m => LoginCodec.Encode(m),
+        Forwarded m => ForwardingCodec.Encode(m),
+        ForwardedWrites m => ForwardingCodec.Encode(m),
         UnknownMessage m => AdminCodec.EncodeManifest(m.Manifest),
         Unsupported m => AdminCodec.EncodeManifest(m.Manifest),
         _ => throw NoMessage(message),
@@ -115,6 +119,8 @@ internal static class ClientCodec
         "UR" => AccessCodec.DecodeReply(bytes),
         "IQ" => LoginCodec.DecodeRequest(bytes),
         "IR" => LoginCodec.DecodeReply(bytes),
+        "FM" => ForwardingCodec.Decode(bytes),
+        "FW" => ForwardingCodec.DecodeWrites(bytes),
         "U" => new UnknownMessage(AdminCodec.DecodeManifest(bytes)),
         "N" => new Unsupported(AdminCodec.DecodeManifest(bytes)),
         _ => new UnknownMessage(manifest),
@@ -126,6 +132,9 @@ internal static class ClientCodec
         var manifest = ManifestOf(message);
         return [(byte)manifest.Length, .. Encoding.ASCII.GetBytes(manifest)];
     }
+
+    /// <summary>Whether a frame has a <see cref="Forwarded"/> or <see cref="ForwardedWrites"/>.</summary>
+    internal static bool IsForwarded(byte[] frame) => frame is [2, (byte)'F', (byte)'M' or (byte)'W', ..];
 
     /// <summary>Reads a frame.</summary>
     /// <exception cref="FormatException">It is none, or the message in it is malformed.</exception>

@@ -40,6 +40,7 @@ internal static class LoginCodec
         writer.Int(1, (long)reply.Status);
         writer.String(2, reply.Token);
         writer.String(3, reply.Text);
+        writer.Bool(4, reply.AcceptsForwarded);
         return writer;
     }
 
@@ -54,6 +55,7 @@ internal static class LoginCodec
                 case 1: reply = reply with { Status = reader.Member(LoginStatus.Unavailable) }; break;
                 case 2: reply = reply with { Token = reader.String() }; break;
                 case 3: reply = reply with { Text = reader.OptionalString() }; break;
+                case 4: reply = reply with { AcceptsForwarded = reader.Bool() }; break;
                 default: reader.Skip(); break;
             }
         }

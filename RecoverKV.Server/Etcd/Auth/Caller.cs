@@ -1,5 +1,6 @@
 using Grpc.Core;
 using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -9,7 +10,7 @@ namespace RecoverKV.Server.Etcd;
 /// <summary>The client of one call. Requests that are made through it are that client's own, so the node checks them.
 /// Thread-safe.</summary>
 /// <remarks>While authentication is disabled, its credentials are ignored and all callers share the anonymous
-/// connections. A request that is refused because authentication has just been enabled has changed nothing, so it is
+/// session. A request that is refused because authentication has just been enabled has changed nothing, so it is
 /// repeated with the credentials.</remarks>
 /// <param name="backend">The cluster.</param>
 /// <param name="credentials">What the client has presented.</param>
@@ -82,20 +83,34 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
 
     /// <summary>Executes a command exactly once, or fails with the error that etcd would report.</summary>
     public ValueTask<WriteResult> WriteAsync(Client.Contracts.Command command, CancellationToken cancellation) =>
-        CallAsync(client => client.ExecuteAsync(command, cancellation), cancellation);
+        WriteAsync(client => client.ExecuteAsync(command, cancellation), cancellation);
 
-    /// <summary>Makes a call of the native client, and translates its failure.</summary>
+    /// <inheritdoc cref="Backend.WriteAsync"/>
+    public ValueTask<WriteResult> WriteAsync(
+        Func<RecoverKvClient, Task<WriteResult>> write, CancellationToken cancellation) => RunAsync(
+        static (backend, principal, write, cancellation) => backend.WriteAsync(principal, write, cancellation),
+        write, cancellation);
+
+    /// <summary>The outcome that a transaction has after a revision of this node, without the keys that it
+    /// reads.</summary>
+    public ValueTask<TransactionOutcome> RunOnHistoryAsync(
+        Transaction transaction, long revision, CancellationToken cancellation) => RunAsync(
+        static (backend, principal, query, _) => backend.AskAsync(principal, query),
+        new TransactionQuery(0, transaction, revision, cancellation), cancellation);
+
+    /// <summary>Makes a call of the forwarder that is no write, and translates its failure.</summary>
     public ValueTask<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation) => RunAsync(
         static (backend, principal, call, cancellation) => backend.CallAsync(principal, call, cancellation),
         call, cancellation);
 
-    private async ValueTask<Principal> VerifyAsync() => _principal = await backend.Logins.PrincipalAsync(credentials);
+    private async ValueTask<Principal> VerifyAsync(CancellationToken cancellation) =>
+        _principal = await backend.Logins.PrincipalAsync(credentials, cancellation);
 
     private async ValueTask<TReply> RunAsync<TRequest, TReply>(
         Func<Backend, Principal, TRequest, CancellationToken, ValueTask<TReply>> send, TRequest request,
         CancellationToken cancellation)
     {
-        var principal = _principal ?? (backend.IsAuthEnabled ? await VerifyAsync() : Principal.Anonymous);
+        var principal = _principal ?? (backend.IsAuthEnabled ? await VerifyAsync(cancellation) : Principal.Anonymous);
         try
         {
             return await send(backend, principal, request, cancellation);
@@ -103,7 +118,7 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
         catch (RpcException e) when (principal == Principal.Anonymous && credentials.NamesUser
             && e.Is(EtcdErrors.UserEmpty))
         {
-            return await send(backend, await VerifyAsync(), request, cancellation);
+            return await send(backend, await VerifyAsync(cancellation), request, cancellation);
         }
     }
 }

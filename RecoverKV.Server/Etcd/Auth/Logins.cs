@@ -13,7 +13,7 @@ internal sealed class Logins(Backend backend)
 {
     private readonly SemaphoreSlim _hashing = new(PasswordVerifier.MaxHashes);
 
-    private NodeAccess Access => backend.Node?.Access ?? throw EtcdErrors.NoLeader;
+    private NodeAccess Access => backend.Node?.Access ?? throw backend.Unavailable;
 
     /// <summary>Checks a password, and returns a token.</summary>
     public async Task<string> LoginAsync(string name, string password, Origin origin, CancellationToken cancellation)
@@ -21,15 +21,16 @@ internal sealed class Logins(Backend backend)
         var access = await StartedAsync(cancellation);
         var isCurrent = await access.RefreshAsync();
         // Clients take the first error to mean that they may continue without a token.
-        if (!access.State.IsEnabled) throw isCurrent ? EtcdErrors.AuthDisabled : EtcdErrors.NoLeader;
-        var login = await access.LoginAsync(name, password, origin);
+        if (!access.State.IsEnabled) throw isCurrent ? EtcdErrors.AuthDisabled : backend.Unavailable;
+        var login = await access.LoginAsync(name, password, origin, cancellation);
         return login.Status == LoginStatus.Done ? login.Reply.Token : throw ErrorOf(login, EtcdErrors.AuthFailed);
     }
 
     /// <summary>The principal that a caller's credentials name.</summary>
-    public async ValueTask<Principal> PrincipalAsync(CallerCredentials credentials)
+    public async ValueTask<Principal> PrincipalAsync(CallerCredentials credentials, CancellationToken cancellation)
     {
         if (credentials.Token is not { } token) return credentials.Subject;
+        await backend.StartedAsync(cancellation);
         var login = await Access.ResumeAsync(token, credentials.Origin);
         return login.Status is LoginStatus.Done or LoginStatus.NotEnabled
             ? login.Principal
@@ -43,7 +44,7 @@ internal sealed class Logins(Backend backend)
         var access = await StartedAsync(cancellation);
         if (await access.RequireAsync(principal, requirement, action, origin) is not { } denial) return;
         // A node that has not loaded its users refuses everybody.
-        throw access.State.IsEnabled ? EtcdErrors.Of(denial.Error, denial.Text) : EtcdErrors.NoLeader;
+        throw access.State.IsEnabled ? EtcdErrors.Of(denial.Error, denial.Text) : backend.Unavailable;
     }
 
     /// <summary>The hash of a new password, which is empty if the password is.</summary>
@@ -69,18 +70,18 @@ internal sealed class Logins(Backend backend)
         }
     }
 
-    private static RpcException ErrorOf(Login login, RpcException refused) => login.Status switch
+    private RpcException ErrorOf(Login login, RpcException refused) => login.Status switch
     {
         LoginStatus.NotEnabled => EtcdErrors.AuthDisabled,
         LoginStatus.TooManyAttempts => EtcdErrors.TooManyRequests,
         LoginStatus.NeedsTls => EtcdErrors.Other(StatusCode.FailedPrecondition, login.Reply.Text!),
-        LoginStatus.Unavailable => EtcdErrors.NoLeader,
+        LoginStatus.Unavailable => backend.Unavailable,
         _ => refused,
     };
 
     private async Task<NodeAccess> StartedAsync(CancellationToken cancellation)
     {
-        await backend.RecentStatusAsync(cancellation);
+        await backend.StartedAsync(cancellation);
         return Access;
     }
 }

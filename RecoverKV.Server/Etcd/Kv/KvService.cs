@@ -36,7 +36,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         if (put is { Lease: 0, ReturnPrevious: false, KeepValue: false, KeepLease: false })
         {
             // A plain write costs every replica less than a transaction.
-            var result = await caller.CallAsync(
+            var result = await caller.WriteAsync(
                 client => client.PutAsync(put.Key, put.Value, returnPrevious: false, cancellation), cancellation);
             return new Api.PutResponse { Header = backend.Header(result.Revision) };
         }
@@ -65,7 +65,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
     public async Task<Api.TxnResponse> TxnAsync(Caller caller, Api.TxnRequest request, CancellationToken cancellation)
     {
         var transaction = Requests.Transaction(request);
-        if (!TransactionReplay.IsReadOnly(transaction))
+        if (!IsReadOnly(transaction))
         {
             if (request.CalculateSize() > backend.Limits.Request) throw EtcdErrors.TooLarge;
             var (header, outcome) = await WriteAsync(caller, transaction, cancellation);
@@ -79,8 +79,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         return await OnCurrentAsync(async () =>
         {
             var revision = await caller.RevisionAsync(consistency, cancellation);
-            await caller.CheckReadsAsync(TransactionReplay.Reads(transaction), cancellation);
-            var outcome = await ReplayAsync(caller, transaction, revision, cancellation);
+            var outcome = await CompleteAsync(caller, transaction, null, revision, cancellation);
             return Responses.Txn(backend.Header(revision), transaction, outcome);
         });
     }
@@ -133,27 +132,32 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         operation => operation is TransactionOperation.Read { Query.Revision: > 0 }
             || (operation is TransactionOperation.Nested nested && ReadsRevision(nested.Transaction)));
 
-    private async Task<TransactionOutcome> ReplayAsync(
-        Caller caller, Transaction transaction, long revision, CancellationToken cancellation)
+    private static bool IsReadOnly(Transaction transaction) => transaction.Then.Concat(transaction.Else).All(
+        operation => operation is TransactionOperation.Read
+            || (operation is TransactionOperation.Nested nested && IsReadOnly(nested.Transaction)));
+
+    private async Task<TransactionOutcome> CompleteAsync(
+        Caller caller, Transaction transaction, TransactionOutcome? outcome, long before,
+        CancellationToken cancellation)
     {
-        using var results = new ResultSize(backend.Budget);
-        return await new TransactionReplay(caller, reader, revision, results, cancellation).RunAsync(transaction);
+        if (outcome is not { IsOmitted: false })
+            outcome = await caller.RunOnHistoryAsync(transaction, before, cancellation);
+        using var size = new ResultSize(backend.Budget);
+        return await new TransactionResults(caller, reader, before, size, cancellation)
+            .CompleteAsync(transaction, outcome);
     }
 
     private async Task<(Api.ResponseHeader Header, TransactionOutcome Outcome)> WriteAsync(
         Caller caller, Transaction transaction, CancellationToken cancellation)
     {
-        var result = await caller.CallAsync(client => ExecuteAsync(client, transaction, cancellation), cancellation);
+        var result = await caller.WriteAsync(client => ExecuteAsync(client, transaction, cancellation), cancellation);
         var outcome = result.Transaction ?? throw EtcdErrors.TimedOut;
-        if (TransactionReplay.IsComplete(transaction, outcome)) return (backend.Header(result.Revision), outcome);
+        if (TransactionResults.IsComplete(transaction, outcome)) return (backend.Header(result.Revision), outcome);
         try
         {
-            // The linearizable read waits until this node has applied the write.
-            await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation);
             var before = result.Revision - (outcome.Changed ? 1 : 0);
-            // The node has permitted the transaction, and the replay yields only its outcome. But the replay also reads
-            // the keys that it writes, which the caller may not.
-            outcome = await ReplayAsync(backend.Itself, transaction, before, cancellation);
+            // The transaction was permitted at its place in the log, whatever the caller may read by now.
+            outcome = await CompleteAsync(backend.Itself, transaction, outcome, before, cancellation);
             return (backend.Header(result.Revision), outcome);
         }
         catch (RpcException e)

@@ -14,7 +14,7 @@ internal sealed class RangeReader(Backend backend)
     private readonly CountCache _counts = new();
 
     /// <summary>Sorts, limits and strips keys that are in key order and have passed the query's filters.</summary>
-    public static OperationOutcome Finish(RangeQuery query, List<KeyValue> items, long count)
+    private static OperationOutcome Finish(RangeQuery query, List<KeyValue> items, long count)
     {
         if (query.CountOnly) return new OperationOutcome([], count);
         var sorted = query.SortBy != SortTarget.Key
@@ -37,7 +37,7 @@ internal sealed class RangeReader(Backend backend)
     {
         if (query.CountOnly)
         {
-            var (all, at) = await CountAsync(caller, query.Range, query.Revision, consistency, cancellation);
+            var (all, at) = await CountAsync(caller, query, consistency, cancellation);
             return (new OperationOutcome([], all), at);
         }
 
@@ -64,7 +64,9 @@ internal sealed class RangeReader(Backend backend)
 
         var hasAll = request.Cursor.IsEmpty
             && query is { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
-        var count = hasAll ? items.Count : await CountAtAsync(caller, query.Range, revision, cancellation);
+        var count = hasAll ? items.Count
+            : query.Changes > 0 ? (await CountAsync(caller, query, ReadConsistency.Stale, cancellation)).Count
+            : await CountAtAsync(caller, query.Range, revision, cancellation);
         if (request.Reverse) items.Reverse();
         return (Finish(query, items, count), revision);
     }
@@ -121,14 +123,15 @@ internal sealed class RangeReader(Backend backend)
         _counts.Remember(caller.Principal, range, revision, count.Value);
         return count.Value;
 
-        async Task<long> CountOfAsync(KeyRange keys) =>
-            (await CountAsync(caller, keys, revision, ReadConsistency.Stale, cancellation)).Count;
+        async Task<long> CountOfAsync(KeyRange keys) => (await CountAsync(
+            caller, new RangeQuery { Range = keys, Revision = revision }, ReadConsistency.Stale, cancellation)).Count;
     }
 
     private static async Task<(long Count, long Revision)> CountAsync(
-        Caller caller, KeyRange range, long revision, ReadConsistency consistency, CancellationToken cancellation)
+        Caller caller, RangeQuery of, ReadConsistency consistency, CancellationToken cancellation)
     {
-        var request = Request(new RangeQuery { Range = range, Revision = revision, CountOnly = true }, consistency);
+        var all = new RangeQuery { Range = of.Range, Revision = of.Revision, Changes = of.Changes, CountOnly = true };
+        var request = Request(all, consistency);
         for (long count = 0; ;)
         {
             var page = await caller.ScanAsync(request, cancellation);

@@ -7,27 +7,26 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>What precedes and surrounds every call: etcd's <c>hasleader</c> metadata, what a learner refuses, the
-/// method's access rule, and the end of streams when the server stops or the node is removed.
+/// method's access rule, and the end of streams when the server stops, or the node is removed or cut off.
 /// Thread-safe.</summary>
 /// <param name="backend">The cluster.</param>
 /// <param name="stopping">Cancelled when the server stops.</param>
 internal sealed class Admission(Backend backend, CancellationToken stopping)
 {
     /// <summary>Refreshes what response headers say about the cluster. Refuses a call that requires a leader while this
-    /// node knows none.</summary>
+    /// node is cut off. During a start or an election the call waits instead.</summary>
     public async ValueTask CheckAsync(HttpContext http)
     {
         try
         {
-            if ((await backend.RecentStatusAsync(http.RequestAborted)).Sequencer is not null) return;
+            await backend.RecentStatusAsync(http.RequestAborted);
         }
         catch (RpcException)
         {
-            // The node is still starting. Clients do not repeat a write, so it waits for the cluster instead.
+            // The node is starting or busy, and the call waits for that by itself.
         }
 
-        var headers = http.Request.Headers;
-        if (headers["hasleader"] == "true" || headers["Grpc-Metadata-hasleader"] == "true") throw EtcdErrors.NoLeader;
+        if (backend.CutOff.IsCancellationRequested && RequiresLeader(http)) throw EtcdErrors.NoLeader;
     }
 
     /// <summary>As in etcd, a learner serves only its status, serializable reads and snapshots, and a removed node
@@ -66,7 +65,8 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         await CheckAsync(http);
         var removed = backend.Removed;
         CheckStanding(http, null);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, removed);
+        var cutOff = RequiresLeader(http) ? backend.CutOff : default;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, removed, cutOff);
         try
         {
             await serve(end.Token);
@@ -79,5 +79,15 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         {
             throw EtcdErrors.Stopped;
         }
+        catch (OperationCanceledException) when (cutOff.IsCancellationRequested)
+        {
+            // After any other text than "no leader", etcd's Go client resumes its watches at another endpoint.
+            throw http.Request.Path.Value!.EndsWith("/watch", StringComparison.OrdinalIgnoreCase)
+                ? EtcdErrors.Other(StatusCode.Unavailable, "this node has lost its cluster; use another one")
+                : EtcdErrors.NoLeader;
+        }
     }
+
+    private static bool RequiresLeader(HttpContext http) =>
+        http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-hasleader"] == "true";
 }

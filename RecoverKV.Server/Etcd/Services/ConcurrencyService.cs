@@ -16,6 +16,8 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     // The TTL of the lease that a contender gets if it names none.
     private const long DefaultSeconds = 60;
 
+    private const long MaxCutOffMilliseconds = 2000;
+
     public async Task<Api.LockResponse> LockAsync(
         Caller caller, Api.LockRequest request, CancellationToken cancellation)
     {
@@ -108,9 +110,11 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
                 await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, cancellation);
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or RpcException)
+        catch (Exception e) when (e is OperationCanceledException or RpcException
+            && !backend.CutOff.IsCancellationRequested)
         {
-            // The caller does not know its key, so that would block the others for as long as its lease lives.
+            // The caller does not know its key, so that would block the others for as long as its lease lives. A node
+            // that is cut off leaves the key, which the caller may be using again at another node.
             await ((Task)WithdrawAsync(caller, own, CancellationToken.None))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
@@ -140,7 +144,6 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     }
 
     // The revision of the next change in the range; 0 if the history no longer reaches back that far.
-    // A wait may last for days, so it must not keep one of the limited native clients.
     private async Task<long> ChangeAfterAsync(
         Caller caller, KeyRange range, long revision, CancellationToken cancellation)
     {
@@ -150,7 +153,7 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
             RangeEnd = Responses.Bytes(range.To!.Value),
             StartRevision = revision + 1,
         };
-        while (true)
+        for (long? cutOffAt = null; ;)
         {
             try
             {
@@ -159,7 +162,10 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
             catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable
                 && !backend.Removed.IsCancellationRequested)
             {
-                // A contender keeps its place while this node has no sequencer.
+                // A contender keeps its place through an election. A node that is cut off would never tell it its turn.
+                if (!backend.CutOff.IsCancellationRequested) cutOffAt = null;
+                else if (Environment.TickCount64 - (cutOffAt ??= Environment.TickCount64) > MaxCutOffMilliseconds)
+                    throw EtcdErrors.NoLeader;
                 await Task.Delay(5 * Backend.RetryPause, cancellation);
             }
         }

@@ -117,7 +117,7 @@ internal sealed class MemberService(Backend backend)
         var status = await backend.StatusAsync(cancellation);
         return backend.View is { } view && status.Figures is not { Standing: NodeStanding.Waiting }
             ? view
-            : throw EtcdErrors.NoLeader;
+            : throw backend.Unavailable;
     }
 
     private static async Task<ClusterView> ChangeAsync(

@@ -37,18 +37,13 @@ internal sealed class ConsoleApi : IAsyncDisposable
     private readonly CancellationToken _stopping;
     private readonly ClusterMonitor _monitor;
     private readonly ConsoleLogins _logins;
-    private readonly UserClients _clients;
 
     public ConsoleApi(NodeStore node, CancellationToken stopping)
     {
         (_node, _settings, _stopping) = (node, node.Settings, stopping);
-        _monitor = new ClusterMonitor(new ClientSource(
-            NodeStore.Contact(node.Settings),
-            node.ClientOptions(Principal.Anonymous) with { Deadline = ClusterMonitor.StatusTimeout },
-            followsNewCluster: true));
+        _monitor = new ClusterMonitor(
+            node.ClientOf(Principal.Anonymous, new RecoverKvClientOptions { Deadline = ClusterMonitor.StatusTimeout }));
         _logins = new ConsoleLogins(node);
-        // Enough for every call and watch to have another user.
-        _clients = new UserClients(node, Deadline, capacity: MaxConcurrentCalls + MaxWatches);
     }
 
     private bool IsEditable => _settings.Http.Console == ConsoleAccess.ReadWrite;
@@ -79,7 +74,6 @@ internal sealed class ConsoleApi : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _monitor.DisposeAsync();
-        await _clients.DisposeAsync();
         _calls.Dispose();
         _watches.Dispose();
     }
@@ -160,8 +154,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
         try
         {
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);
-            using var user = await _clients.BorrowAsync(principal, ended);
-            var result = await call(await user.GetAsync(ended), request, _logins.Readable(principal), ended);
+            var result = await call(await ClientAsync(principal, ended), request, _logins.Readable(principal), ended);
             await ConsoleJson.WriteLineAsync(http, result, ended);
         }
         finally
@@ -179,9 +172,8 @@ internal sealed class ConsoleApi : IAsyncDisposable
         try
         {
             var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended);
-            using var user = await _clients.BorrowAsync(principal, ended);
             await LiveWatch.RunAsync(
-                await user.GetAsync(ended), request,
+                await ClientAsync(principal, ended), request,
                 (batch, cancellation) => ConsoleJson.WriteLineAsync(http, batch, cancellation), ended);
         }
         finally
@@ -189,6 +181,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
             _watches.Release();
         }
     }
+
+    private Task<RecoverKvClient> ClientAsync(Principal principal, CancellationToken ended) =>
+        _node.ClientOf(principal, new RecoverKvClientOptions { Deadline = Deadline }).GetAsync(ended);
 
     private static Task<T> ReadAsync<T>(HttpContext http, long maxBytes, CancellationToken ended)
     {

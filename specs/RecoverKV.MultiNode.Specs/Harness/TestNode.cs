@@ -17,6 +17,7 @@ internal sealed class TestNode(string name, int port, string data, Config config
 
     private RecoverKvNode? _running;
     private ActorEndpoint? _actorApi;
+    private NodeStore? _store;
 
     public string Name => name;
 
@@ -51,8 +52,9 @@ internal sealed class TestNode(string name, int port, string data, Config config
     {
         Assert.False(IsRunning, $"{name} runs already");
         _running = await RecoverKvNode.StartAsync(extra is null ? config : extra.WithFallback(config));
-        if (_running.Settings.ActorApi.Enabled)
-            _actorApi = await ActorEndpoint.StartAsync(new NodeStore(_running.Settings), MemoryLogger.Writer(Log));
+        if (!_running.Settings.ActorApi.Enabled) return;
+        (_store = new NodeStore(_running.Settings)).Attach(_running);
+        _actorApi = await ActorEndpoint.StartAsync(_store, MemoryLogger.Writer(Log));
     }
 
     /// <summary>Ends it without a word to the others.</summary>
@@ -75,7 +77,12 @@ internal sealed class TestNode(string name, int port, string data, Config config
         await StopActorApiAsync();
     }
 
-    private ValueTask StopActorApiAsync() => Interlocked.Exchange(ref _actorApi, null)?.DisposeAsync() ?? default;
+    private async Task StopActorApiAsync()
+    {
+        if (Interlocked.Exchange(ref _actorApi, null) is not { } endpoint) return;
+        await endpoint.DisposeAsync();
+        await _store!.DisposeAsync();
+    }
 
     /// <summary>How many uids it has asked its peers for since its replica started (R6).</summary>
     public async Task<long> FetchedUidsAsync()

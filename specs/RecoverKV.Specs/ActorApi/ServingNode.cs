@@ -40,8 +40,9 @@ internal sealed class ServingNode : IAsyncDisposable
               {{settings}}
             }
             """));
-        node.Endpoint = await ActorEndpoint.StartAsync(new NodeStore(loaded), entry => node.Log.Enqueue(entry.Message));
-        node.Node = await node._nodes.StartAsync(loaded);
+        var store = node._nodes.StoreOf(loaded);
+        node.Endpoint = await ActorEndpoint.StartAsync(store, entry => node.Log.Enqueue(entry.Message));
+        store.Attach(node.Node = await node._nodes.StartAsync(loaded));
         return node;
     }
 

@@ -6,8 +6,10 @@ namespace RecoverKV.Specs.Client;
 
 public sealed class ClientCodecSpec
 {
+    // ForwardingSpec has the two that contain other messages.
     public static TheoryData<Type> Messages => new(typeof(IClientMessage).Assembly.GetTypes()
-        .Where(t => typeof(IClientMessage).IsAssignableFrom(t) && !t.IsInterface));
+        .Where(t => typeof(IClientMessage).IsAssignableFrom(t) && !t.IsInterface)
+        .Except([typeof(Forwarded), typeof(ForwardedWrites)]));
 
     [Theory]
     [MemberData(nameof(Messages))]

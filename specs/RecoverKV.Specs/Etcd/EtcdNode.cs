@@ -50,7 +50,7 @@ internal sealed class EtcdNode : IAsyncDisposable
               {{settings}}
             }
             """));
-        var own = node.Own = new NodeStore(loaded);
+        var own = node.Own = node._nodes.StoreOf(loaded);
         node.Endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
         if (early is not null) await early(node.Client);
         own.Attach(node.Run = await node._nodes.StartAsync(loaded));

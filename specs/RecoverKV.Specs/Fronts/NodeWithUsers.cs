@@ -38,8 +38,7 @@ public sealed class NodeWithUsers : IAsyncLifetime
         // A front that used the node's certificate as its user would be root.
         _certificates.MakeNode(Principal.Root, ["127.0.0.1"], days: 1);
         _node = await _nodes.StartAsync(Settings(""));
-        var own = Own("");
-        Root = await RecoverKvClient.ConnectAsync(NodeStore.Contact(own.Settings), own.ClientOptions(Principal.Node));
+        Root = await Own("").ClientAsync(Principal.Node, default);
         await AddUserAsync(Root, Nobody);
         await EnableAsync(Root);
         Lease = (await Root.SubmitAsync(new GrantLease(0, 3_600_000), null)).Uid;
@@ -68,7 +67,7 @@ public sealed class NodeWithUsers : IAsyncLifetime
     /// <summary>The node as a front with these further settings sees it.</summary>
     internal NodeStore Own(string settings)
     {
-        var own = new NodeStore(Settings(settings));
+        var own = _nodes.StoreOf(Settings(settings));
         own.Attach(_node);
         return own;
     }
@@ -91,7 +90,6 @@ public sealed class NodeWithUsers : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await Root.DisposeAsync();
         await _nodes.DisposeAsync();
     }
 

@@ -24,7 +24,7 @@ internal sealed class ProbedNode : IAsyncDisposable
     private ProbedNode(bool hasPeer, string settings)
     {
         _options = (hasPeer, settings);
-        _own = new NodeStore(SettingsOf("a"));
+        _own = _nodes.StoreOf(SettingsOf("a"));
         _export = new MetricsExport(_own, _meter);
     }
 

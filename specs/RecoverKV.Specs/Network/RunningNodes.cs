@@ -17,9 +17,17 @@ internal sealed class RunningNodes : IAsyncDisposable
     /// <summary>A directory for data and certificates, which is deleted after the nodes have stopped.</summary>
     public TemporaryFolder Folder { get; } = new();
 
+    /// <summary>A store for the fronts of a node, which is disposed with the nodes.</summary>
+    public NodeStore StoreOf(NodeSettings settings)
+    {
+        var store = new NodeStore(settings);
+        lock (_running) _running.Add(store);
+        return store;
+    }
+
     public async Task<RecoverKvNode> StartAsync(NodeSettings settings, NameResolver? resolver = null)
     {
-        var own = new NodeStore(settings);
+        var own = StoreOf(settings);
         if (settings.Grpc.Enabled) _running.Add(await NodeEndpoint.StartAsync(own, _ => { }));
         var node = await RecoverKvNode.StartAsync(
             settings, resolver ?? NameResolver.System, null, default,

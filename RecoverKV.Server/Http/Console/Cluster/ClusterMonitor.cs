@@ -31,7 +31,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     private volatile TaskCompletionSource _sampled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _openUntil;
 
-    /// <summary>Starts to sample through a client, of which it takes ownership.</summary>
+    /// <summary>Starts to sample through a client.</summary>
     public ClusterMonitor(ClientSource clients)
     {
         _clients = clients;
@@ -54,7 +54,6 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _clients.DisposeAsync();
         _stop.Dispose();
         _wake.Dispose();
     }

@@ -101,19 +101,17 @@ public sealed class EtcdLoginSpec(SecuredEtcdNode secured) : IClassFixture<Secur
     }
 
     [Fact]
-    public async Task Callers_share_one_client_while_authentication_is_disabled_and_go_on_when_it_is_enabled()
+    public async Task Credentials_are_ignored_while_authentication_is_disabled_and_callers_go_on_when_it_is_enabled()
     {
         var own = new SecuredEtcdNode();
         await own.InitializeAsync();
         try
         {
             await own.ChangeAsync(new(AccessAction.Disable));
-            var before = own.Node.Endpoint.Clients.Count;
             await own.Node.Client.With("made-up").PutAsync("k");
             using var watch = own.Node.Client.Stream<WatchResponse>("etcdserverpb.Watch/Watch");
             await watch.AskAsync(new RecoverKV.Server.Etcd.Api.WatchRequest { CreateRequest = new() { Key = B("w") } });
             await own.Root.PutAsync("k");
-            Assert.Equal((0, 1), (before, own.Node.Endpoint.Clients.Count));
 
             var writers = Enumerable.Range(0, 16).Select(async _ =>
             {

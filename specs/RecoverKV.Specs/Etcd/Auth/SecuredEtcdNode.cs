@@ -1,8 +1,6 @@
 using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
-using RecoverKV.Server.Store;
 
 namespace RecoverKV.Specs.Etcd.Auth;
 
@@ -10,8 +8,6 @@ namespace RecoverKV.Specs.Etcd.Auth;
 /// its name as its password, and a role of that name.</summary>
 public sealed class SecuredEtcdNode : IAsyncLifetime
 {
-    private UserClients _clients = null!;
-
     internal EtcdNode Node { get; private set; } = null!;
 
     internal EtcdClient Root { get; private set; } = null!;
@@ -19,17 +15,12 @@ public sealed class SecuredEtcdNode : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Node = await EtcdNode.StartAsync();
-        _clients = new UserClients(Node.Own);
         await AddUserAsync("root");
         await ChangeAsync(new(AccessAction.Enable));
         Root = await LoginAsync("root");
     }
 
-    public async Task DisposeAsync()
-    {
-        await _clients.DisposeAsync();
-        await Node.DisposeAsync();
-    }
+    public async Task DisposeAsync() => await Node.DisposeAsync();
 
     internal static Permission Read(string prefix) => new(PermissionType.Read, KeyRange.Prefix(prefix));
 
@@ -56,11 +47,8 @@ public sealed class SecuredEtcdNode : IAsyncLifetime
     internal async Task<EtcdClient> LoginAsync(string name) =>
         Node.Client.With(await Node.Client.LoginAsync(name, name));
 
-    internal async Task ChangeAsync(ChangeAccess change)
-    {
-        using var node = await _clients.BorrowAsync(Principal.Node, default);
-        await (await node.GetAsync(default)).ExecuteAsync(change, default);
-    }
+    internal async Task ChangeAsync(ChangeAccess change) =>
+        await (await Node.Own.ClientAsync(Principal.Node, default)).ExecuteAsync(change, default);
 
     internal Task RevokeAsync(string name, Permission permission) =>
         ChangeAsync(new(AccessAction.RevokePermission) { Role = name, Permission = permission });

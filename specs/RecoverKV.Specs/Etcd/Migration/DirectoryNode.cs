@@ -38,7 +38,7 @@ internal sealed class DirectoryNode : IAsyncDisposable
               {{settings}}
             }
             """)));
-        var own = new NodeStore(node.Settings);
+        var own = node._nodes.StoreOf(node.Settings);
         node._endpoint = await EtcdEndpoint.StartAsync(own, _ => { });
         own.Attach(await node._nodes.StartAsync(node.Settings));
         await node.Client.WaitUntilReadyAsync();

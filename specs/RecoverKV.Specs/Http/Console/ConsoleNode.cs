@@ -43,7 +43,7 @@ public sealed class ConsoleNode : IAsyncLifetime
 
         async Task<HttpClient> ServeAsync(int port, string settings)
         {
-            var own = new NodeStore(Settings($"http {{ enabled = on, port = {port}, {settings} }}"));
+            var own = _nodes.StoreOf(Settings($"http {{ enabled = on, port = {port}, {settings} }}"));
             own.Attach(node);
             _endpoints.Add(await HttpEndpoint.StartAsync(own, _ => { }));
             return new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}/") };
