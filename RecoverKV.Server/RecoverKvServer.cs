@@ -8,6 +8,7 @@ using RecoverKV.Actors.Output;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server;
 
@@ -59,6 +60,9 @@ public sealed class RecoverKvServer : IAsyncDisposable
     /// <summary>Completes when the server has stopped and has released its ports and its data directory. It fails with
     /// a <see cref="NodeFailedException"/> if the node could not go on.</summary>
     public Task Completion { get; }
+
+    /// <summary>What its fronts call.</summary>
+    internal NodeStore Store => _fronts.Store;
 
     /// <summary>Starts a server from the text of a node's configuration file.</summary>
     /// <param name="hocon">The settings. Substitutions that name no key are read from the environment.</param>

@@ -46,7 +46,7 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
             {
                 if (latest.Node == node) return latest.Connection!;
                 latest = (node, node.Connect(Principal.Node, received, takesChanges));
-                node.MembershipChanged += received;
+                node.MembershipChanged += view => received(view);
                 _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
                 return latest.Connection;
             }

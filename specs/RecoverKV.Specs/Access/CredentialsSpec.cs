@@ -98,6 +98,28 @@ public sealed class CredentialsSpec : TimeProvider
     }
 
     [Fact]
+    public async Task A_remembered_password_does_not_wait_for_slow_ones_but_cannot_be_guessed_any_faster()
+    {
+        var verifier = new PasswordVerifier(() => _now);
+        await verifier.VerifyAsync("ann", Ann, "secret", Here);
+        using var cancel = new CancellationTokenSource();
+        var elsewhere = Here with { Address = IPAddress.Parse("10.0.0.2") };
+        var slow = Enumerable.Range(0, 40)
+            .Select(i => verifier.VerifyAsync($"nobody{i}", null, "secret", elsewhere, cancel.Token)).ToList();
+
+        var remembered = verifier.VerifyAsync("ann", Ann, "secret", Here);
+        Assert.True(remembered.IsCompleted);
+        Assert.Equal(LoginStatus.Done, await remembered);
+
+        slow.AddRange(Enumerable.Range(0, LoginAttempts.PerName)
+            .Select(i => verifier.VerifyAsync("ann", Ann, $"guess {i}", Here, cancel.Token)));
+        slow.Add(verifier.VerifyAsync("ann", Ann, "secret", Here, cancel.Token));
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => slow[^1]);
+        await ((Task)Task.WhenAll(slow)).ContinueWith(_ => { }, TaskScheduler.Default);
+    }
+
+    [Fact]
     public void One_network_cannot_try_ever_new_names_or_addresses()
     {
         var attempts = new LoginAttempts(() => _now);

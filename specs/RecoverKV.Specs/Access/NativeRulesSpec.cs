@@ -55,7 +55,9 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
     [Fact]
     public void Every_request_type_has_a_rule_and_is_tried_here()
     {
-        var requests = Subtypes<IClientMessage>().Except(Replies).ToList();
+        // The gateway unwraps these two, and the requests in them have the rules.
+        var requests = Subtypes<IClientMessage>().Except([.. Replies, typeof(Forwarded), typeof(ForwardedWrites)])
+            .ToList();
         Assert.All(
             requests, type => Assert.NotEqual(Requirement.Unknown, Requirements.Of(Blank<IClientMessage>(type))));
         Assert.Empty(requests.Except(Open).Except(Protected.Select(request => request.GetType())));
@@ -138,6 +140,18 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
             right.Request(address, credentials.Nonce) with { ActsAs = Principal.Node },
         ];
         foreach (var request in wrong) Assert.Equal(Principal.Anonymous, await LoginAsync(request));
+    }
+
+    [Fact]
+    public async Task Only_a_node_may_forward_and_a_forwarded_request_has_the_rights_of_its_principal()
+    {
+        foreach (var request in Protected)
+        {
+            Assert.IsType<Unsupported>(
+                await node.AskAsync(Principal.Named("root"), new Forwarded(Principal.Node, request)));
+            var reply = (Forwarded)await node.AskAsync(Principal.Node, new Forwarded(Principal.Anonymous, request));
+            Assert.Equal((Principal.Anonymous, AccessError.Unauthenticated), (reply.Principal, ErrorOf(reply.Message)));
+        }
     }
 
     [Fact]

@@ -74,7 +74,7 @@ public sealed class EtcdLoginSpec(SecuredEtcdNode secured) : IClassFixture<Secur
     [Fact]
     public async Task Passwords_from_beyond_loopback_need_tls()
     {
-        await using var backend = new Backend(secured.Node.Own);
+        var backend = new Backend(secured.Node.Own);
         var http = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse("192.0.2.1") } };
         var origin = new CallerCredentials(http).Origin;
 
