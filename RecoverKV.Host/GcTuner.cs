@@ -36,7 +36,9 @@ internal static class GcTuner
     public static void Start(MemoryBudget memory)
     {
         // As in a container of that size, the GC then collects and compacts before the heap outgrows the limit.
-        if (memory.IsExplicit && memory.Heap < GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)
+        var available = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        var isContained = memory.Limit == MemoryBudget.Machine && available <= memory.Limit / 4 * 3;
+        if ((memory.IsExplicit || isContained) && memory.Heap < available)
         {
             AppContext.SetData("GCHeapHardLimit", (ulong)memory.Heap);
             GC.RefreshMemoryLimit();

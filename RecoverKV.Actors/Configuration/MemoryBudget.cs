@@ -4,8 +4,8 @@ namespace RecoverKV.Actors.Configuration;
 /// Divides a node's memory limit among the data and all buffers. Each gets a share of what the process does not need
 /// for itself, but at least enough for the largest messages, and no more than it can make use of.
 /// </summary>
-/// <remarks>The managed heap gets three quarters of the limit, as .NET gives it in a container. The rest is for code,
-/// stacks, SQLite and the kernel's socket buffers. The shares leave part of the heap free for garbage.</remarks>
+/// <remarks>The managed heap gets up to three quarters of the limit, as .NET gives it in a container. The rest is
+/// for code, stacks, SQLite and the kernel's socket buffers. Part of the heap stays free for garbage.</remarks>
 /// <param name="Limit">The memory of the node, in bytes.</param>
 /// <param name="FrameSize">The largest message.</param>
 internal sealed record MemoryBudget(long Limit, int FrameSize)
@@ -22,8 +22,8 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>Whether the limit is configured, and not a share of <see cref="Machine"/>.</summary>
     public bool IsExplicit { get; private init; }
 
-    /// <summary>The managed heap.</summary>
-    public long Heap => Limit / 4 * 3;
+    /// <summary>The managed heap. A small limit leaves it less, because the rest does not shrink.</summary>
+    public long Heap => Math.Clamp(Limit - 160 * MiB, Limit / 16 * 11, Limit / 4 * 3);
 
     /// <summary>Keys and values.</summary>
     public long Quota => Math.Max(16 * MiB, (Limit - Base) / 5 * 2);

@@ -48,7 +48,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         StorePath = StorePathOf(api.Tls, api.PublicHost, _address.Port!.Value);
         _warnings = new RateLimitedLog(log);
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
-        _partialFrames = new ByteBudget(Math.Max(32L * 1024 * 1024, 4L * settings.FrameSize));
+        _partialFrames = new ByteBudget(settings.Memory.NativeRequests);
         foreach (var listener in listeners) _ = AcceptAsync(listener);
     }
 

@@ -15,17 +15,17 @@ namespace RecoverKV.Server.ActorApi;
 /// <param name="frameSize">The largest frame in either direction.</param>
 /// <param name="warnings">Where to report what clients do wrong.</param>
 /// <param name="metrics">Counts the connections.</param>
-internal sealed class ClientConnections(Address address, int frameSize, RateLimitedLog warnings, NodeMetrics metrics)
-    : Setup
+/// <param name="congestedBytes">The unsent bytes above which large replies are refused.</param>
+internal sealed class ClientConnections(
+    Address address, int frameSize, RateLimitedLog warnings, NodeMetrics metrics, long congestedBytes) : Setup
 {
     private const int MaxConnections = 1000;
-    private const long CongestedBytes = 16 * 1024 * 1024;
 
     // Time for Akka to drop the association of a closed connection.
     private static readonly TimeSpan Replacement = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<string, ClientConnection> _byOrigin = [];
-    private readonly ByteBudget _unsent = new(4 * CongestedBytes + 3L * frameSize);
+    private readonly ByteBudget _unsent = new(4 * congestedBytes + 3L * frameSize);
     private Strand? _strand;
     private volatile bool _isClosed;
 
@@ -40,10 +40,10 @@ internal sealed class ClientConnections(Address address, int frameSize, RateLimi
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether so many replies are unsent that large ones should be refused.</summary>
-    public bool IsCongested => _unsent.Taken > CongestedBytes;
+    public bool IsCongested => _unsent.Taken > congestedBytes;
 
     /// <summary>The unsent bytes of one connection above which it is closed.</summary>
-    public long MaxUnreadBytes => 2 * CongestedBytes + frameSize;
+    public long MaxUnreadBytes => 2 * congestedBytes + frameSize;
 
     /// <summary>Whether the actor system has stopped taking connections.</summary>
     public bool IsClosed => _isClosed;

@@ -36,7 +36,8 @@ internal sealed class EndpointSystem
     public static async Task<EndpointSystem> StartAsync(NodeStore node, Address address, RateLimitedLog warnings)
     {
         var (settings, metrics) = (node.Settings, node.Metrics);
-        var connections = new ClientConnections(address, FrameSizes.For(settings.FrameSize), warnings, metrics);
+        var connections = new ClientConnections(
+            address, FrameSizes.For(settings.FrameSize), warnings, metrics, settings.Memory.NativeResponses / 3);
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConfigOf(connections.FrameSize)),
             SerializationSetup.Create(InboundGuard.ReplaceSerializers), connections);
@@ -47,6 +48,8 @@ internal sealed class EndpointSystem
         var api = settings.ActorApi;
         var options = new RecoverKvClientOptions { UserSetting = "recoverkv.actors.user" };
         var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };
+        // A request is held as its frame, as a message and as an encoded write.
+        limits = limits with { RequestBytes = Math.Min(limits.RequestBytes, settings.Memory.Requests / 3) };
         ClientSource Connect() => node.ClientOf(Principal.Named(api.User), options);
         system.ActorOf(StoreActor.PropsFor(Connect, limits, new ActorRequests(metrics).Answered), StoreName);
         return new EndpointSystem(system, connections);

@@ -34,7 +34,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
             new WebPort("etcd's API", settings.Host, settings.Port, "port for etcd's API with recoverkv.etcd.port", log)
             {
                 Protocols = HttpProtocols.Http1AndHttp2,
-                MaxConnections = MaxConnections,
+                MaxConnections = Math.Min(MaxConnections, _backend.Settings.Memory.Connections),
                 Credentials = settings.Tls ? node.Credentials : null,
                 Configure = Configure,
                 OnConnection = ServeAsync,
@@ -68,11 +68,16 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     /// <summary>Ends the streams, and gives other calls a moment to finish.</summary>
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
-    private static void Configure(KestrelServerOptions kestrel)
+    private void Configure(KestrelServerOptions kestrel)
     {
+        var (memory, http2) = (_backend.Settings.Memory, kestrel.Limits.Http2);
         kestrel.AllowAlternateSchemes = true;
         kestrel.RequestHeaderEncodingSelector = AnyAuthority.For;
-        kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
+        http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
+        // Requests that wait for memory must not use up the window of their connection, which Kestrel only renews when
+        // half of it has been read.
+        http2.InitialStreamWindowSize = memory.Window;
+        http2.InitialConnectionWindowSize = (int)(2 * memory.Backlog + 4 * memory.Window);
         // A client that does not read its watch events only holds its own bounded buffers.
         kestrel.Limits.MinResponseDataRate = null;
         // As in etcd, idle connections stay open. TCP's keep-alive finds those whose client has gone.

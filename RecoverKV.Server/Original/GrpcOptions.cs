@@ -66,7 +66,8 @@ internal sealed record GrpcOptions
     public required int LongestWrite { get; init; }
 
     /// <summary>What calls may hold of memory.</summary>
-    public CallBudget Budget { get; init; } = new(memoryQuota: 0);
+    public CallBudget Budget { get; init; } =
+        new(new Actors.Configuration.MemoryBudget(2L << 30, Client.Contracts.ClientLimits.FrameBytes));
 
     /// <summary>Told of a node that is about to be stopped.</summary>
     public Action<string> Stopping { get; init; } = static _ => { };

@@ -32,7 +32,7 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     public NodeMetrics Metrics { get; } = metrics ?? new NodeMetrics();
 
     /// <summary>The memory that the calls of all fronts may hold.</summary>
-    public CallBudget Budget { get; } = new(settings.Quota.Memory);
+    public CallBudget Budget { get; } = new(settings.Memory);
 
     /// <summary>The certificates of the node and all its fronts; null without TLS.</summary>
     /// <exception cref="InvalidSettingsException">A file is invalid when they are first needed.</exception>

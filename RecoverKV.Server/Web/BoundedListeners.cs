@@ -15,8 +15,12 @@ internal sealed class BoundedListeners(SilentConnections silent) : IConnectionLi
 {
     private const int KeepAliveSeconds = 30;
 
+    // What a connection receives before anybody reads it. The default is 1 MiB.
+    private const int ReadBuffer = 64 * 1024;
+
     private readonly SocketTransportFactory _inner = new(
-        Options.Create(new SocketTransportOptions { CreateBoundListenSocket = Bind }), NullLoggerFactory.Instance);
+        Options.Create(new SocketTransportOptions { CreateBoundListenSocket = Bind, MaxReadBufferSize = ReadBuffer }),
+        NullLoggerFactory.Instance);
 
     /// <inheritdoc/>
     public async ValueTask<IConnectionListener> BindAsync(

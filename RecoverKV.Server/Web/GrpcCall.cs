@@ -25,6 +25,9 @@ internal sealed class GrpcCall(
 
     private const int PrefixBytes = 5;
 
+    // Kestrel's buffer, the parsed message, the encoded write, and what is sent to the sequencer.
+    private const int CopiesOfRequest = 4;
+
     private bool _hasResponded;
 
     /// <summary>The time that the client has given the call; null if it is unlimited, or longer than a day.</summary>
@@ -102,6 +105,15 @@ internal sealed class GrpcCall(
         return null;
     }
 
+    /// <inheritdoc/>
+    protected override long MemoryFor(ReadOnlySequence<byte> buffer)
+    {
+        var reader = new SequenceReader<byte>(buffer);
+        return reader.TryRead(out _) && reader.TryReadBigEndian(out int length) && (uint)length <= maxBytes
+            ? (long)CopiesOfRequest * length
+            : 0;
+    }
+
     private static T Parse<T>(ReadOnlySequence<byte> bytes) where T : IMessage<T>, new()
     {
         try
@@ -137,18 +149,18 @@ internal sealed class GrpcCall(
     {
         Begin();
         var size = PrefixBytes + response.CalculateSize();
-        if (size > CallBudget.Small) return SendLargeAsync(response, size, message => Encode(message, size));
+        if (size > CallBudget.Small) return SendLargeAsync(response, size, PiecesOf(response, size - PrefixBytes));
         var body = Http.Response.BodyWriter;
         Encode(response, body.GetSpan(size)[..size]);
         body.Advance(size);
         // The end of a unary call sends its headers, response and trailers together.
-        return flush ? body.FlushAsync(Http.RequestAborted).AsTask() : Task.CompletedTask;
+        return flush ? FlushAsync(TimeSpan.MaxValue) : Task.CompletedTask;
     }
 
-    private static byte[] Encode(IMessage response, int size)
+    private static IEnumerable<ReadOnlyMemory<byte>> PiecesOf(IMessage response, int size)
     {
-        var frame = GC.AllocateUninitializedArray<byte>(size);
-        Encode(response, frame);
-        return frame;
+        var prefix = new byte[PrefixBytes];
+        BinaryPrimitives.WriteInt32BigEndian(prefix.AsSpan(1), size);
+        return (size > Pieces.Size ? Pieces.Binary(response) : [response.ToByteArray()]).Prepend(prefix);
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
@@ -16,7 +17,13 @@ namespace RecoverKV.Server.Web;
 /// a request.</param>
 internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessage?, RpcException> noMemory)
 {
-    private const int ChunkBytes = 256 * 1024;
+    // Kestrel's buffer of a response, and the piece that is being added to it.
+    private const int SendingBytes = 96 * 1024;
+
+    // From this size on, the values of a response matter if they are overwritten while it is sent.
+    private const int LongResponse = 1024 * 1024;
+
+    private static readonly TimeSpan ContendedTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Reservation _request = budget.ForRequest();
 
@@ -26,6 +33,11 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     /// <summary>The error for a response to a request that may have changed something, and so has not failed.</summary>
     public static RpcException ResponseLost =>
         Error(StatusCode.Unknown, "the request was executed, but this node has no memory for its response now");
+
+    // Calls that keep leases alive, free space or probe the node.
+    private bool IsUrgent => Path.GetFileName(Http.Request.Path.Value.AsSpan())
+        is "LeaseKeepAlive" or "LeaseRevoke" or "Compact" or "Status" or "Check" or "keepalive" or "revoke"
+        or "compaction" or "status";
 
     /// <summary>The exception that ends a call with a status.</summary>
     public static RpcException Error(StatusCode code, string message) => new(new Status(code, message));
@@ -40,7 +52,7 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
         var status = Status.DefaultSuccess;
         try
         {
-            if (!budget.BeginCall()) throw noMemory(null);
+            if (!budget.BeginCall(IsUrgent)) throw noMemory(null);
             await serve(this);
         }
         catch (RpcException e)
@@ -56,22 +68,31 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     public async ValueTask<T> ReadOneAsync<T>() where T : class, IMessage<T>, new() =>
         await ReadAsync<T>(Http.RequestAborted) ?? Missing<T>();
 
-    /// <summary>The next request; null at the end. It counts against the budget until the next one is read.</summary>
+    /// <summary>The next request; null at the end. It counts against the budget until the next one is read.
+    /// While it waits for memory, flow control keeps the client from sending the rest of it.</summary>
     public async ValueTask<T?> ReadAsync<T>(CancellationToken cancellation) where T : class, IMessage<T>, new()
     {
         _request.ShrinkTo(0);
         var body = Http.Request.BodyReader;
         Timer? timeout = null;
+        var isReserved = false;
         try
         {
             while (true)
             {
                 var read = await body.ReadAsync(cancellation);
                 var rest = read.Buffer;
+                if (!isReserved && MemoryFor(rest) is > Reservation.Free and var memory)
+                {
+                    body.AdvanceTo(rest.Start);
+                    if (!await budget.ReserveRequestAsync(_request, memory, cancellation)) throw noMemory(null);
+                    isReserved = true;
+                    continue;
+                }
+
                 T? request = null;
                 try
                 {
-                    if (!_request.TryGrowTo(rest.Length)) throw noMemory(null);
                     request = Take<T>(ref rest, read.IsCompleted);
                 }
                 finally
@@ -80,7 +101,7 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
                 }
 
                 if (request is not null || read.IsCompleted) return request;
-                if (read.Buffer.Length > CallBudget.Small) timeout ??= AbortLater();
+                if (isReserved) timeout ??= new(_ => Http.Abort(), null, budget.Timeout, Timeout.InfiniteTimeSpan);
             }
         }
         finally
@@ -121,26 +142,65 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     /// <exception cref="RpcException">The request is malformed or too large.</exception>
     protected abstract T? Take<T>(ref ReadOnlySequence<byte> buffer, bool isFinal) where T : class, IMessage<T>, new();
 
-    /// <summary>Encodes and sends a response that is not small. It keeps only the encoded bytes while it waits for the
-    /// client, and aborts the call if the client stops reading.</summary>
+    /// <summary>What the request at the start of the buffer takes with all its copies; 0 if that is not known
+    /// yet.</summary>
+    protected abstract long MemoryFor(ReadOnlySequence<byte> buffer);
+
+    /// <summary>Sends a response that is not small, as fast as the client reads it.</summary>
     /// <param name="response">The response.</param>
-    /// <param name="memory">How many bytes the encoding takes at most.</param>
-    /// <param name="encode">Encodes it.</param>
-    protected Task SendLargeAsync(IMessage response, long memory, Func<IMessage, byte[]> encode)
+    /// <param name="size">Its size in the binary format.</param>
+    /// <param name="pieces">Encodes it.</param>
+    protected async Task SendLargeAsync(IMessage response, int size, IEnumerable<ReadOnlyMemory<byte>> pieces)
     {
-        var reservation = budget.ForResponse();
-        try
+        using var held = new Reservation(budget.Responses);
+        var memory = SendingBytes + (size > Pieces.Size ? Pieces.MemoryOf(response) : 0);
+        // Many objects were reserved while they were collected, and would take their memory while they wait too.
+        var isReserved = memory <= Client.Network.ByteBudget.Small
+            ? await held.WaitForAsync(memory, budget.Timeout, Http.RequestAborted)
+            : held.TryGrowTo(memory, 2 * budget.Responses.MaxBytes);
+        if (!isReserved) throw noMemory(response);
+        // Before the start, Kestrel cannot take more than one buffer of an HTTP/1 response.
+        await Http.Response.StartAsync(Http.RequestAborted);
+        var (body, unflushed) = (Http.Response.BodyWriter, 0);
+        var heap = size > LongResponse ? new HeapMonitor() : null;
+        foreach (var piece in pieces)
         {
-            if (!reservation.TryGrowTo(memory)) throw noMemory(response);
-            var bytes = encode(response);
-            reservation.ShrinkTo(bytes.Length);
-            return SendChunksAsync(bytes, reservation);
+            for (var at = 0; at < piece.Length; at += Pieces.Size)
+            {
+                var length = Math.Min(Pieces.Size, piece.Length - at);
+                body.Write(piece.Span.Slice(at, length));
+                if ((unflushed += length) < Pieces.Size) continue;
+                unflushed = 0;
+                await FlushAsync(budget.Timeout, heap);
+            }
         }
-        catch
+
+        await FlushAsync(budget.Timeout, heap);
+    }
+
+    /// <summary>Sends what has been written. It aborts the call if the client reads nothing for too long, or for a few
+    /// seconds while others wait for memory.</summary>
+    /// <param name="timeout">What is too long.</param>
+    /// <param name="heap">For a response whose values may be overwritten, and then only it keeps them.</param>
+    protected async Task FlushAsync(TimeSpan timeout, HeapMonitor? heap = null)
+    {
+        Task flush = Http.Response.BodyWriter.FlushAsync(Http.RequestAborted).AsTask();
+        for (var since = Stopwatch.GetTimestamp(); ;)
         {
-            reservation.Dispose();
-            throw;
+            var waited = Stopwatch.GetElapsedTime(since);
+            if (heap?.IsExhausted() is true || waited >= timeout || (waited >= ContendedTimeout && budget.IsContended))
+            {
+                Http.Abort();
+                await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                throw new OperationCanceledException();
+            }
+
+            await flush.WaitAsync(TimeSpan.FromMilliseconds(heap is null ? 1000 : 100))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (flush.IsCompleted) break;
         }
+
+        await flush;
     }
 
     private static Task EndCall(object budget)
@@ -148,18 +208,4 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
         ((CallBudget)budget).EndCall();
         return Task.CompletedTask;
     }
-
-    private async Task SendChunksAsync(byte[] bytes, Reservation reservation)
-    {
-        using var held = reservation;
-        await using var timeout = AbortLater();
-        for (var at = 0; at < bytes.Length; at += ChunkBytes)
-        {
-            var chunk = bytes.AsMemory(at, Math.Min(ChunkBytes, bytes.Length - at));
-            await Http.Response.BodyWriter.WriteAsync(chunk, Http.RequestAborted);
-            timeout.Change(budget.Timeout, Timeout.InfiniteTimeSpan);
-        }
-    }
-
-    private Timer AbortLater() => new(_ => Http.Abort(), null, budget.Timeout, Timeout.InfiniteTimeSpan);
 }

@@ -44,14 +44,25 @@ internal sealed class RangeReader(Backend backend)
         // One key beyond the limit shows whether there are more. Sorting by anything but the key needs all of them.
         var isByKey = query.SortBy == SortTarget.Key;
         var wanted = isByKey && query.Limit is > 0 and < long.MaxValue ? query.Limit + 1 : long.MaxValue;
-        var request = Request(query, consistency) with { Reverse = isByKey && query.Descending };
-        var items = new List<KeyValue>();
+        var first = Request(query, consistency) with { Reverse = isByKey && query.Descending };
+        var (request, items) = (first, new List<KeyValue>());
         using var size = new ResultSize(backend.Budget);
         long revision;
         do
         {
-            var page = await caller.ScanAsync(
-                request with { MaxItems = (int)Math.Min(wanted - items.Count, PageItems) }, cancellation);
+            var most = (int)Math.Min(query.Range.Single is not null ? 1 : wanted - items.Count, PageItems);
+            if (!size.TryReserve(most))
+            {
+                // A range may turn out to be small, and then does not wait for large ones.
+                if (request.Cursor.IsEmpty) most = ResultSize.FreeItems;
+                else
+                {
+                    (request, items) = (first, []);
+                    await size.RestartAsync(PageItems, cancellation);
+                }
+            }
+
+            var page = await caller.ScanAsync(request with { MaxItems = most }, cancellation);
             foreach (var item in page.Items)
             {
                 items.Add(ItemOf(item));

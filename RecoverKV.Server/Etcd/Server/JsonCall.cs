@@ -17,8 +17,8 @@ namespace RecoverKV.Server.Etcd;
 internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes)
     : RpcCall(http, budget, EtcdErrors.NoMemory)
 {
-    // While a message is formatted it exists as base64 in UTF-16, twice.
-    private const int MemoryPerByte = 6;
+    // While a request is parsed it also exists in UTF-16, several times.
+    private const int MemoryPerByte = 10;
 
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
     private static readonly JsonFormatter Formatter =
@@ -35,11 +35,10 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
     public override T Missing<T>() => new();
 
     /// <inheritdoc/>
-    public override Task RespondAsync(IMessage response) => WriteAsync(response, Formatter.Format);
+    public override Task RespondAsync(IMessage response) => WriteAsync(response, "", "");
 
     /// <inheritdoc/>
-    public override Task SendAsync(IMessage response) =>
-        WriteAsync(response, message => $"{{\"result\":{Formatter.Format(message)}}}\n");
+    public override Task SendAsync(IMessage response) => WriteAsync(response, "{\"result\":", "}\n");
 
     /// <summary>Writes an error, with the fields of all versions of etcd.</summary>
     public override Task EndAsync(Status status)
@@ -86,6 +85,10 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
         }
     }
 
+    /// <inheritdoc/>
+    protected override long MemoryFor(ReadOnlySequence<byte> buffer) => MemoryPerByte
+        * Math.Min(maxBytes, Http.Request.ContentLength ?? (buffer.Length > CallBudget.Small ? maxBytes : 0));
+
     // Protobuf's parser reads an unquoted number as a double, which would round a lease id.
     private static string WithLongIntegersQuoted(ReadOnlySequence<byte> json)
     {
@@ -105,11 +108,14 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
         return text.Append(Encoding.UTF8.GetString(json.Slice(copied))).ToString();
     }
 
-    private Task WriteAsync(IMessage response, Func<IMessage, string> format)
+    private Task WriteAsync(IMessage response, string before, string after)
     {
-        long size = response.CalculateSize();
-        if (size <= CallBudget.Small) return WriteAsync(Http, format(response));
         if (!Http.Response.HasStarted) Http.Response.ContentType = "application/json";
-        return SendLargeAsync(response, MemoryPerByte * size, message => Encoding.UTF8.GetBytes(format(message)));
+        var size = response.CalculateSize();
+        if (size > CallBudget.Small)
+            return SendLargeAsync(
+                response, size, Pieces.Utf8(Pieces.Json(response, Formatter).Prepend(before).Append(after)));
+        Encoding.UTF8.GetBytes(before + Formatter.Format(response) + after, Http.Response.BodyWriter);
+        return FlushAsync(TimeSpan.MaxValue);
     }
 }

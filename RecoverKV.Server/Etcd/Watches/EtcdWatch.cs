@@ -38,6 +38,9 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
     /// <summary>Every event up to this revision has been returned.</summary>
     public long Complete { get; private set; } = from - 1;
 
+    /// <summary>How many changes it holds of a revision that has not arrived completely.</summary>
+    public int PartialChanges => _partial.Count;
+
     /// <summary>Whether it has had no event since the last periodic progress notification.</summary>
     public bool IsIdle { get; set; } = true;
 
@@ -65,6 +68,8 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
         var wanted = _partial.Take(count).Where(change => !_withoutPuts || change.Item.Version == 0);
         Api.Event[] events = [.. wanted.Select(WithPreviousRevision).Select(Responses.Event)];
         _partial.RemoveRange(0, count);
+        // An idle watch must not keep the array of its largest response.
+        if (_partial.Count == 0) _partial.Capacity = 0;
         IsIdle &= events.Length == 0;
         return events;
     }

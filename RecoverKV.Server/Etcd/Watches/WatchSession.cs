@@ -20,10 +20,12 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
     private const long MaxQueuedBytes = 1024 * 1024;
     private const int FragmentBytes = 2 * 1024 * 1024;
     private const int MaxWatches = 48 * 1024;
-    private const int BytesPerWatch = 512;
+    private const int BytesPerWatch = 768;
     private const long NotifyMilliseconds = 5000;
 
-    private readonly Reservation _memory = backend.Budget.ForRequest();
+    private readonly Reservation _memory = new(backend.Budget.Watches);
+    private readonly Reservation _partial = new(backend.Budget.Responses);
+    private readonly Lock _gate = new();
     private readonly Channel<object> _inbox = Channel.CreateUnbounded<object>(new() { SingleReader = true });
     private readonly SemaphoreSlim _requestHandled = new(0);
     private readonly Dictionary<long, EtcdWatch> _watches = [];
@@ -33,6 +35,8 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
     private LocalConnection? _connection;
     private long _queuedBytes;
     private long _watchBytes;
+    private long _partialChanges;
+    private bool _isDisposed;
     private long _nextId;
     private long _lastNativeId;
     private long _revision;
@@ -78,6 +82,12 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
     {
         _requestHandled.Dispose();
         _memory.Dispose();
+        _partial.Dispose();
+        lock (_gate)
+        {
+            backend.Budget.Events.Return(_queuedBytes);
+            _isDisposed = true;
+        }
     }
 
     // With this code and any text but "no leader", etcd's Go client resumes its watches at another endpoint.
@@ -85,7 +95,31 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
         EtcdErrors.Other(StatusCode.Unavailable, "this node cannot serve watches now; use another one");
 
     private static long SizeOf(WatchReplies replies) =>
-        replies.Answers.Sum(answer => 64 + answer.Changes.Sum(change => WatchesCodec.SizeOf(change)));
+        replies.Answers.Sum(answer => 128 + answer.Changes.Sum(change => 128 + WatchesCodec.SizeOf(change)));
+
+    private bool TakesEvents() =>
+        Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes
+        && backend.Budget.Events.Taken < backend.Budget.Events.MaxBytes;
+
+    // Events that have arrived count even beyond the budget.
+    private void CountQueued(long bytes)
+    {
+        lock (_gate)
+        {
+            if (_isDisposed) return;
+            Interlocked.Add(ref _queuedBytes, bytes);
+            if (bytes > 0) backend.Budget.Events.TryTake(bytes, long.MaxValue);
+            else backend.Budget.Events.Return(-bytes);
+        }
+    }
+
+    // A revision is sent as a whole, so the changes of a large one pile up.
+    private void CountPartial(long changes)
+    {
+        var bytes = (_partialChanges += changes) * Pieces.MemoryPerItem;
+        _partial.ShrinkTo(bytes);
+        if (!_partial.TryGrowTo(bytes)) throw EtcdErrors.NoMemory(new Api.WatchResponse());
+    }
 
     private void Post(object message) => _inbox.Writer.TryWrite(message);
 
@@ -98,7 +132,7 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
         if (Interlocked.Read(ref _queuedBytes) >= MaxQueuedBytes
             && replies.Answers.All(answer => answer is { Id: 0, Status: WatchStatus.Done }))
             return;
-        Interlocked.Add(ref _queuedBytes, size);
+        CountQueued(size);
         Post((replies, size));
     }
 
@@ -132,7 +166,7 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
                 break;
             case (WatchReplies replies, long size):
                 foreach (var answer in replies.Answers) await HandleAsync(answer);
-                Interlocked.Add(ref _queuedBytes, -size);
+                CountQueued(-size);
                 break;
             case Timer.Retry:
                 foreach (var interrupted in _interrupted) Start(interrupted);
@@ -203,8 +237,8 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
 
     private void Start(EtcdWatch watch)
     {
-        _connection ??= _node!.Connect(
-            caller.Principal, Received, () => Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes);
+        _connection ??= _node!.Connect(caller.Principal, Received, TakesEvents);
+        CountPartial(-watch.PartialChanges);
         _byNativeId.Remove(watch.NativeId);
         _byNativeId.Add(++_lastNativeId, watch);
         _connection!.Send(watch.Start(_lastNativeId));
@@ -213,6 +247,7 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
     private Task CancelAsync(EtcdWatch watch, long compactRevision, string reason = "")
     {
         _watches.Remove(watch.Id);
+        CountPartial(-watch.PartialChanges);
         _memory.ShrinkTo(_watchBytes -= BytesPerWatch + watch.Range.Bytes);
         _byNativeId.Remove(watch.NativeId);
         _interrupted.Remove(watch);
@@ -278,7 +313,9 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
     private async Task SendEventsAsync(EtcdWatch watch, WatchAnswer answer)
     {
         _interruptedAt = null;
+        var before = watch.PartialChanges;
         var events = watch.Take(answer);
+        CountPartial(watch.PartialChanges - before);
         if (events.Length == 0) return;
         _revision = Math.Max(_revision, watch.Complete);
         var response = new Api.WatchResponse { Header = backend.Header(watch.Complete), WatchId = watch.Id };

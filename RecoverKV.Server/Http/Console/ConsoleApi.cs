@@ -22,6 +22,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
     // Each may hold a few MiB.
     private const int MaxConcurrentCalls = 8;
 
+    // The copies of a request on its way to the sequencer.
+    private const int MemoryPerByte = 5;
+
     // Two of the longest keys, with every byte escaped.
     private const int MaxRequestBytes = 1024 * 1024;
 
@@ -153,6 +156,10 @@ internal sealed class ConsoleApi : IAsyncDisposable
             throw new BadHttpRequestException("the console is busy with other requests", Status429TooManyRequests);
         try
         {
+            using var memory = _node.Budget.ForRequest();
+            var bytes = MemoryPerByte * Math.Min(http.Request.ContentLength ?? maxBytes, maxBytes);
+            if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
+                throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);
             var result = await call(await ClientAsync(principal, ended), request, _logins.Readable(principal), ended);
             await ConsoleJson.WriteLineAsync(http, result, ended);

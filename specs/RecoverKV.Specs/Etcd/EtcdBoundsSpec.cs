@@ -27,6 +27,7 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     public async Task DisposeAsync()
     {
         await UntilAsync(() => _node.Budget is { Calls: 0, Requests.Taken: 0, Responses.Taken: 0 });
+        await UntilAsync(() => _node.Budget is { Backlog.Taken: 0, Events.Taken: 0, Watches.Taken: 0 });
         await _etcd.PutAsync("still-serving");
     }
 
@@ -95,7 +96,7 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
 
         using var response = await PostAsync(Range, new ByteArrayContent(Frame(all)));
 
-        Assert.InRange(_node.Budget.Responses.Taken, 20_000_000, 30_000_000);
+        Assert.InRange(_node.Budget.Responses.Taken, 1, 200_000);
         await UntilAsync(() => _node.Budget.Responses.Taken == 0);
         await Assert.ThrowsAsync<HttpRequestException>(response.Content.ReadAsByteArrayAsync);
     }
@@ -120,6 +121,7 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
         var (requests, responses) = (_node.Budget.Requests, _node.Budget.Responses);
         await UntilAsync(() => requests.Taken + responses.Taken == 0);
         Assert.True(requests.TryTake(requests.MaxBytes) && responses.TryTake(responses.MaxBytes));
+        _node.Budget.Timeout = TimeSpan.FromMilliseconds(100);
         var delete = new DeleteRangeRequest { Key = B("tight/0"), PrevKv = true };
 
         var put = await Record.ExceptionAsync(() => _etcd.PutAsync("large", new string('x', 100_000)));
@@ -135,6 +137,54 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
         Assert.Equal("etcdserver: too many requests", Assert.IsType<RpcException>(range).Status.Detail);
         Assert.StartsWith("the request was executed", Assert.IsType<RpcException>(deleted).Status.Detail);
         Assert.Equal(15, left.Count);
+    }
+
+    [Fact]
+    public async Task Large_puts_and_lists_wait_for_memory_while_their_connection_serves_small_calls()
+    {
+        for (var i = 0; i < 100; i++) await _etcd.PutAsync($"many/{i}");
+        var (requests, responses) = (_node.Budget.Requests, _node.Budget.Responses);
+        await UntilAsync(() => requests.Taken + responses.Taken == 0);
+        Assert.True(requests.TryTake(requests.MaxLarge) && responses.TryTake(responses.MaxLarge));
+        var value = new string('x', 200_000);
+
+        var puts = Enumerable.Range(0, 100).Select(_ => _etcd.PutAsync("waiting", value)).ToList();
+        var list = _etcd.RangeAsync(new() { Key = B("many/"), RangeEnd = EndOf("many/") });
+        await UntilAsync(() => requests.Waiting == 100 && responses.Waiting == 1);
+        for (var i = 0; i < 100; i++) await _etcd.PutAsync("passing", value[..20_000]);
+        var few = await _etcd.RangeAsync(new() { Key = B("many/1"), RangeEnd = EndOf("many/1") });
+        requests.Return(requests.MaxLarge);
+        responses.Return(responses.MaxLarge);
+
+        Assert.Equal((11, 100, 100), (few.Kvs.Count, (await list).Kvs.Count, (await Task.WhenAll(puts)).Length));
+    }
+
+    [Fact]
+    public async Task A_large_json_response_arrives_whole()
+    {
+        await _etcd.PutAsync("k", new string('x', 100_000));
+
+        using var response = await _etcd.Http.PostAsync("/v3/kv/range", new StringContent("""{"key":"aw=="}"""));
+
+        var range = RangeResponse.Parser.ParseJson(await response.Content.ReadAsStringAsync());
+        Assert.Equal(new string('x', 100_000), range.Kvs.Single().Value.ToStringUtf8());
+    }
+
+    [Fact]
+    public void A_message_in_pieces_is_the_same_as_in_one()
+    {
+        var items = Enumerable.Range(0, 7).Select(
+            i => new KeyValue { Key = B($"k{i}"), Value = B(new string('v', i * i * 10_001)), Version = i });
+        var range = new RangeResponse { Header = new() { Revision = 7 }, Kvs = { items }, More = true, Count = 9 };
+        var message = new TxnResponse
+        {
+            Succeeded = true,
+            Responses = { new ResponseOp { ResponseRange = range }, new ResponseOp { ResponsePut = new() } },
+        };
+        var formatter = new JsonFormatter(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
+
+        Assert.Equal(message.ToByteArray(), Server.Web.Pieces.Binary(message).SelectMany(piece => piece.ToArray()));
+        Assert.Equal(formatter.Format(message), string.Concat(Server.Web.Pieces.Json(message, formatter)));
     }
 
     [Fact]

@@ -18,22 +18,17 @@ namespace RecoverKV.Specs.Host.Original;
 /// <summary>What strangers may hold of the endpoint, and who gets in where it has TLS.</summary>
 public sealed class CallLimitsSpec : IAsyncLifetime
 {
-    private const int Budget = 2 * 1024 * 1024, Large = 1000 * 1024;
+    private const int Large = 1000 * 1024;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly FakeCluster _cluster = new(3);
-    private readonly CallBudget _budget = new(memoryQuota: 0);
+    private readonly CallBudget _budget = new(new(256 * 1024 * 1024, 2560 * 1024));
     private readonly List<string> _notices = [];
     private GrpcEndpoint? _endpoint;
     private int _port;
 
-    private long Held => new[] { _budget.Requests, _budget.Responses }.Sum(b => b.Taken - (b.MaxBytes - Budget));
+    private long Held => _budget.Requests.Taken + _budget.Responses.Taken;
 
-    public Task InitializeAsync()
-    {
-        foreach (var bytes in new[] { _budget.Requests, _budget.Responses })
-            Assert.True(bytes.TryTake(bytes.MaxBytes - Budget));
-        return Task.CompletedTask;
-    }
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
@@ -52,12 +47,14 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         for (var i = 1; i <= 2; i++)
         {
             halves.Add(strangers.Begin(Large));
-            await WaitForAsync(() => Held >= i * (Large - 2 * CallBudget.Small));
+            await WaitForAsync(() => Held >= i * 3 * Large);
         }
 
+        _budget.Timeout = TimeSpan.FromMilliseconds(100);
         Assert.Equal(
             StatusCode.ResourceExhausted, await StatusAsync(await strangers.Begin(Large).Response.WaitAsync(Limit)));
-        Assert.InRange(Held, Large, Budget);
+        _budget.Timeout = Limit;
+        Assert.InRange(Held, Large, _budget.Requests.MaxLarge);
 
         Assert.Equal(Answer.Ok(1, "small"), await client.SetAsync("a", "small"));
         foreach (var half in halves) half.End();
@@ -73,18 +70,18 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         Assert.Equal(Answer.Ok(0), await client.InitAsync("s:1"));
         await client.SetAsync("a", new string('v', Large));
         using var strangers = new ConnectionFlood(_port);
-        var answers = new List<HttpResponseMessage>();
-        for (var i = 0; i < 2; i++)
-        {
-            answers.Add(await strangers.GetAsync("client", "a"));
-            await WaitForAsync(() => Held >= (answers.Count - 0.5) * Large);
-        }
+        var answers = new List<HttpResponseMessage> { await strangers.GetAsync("client", "a") };
+        var rest = _budget.Responses.MaxBytes - Held;
+        Assert.InRange(Held, 1, Large / 4);
+        Assert.True(_budget.Responses.TryTake(rest));
 
+        _budget.Timeout = TimeSpan.FromMilliseconds(100);
         Assert.Equal(
             StatusCode.ResourceExhausted, await StatusAsync(await strangers.GetAsync("client", "a").WaitAsync(Limit)));
-        Assert.InRange(Held, Large, Budget);
+        _budget.Timeout = Limit;
         Assert.Equal(Answer.Ok(1, "x"), await client.SetAsync("b", "x"));
         foreach (var answer in answers) answer.Dispose();
+        _budget.Responses.Return(rest);
         await WaitForAsync(() => Held == 0);
         Assert.Equal(Large, (await client.GetAsync("a")).Value.Length);
     }

@@ -1,0 +1,122 @@
+using System.Collections;
+using System.Text;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+
+namespace RecoverKV.Server.Web;
+
+/// <summary>Encodes a large message piece by piece. Its keys and values are slices of the replica's memory, so the
+/// message itself takes little, and is never copied as a whole.</summary>
+internal static class Pieces
+{
+    /// <summary>About the size of a piece. It is a multiple of 3, so that base64 needs no padding in between.</summary>
+    public const int Size = 30 * 1024;
+
+    /// <summary>About what the objects of one key, or of another element of a list, take.</summary>
+    public const int MemoryPerItem = 256;
+
+    /// <summary>About what the objects of a message take. Elements of long lists are taken to be flat.</summary>
+    public static long MemoryOf(IMessage message) => message.Descriptor.Fields.InDeclarationOrder()
+        .Sum(field => field.Accessor.GetValue(message) switch
+        {
+            IMessage inner => MemoryOf(inner),
+            IList list => (long)MemoryPerItem * list.Count
+                + (list.Count > 128 ? 0 : list.OfType<IMessage>().Sum(MemoryOf)),
+            _ => 0,
+        });
+
+    /// <summary>The pieces of Protobuf's binary format.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Binary(IMessage message)
+    {
+        foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
+        {
+            if (!IsSplit(message, field, out var values)) yield return Only(message, field).ToByteArray();
+            foreach (var value in values)
+            {
+                var size = (value as IMessage)?.CalculateSize() ?? ((ByteString)value).Length;
+                yield return Head(field, size);
+                if (value is ByteString bytes) yield return bytes.Memory;
+                else if (size <= Size) yield return ((IMessage)value).ToByteArray();
+                else foreach (var piece in Binary((IMessage)value)) yield return piece;
+            }
+        }
+    }
+
+    /// <summary>The pieces of Protobuf's JSON format.</summary>
+    public static IEnumerable<string> Json(IMessage message, JsonFormatter formatter)
+    {
+        var separator = "{ ";
+        foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
+        {
+            if (!IsSplit(message, field, out var values))
+            {
+                if (formatter.Format(Only(message, field))[1..^1].Trim() is not { Length: > 0 } text) continue;
+                yield return separator + text;
+            }
+            else
+            {
+                var before = $"{separator}\"{field.Name}\": {(field.IsRepeated ? "[ " : "")}";
+                foreach (var value in values)
+                {
+                    yield return before;
+                    foreach (var piece in JsonOf(value, formatter)) yield return piece;
+                    before = ", ";
+                }
+
+                if (field.IsRepeated) yield return " ]";
+            }
+
+            separator = ", ";
+        }
+
+        yield return " }";
+    }
+
+    /// <summary>The pieces as UTF-8.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Utf8(IEnumerable<string> pieces) =>
+        pieces.Select(static piece => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(piece));
+
+    private static IEnumerable<string> JsonOf(object value, JsonFormatter formatter) => value switch
+    {
+        ByteString bytes => Enumerable.Range(0, (bytes.Length + Size - 1) / Size)
+            .Select(i => Convert.ToBase64String(bytes.Span[(i * Size)..Math.Min(bytes.Length, (i + 1) * Size)]))
+            .Prepend("\"").Append("\""),
+        IMessage large when large.CalculateSize() > Size => Json(large, formatter),
+        _ => [formatter.Format((IMessage)value)],
+    };
+
+    // Whether the field has messages or bytes, which are encoded one by one.
+    private static bool IsSplit(IMessage message, FieldDescriptor field, out IEnumerable values)
+    {
+        var value = field.Accessor.GetValue(message);
+        var isSplit = field.FieldType is FieldType.Message or FieldType.Bytes
+            && value is IMessage or ByteString { IsEmpty: false } or IList { Count: > 0 };
+        values = !isSplit ? Array.Empty<object>() : value as IList ?? new[] { value };
+        return isSplit;
+    }
+
+    // A message of the same type with only this field.
+    private static IMessage Only(IMessage message, FieldDescriptor field)
+    {
+        var (only, accessor) = (message.Descriptor.Parser.ParseFrom(ByteString.Empty), field.Accessor);
+        if (field.IsRepeated)
+            foreach (var item in (IList)accessor.GetValue(message)) ((IList)accessor.GetValue(only)).Add(item);
+        else if (!field.HasPresence || accessor.HasValue(message)) accessor.SetValue(only, accessor.GetValue(message));
+        return only;
+    }
+
+    // The tag and the length of a field's value, as two varints.
+    private static ReadOnlyMemory<byte> Head(FieldDescriptor field, int length)
+    {
+        var (head, at) = (new byte[10], 0);
+        var tag = WireFormat.MakeTag(field.FieldNumber, WireFormat.WireType.LengthDelimited);
+        foreach (var number in (ReadOnlySpan<uint>)[tag, (uint)length])
+        {
+            var rest = number;
+            for (; rest >= 0x80; rest >>= 7) head[at++] = (byte)(rest | 0x80);
+            head[at++] = (byte)rest;
+        }
+
+        return head.AsMemory(0, at);
+    }
+}

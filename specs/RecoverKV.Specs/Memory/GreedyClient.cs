@@ -1,0 +1,111 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Grpc.Core;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Specs.Etcd;
+using RecoverKV.Specs.Host.Original;
+using static RecoverKV.Specs.Etcd.EtcdClient;
+using Api = RecoverKV.Server.Etcd.Api;
+
+namespace RecoverKV.Specs.Memory;
+
+/// <summary>Loads that ask more of one node than it has memory for. They run as root, whose password is root.</summary>
+/// <param name="port">The first port of a node of a <see cref="LimitedCluster"/>.</param>
+/// <param name="token">A token for etcd's API.</param>
+internal sealed class GreedyClient(int port, string token)
+{
+    public static readonly RecoverKvClientOptions AsRoot = new() { User = "root", Password = "root" };
+
+    private static readonly string Text = new('v', 1_000_000);
+    private static readonly ByteString Value = B(Text);
+    private static readonly Api.RangeRequest Data = new() { Key = B("data/"), RangeEnd = EndOf("data/") };
+
+    /// <summary>How the calls have ended, and how many.</summary>
+    public ConcurrentDictionary<string, int> Outcomes { get; } = [];
+
+    /// <summary>The loads, each of which runs until it is cancelled.</summary>
+    public Dictionary<string, Func<CancellationToken, Task>> Loads => new()
+    {
+        ["puts"] = end => EtcdAsync("puts", 400, (etcd, i) => etcd.CallAsync<Api.PutResponse>(
+            "etcdserverpb.KV/Put", new Api.PutRequest { Key = B($"big/{i % 8}"), Value = Value }), end),
+        ["lists"] = end => EtcdAsync("lists", 8, ListAsync, end),
+        ["transactions"] = end => EtcdAsync("transactions", 50, (etcd, i) => etcd.TxnAsync(
+            new() { RequestPut = new() { Key = B($"big/{i % 8}"), Value = Value, PrevKv = true } },
+            new() { RequestRange = new(Data) { Limit = 30 } }), end),
+        ["watches"] = WatchAsync,
+        ["logins"] = end => EtcdAsync("logins", 200, (etcd, _) => etcd.LoginAsync("root", "root"), end),
+        ["native"] = end => Task.WhenAll(Enumerable.Range(0, 24).Select(i => NativeAsync(i, end))),
+        ["original"] = OriginalAsync,
+    };
+
+    // The client reads the response without keeping it, because eight copies of the data are too much for a spec.
+    private async Task ListAsync(EtcdClient etcd, int worker)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "etcdserverpb.KV/Range")
+        {
+            Content = new ByteArrayContent([0, 0, 0, 0, (byte)Data.CalculateSize(), .. Data.ToByteArray()]),
+            Headers = { { "token", token } },
+            Version = new(2, 0),
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        request.Content.Headers.ContentType = new("application/grpc");
+        using var response = await etcd.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        if (response.Headers.TryGetValues("grpc-message", out var error)) throw new IOException(error.Single());
+        await response.Content.CopyToAsync(Stream.Null);
+    }
+
+    // 10,000 watches on 100 streams. Each put is an event for 1,000 of them.
+    private Task WatchAsync(CancellationToken end) => Task.WhenAll(
+        EtcdAsync("watched puts", 4, (etcd, _) => etcd.PutAsync($"watched/{Random.Shared.Next(10)}"), end),
+        EtcdAsync("watches", 100, async (etcd, _) =>
+        {
+            using var stream = etcd.Stream<Api.WatchResponse>("etcdserverpb.Watch/Watch");
+            for (var i = 0; i < 100; i++)
+                await stream.RequestStream.WriteAsync(
+                    new Api.WatchRequest { CreateRequest = new() { Key = B($"watched/{i % 10}") } }, end);
+            while (await stream.ResponseStream.MoveNext(end))
+                Count(stream.ResponseStream.Current.Events.Count > 0 ? "watches: ok" : "watches: no event");
+        }, end));
+
+    private async Task NativeAsync(int number, CancellationToken end)
+    {
+        await using var client = await RecoverKvClient.ConnectAsync($"127.0.0.1:{port}", AsRoot, default);
+        await RepeatAsync("native", 8, async i =>
+        {
+            if (number % 2 == 0) await client.PutAsync($"big/{i}", Value.Memory, end);
+            else await client.RangeAsync(new RangeQuery { Range = KeyRange.Prefix("data/"), Limit = 30 }, default, end);
+        }, end);
+    }
+
+    private async Task OriginalAsync(CancellationToken end)
+    {
+        using var client = new OriginalClient(port + 2);
+        await client.InitAsync($"127.0.0.1:{port}");
+        await RepeatAsync("original", 50, async i =>
+        {
+            if (await client.SetAsync($"big/{i % 8}", Text) is { Status: not StatusCode.OK and var status })
+                throw new IOException($"{status}");
+        }, end);
+    }
+
+    private async Task EtcdAsync(string name, int workers, Func<EtcdClient, int, Task> call, CancellationToken end)
+    {
+        using var etcd = new EtcdClient(port + 1);
+        await RepeatAsync(name, workers, i => call(etcd.With(token), i), end);
+    }
+
+    private Task RepeatAsync(string name, int workers, Func<int, Task> call, CancellationToken end) =>
+        Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(async () =>
+        {
+            while (!end.IsCancellationRequested)
+            {
+                var failure = await Record.ExceptionAsync(() => call(worker).WaitAsync(end));
+                if (end.IsCancellationRequested) return;
+                Count($"{name}: {failure?.Message ?? "ok"}");
+                if (failure is not null) await Task.Delay(500, CancellationToken.None);
+            }
+        }, CancellationToken.None)));
+
+    private void Count(string outcome) => Outcomes.AddOrUpdate(outcome, 1, (_, count) => count + 1);
+}

@@ -1,0 +1,115 @@
+using RecoverKV.Client;
+using RecoverKV.Specs.Etcd;
+using Xunit.Abstractions;
+using Api = RecoverKV.Server.Etcd.Api;
+
+namespace RecoverKV.Specs.Memory;
+
+/// <summary>Real nodes with data nearly up to the quota, under loads that exceed their memory. The resident memory is
+/// compared with the limit, because .NET enforces that only for its heap.</summary>
+[Collection(nameof(ProcessWide))]
+public sealed class MemoryLimitSpec(ITestOutputHelper output)
+{
+    private const int ValueBytes = 100_000;
+
+    [LinuxFact]
+    [Trait(Tier.Name, Tier.Slow)]
+    public async Task A_node_of_512_MiB_outlives_large_puts_and_lists()
+    {
+        await using var cluster = new LimitedCluster(1, 512, output);
+        await using var client = await FillAsync(cluster, 512);
+
+        await LoadAsync(cluster.Ports[0], ["puts", "lists"], seconds: 6);
+
+        await client.PutAsync("after", "load");
+        Assert.InRange(cluster.PeakMiB(), 0, 512);
+    }
+
+    [LinuxFact]
+    [Trait(Tier.Name, Tier.Full)]
+    public Task Three_nodes_of_512_MiB_keep_their_sequencer_and_a_lease_under_every_load() => RunAllAsync(512);
+
+    [LinuxFact]
+    [Trait(Tier.Name, Tier.Full)]
+    public Task Three_nodes_of_2_GiB_keep_their_sequencer_and_a_lease_under_every_load() => RunAllAsync(2048);
+
+    // It leaves room for the large values that the loads write, and for their writes in flight.
+    private static async Task<RecoverKvClient> FillAsync(LimitedCluster cluster, int limitMiB)
+    {
+        await cluster.WaitUntilReadyAsync();
+        var address = $"127.0.0.1:{cluster.Ports[0]}";
+        await using (var client = await RecoverKvClient.ConnectAsync(address))
+        {
+            var (value, keys) = (new byte[ValueBytes], ((limitMiB - 128) * 2L / 5 - 24) * 1024 * 1024 / ValueBytes);
+            await Parallel.ForAsync(0, keys, async (i, end) => await client.PutAsync($"data/{i}", value, end));
+            await client.AddUserAsync("root", "root");
+            await client.AddRoleAsync("root");
+            await client.GrantRoleAsync("root", "root");
+            await client.EnableAuthAsync();
+        }
+
+        return await RecoverKvClient.ConnectAsync(address, GreedyClient.AsRoot);
+    }
+
+    private static async Task KeepAliveAsync(EtcdClient etcd, CancellationToken end)
+    {
+        var request = new Api.LeaseKeepAliveRequest { ID = await etcd.GrantAsync(5) };
+        using var stream = etcd.Stream<Api.LeaseKeepAliveResponse>("etcdserverpb.Lease/LeaseKeepAlive");
+        do
+        {
+            await Task.Delay(1000, CancellationToken.None);
+            Assert.Equal(5, (await stream.AskAsync(request)).TTL);
+        }
+        while (!end.IsCancellationRequested);
+    }
+
+    private async Task RunAllAsync(int limitMiB)
+    {
+        await using var cluster = new LimitedCluster(3, limitMiB, output);
+        await using var client = await FillAsync(cluster, limitMiB);
+        string[] all = [.. new GreedyClient(0, "").Loads.Keys];
+        string[][] rounds = [.. all.Select(load => new[] { load }), all, all];
+        using var status = new EtcdClient(cluster.Ports[0] + 1);
+        var root = status.With(await status.LoginAsync("root", "root"));
+        var epoch = (await root.StatusAsync()).RaftTerm;
+        foreach (var (round, loads) in rounds.Index())
+        {
+            var port = cluster.Ports[round % 3];
+            using var other = new EtcdClient(port + 1);
+            using var end = new CancellationTokenSource();
+            var lease = KeepAliveAsync(other.With(await other.LoginAsync("root", "root")), end.Token);
+            await LoadAsync(port, loads, seconds: loads.Length == 1 ? 7 : 15);
+            await end.CancelAsync();
+
+            output.WriteLine($"peak: {cluster.PeakMiB()} MiB");
+            await lease;
+            Assert.Equal(epoch, (await root.StatusAsync()).RaftTerm);
+        }
+
+        await client.PutAsync("after", "load");
+        Assert.InRange(cluster.PeakMiB(), 0, limitMiB);
+    }
+
+    // The time counts from when each load has had a call served.
+    private async Task LoadAsync(int port, string[] loads, int seconds)
+    {
+        using var etcd = new EtcdClient(port + 1);
+        var greedy = new GreedyClient(port, await etcd.LoginAsync("root", "root"));
+        using var end = new CancellationTokenSource();
+        var running = Task.WhenAll(loads.Select(load => greedy.Loads[load](end.Token)));
+        try
+        {
+            await Monitoring.Poll.UntilAsync(
+                () => Task.FromResult(loads.FirstOrDefault(load => !greedy.Outcomes.ContainsKey($"{load}: ok"))),
+                unserved => unserved is null);
+            await Task.Delay(TimeSpan.FromSeconds(seconds));
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await running;
+            foreach (var (outcome, count) in greedy.Outcomes.OrderBy(pair => pair.Key, StringComparer.Ordinal))
+                output.WriteLine($"{count,8} {outcome}");
+        }
+    }
+}
