@@ -31,6 +31,7 @@ internal sealed class CommandLimits
             Compact { Revision: <= 0 and var revision } => Limits.NoRevision(revision),
             _ => null,
         };
+        if (command is ChangeAccess) limits._bytes += CommandCodec.Encode(command).Length;
         bytes = (int)Math.Min(limits._bytes, int.MaxValue);
         return broken ?? Limits.TooLong(limits._bytes, view);
     }

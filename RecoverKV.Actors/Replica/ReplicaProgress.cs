@@ -38,8 +38,10 @@ internal sealed class ReplicaProgress
     /// it has one again.</summary>
     public CancellationToken CutOff => _cutOff.Token;
 
-    /// <summary>Completes when the replica has applied a uid, or has left its cluster and answers no more
-    /// reads.</summary>
+    /// <summary>Whether the replica has left its cluster gracefully, and so gets no more writes.</summary>
+    public bool HasLeft => _hasLeft;
+
+    /// <summary>Completes when the replica has applied a uid, or <see cref="HasLeft"/>.</summary>
     public Task AppliedAsync(long uid)
     {
         if (Volatile.Read(ref _applied) >= uid) return Task.CompletedTask;

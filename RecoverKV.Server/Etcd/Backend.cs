@@ -52,6 +52,9 @@ internal sealed class Backend(NodeStore own)
     /// <inheritdoc cref="ReplicaProgress.CutOff"/>
     public CancellationToken CutOff => own.Progress?.CutOff ?? default;
 
+    /// <summary>Whether this node follows the log: its replica runs, and is not cut off.</summary>
+    public bool IsFollowing => own.Progress is { IsStarting: false, CutOff.IsCancellationRequested: false };
+
     /// <summary>The error for a call that this node could not serve in time. <c>no leader</c> ends the watches of
     /// etcd's Go client for good, so it is said only when it is true.</summary>
     public RpcException Unavailable =>
@@ -172,6 +175,8 @@ internal sealed class Backend(NodeStore own)
         for (var since = Environment.TickCount64; ;)
         {
             cancellation.ThrowIfCancellationRequested();
+            // Its last writes were answered without being applied here.
+            if (own.Progress is { HasLeft: true }) throw EtcdErrors.Stopped;
             var page = await own.Gateway.ScanAsync(principal, request);
             switch (page?.Status)
             {
@@ -218,8 +223,7 @@ internal sealed class Backend(NodeStore own)
     {
         // A node that cannot apply a write could only report an unknown outcome, so it does not forward one.
         var since = Environment.TickCount64;
-        while (own.Progress is not { IsStarting: false, CutOff.IsCancellationRequested: false })
-            await PauseAsync(since, RequestTimeout, cancellation);
+        while (!IsFollowing) await PauseAsync(since, RequestTimeout, cancellation);
         var result = await CallAsync(principal, write, cancellation);
         try
         {

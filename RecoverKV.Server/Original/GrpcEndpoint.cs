@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors;
@@ -21,6 +22,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     private readonly GrpcOptions _options;
     private readonly ClientSource _nodes;
     private readonly WebServer _server;
+    private int _calls;
     private int _disposed;
 
     private GrpcEndpoint(GrpcOptions options)
@@ -74,9 +76,24 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     }
 
     private Task ServeAsync(HttpContext http) => GrpcRoutes.IsGrpc(http.Request)
-        ? _methods.ServeAsync(new GrpcCall(
+        ? ServeAsync(new GrpcCall(
             http, _options.Budget, _options.LongestWrite + Overhead, response => Refusal.NoMemory(http, response)))
         : http.WriteTextAsync(StatusCodes.Status415UnsupportedMediaType, "this port serves only gRPC");
+
+    private async Task ServeAsync(GrpcCall call)
+    {
+        try
+        {
+            // Idle streams on this port must not use up the calls of etcd's port.
+            await (Interlocked.Increment(ref _calls) <= _options.Budget.MaxCalls / 2
+                ? _methods.ServeAsync(call)
+                : call.RunAsync(_ => throw RpcCall.Error(StatusCode.ResourceExhausted, "too many calls")));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _calls);
+        }
+    }
 
     private async Task<bool> IsServingAsync(CancellationToken cancellation)
     {

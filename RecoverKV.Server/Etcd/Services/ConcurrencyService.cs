@@ -110,8 +110,7 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
                 await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, cancellation);
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or RpcException
-            && !backend.CutOff.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or RpcException && backend.IsFollowing)
         {
             // The caller does not know its key, so that would block the others for as long as its lease lives. A node
             // that is cut off leaves the key, which the caller may be using again at another node.
@@ -163,9 +162,9 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
                 && !backend.Removed.IsCancellationRequested)
             {
                 // A contender keeps its place through an election. A node that is cut off would never tell it its turn.
-                if (!backend.CutOff.IsCancellationRequested) cutOffAt = null;
+                if (backend.IsFollowing) cutOffAt = null;
                 else if (Environment.TickCount64 - (cutOffAt ??= Environment.TickCount64) > MaxCutOffMilliseconds)
-                    throw EtcdErrors.NoLeader;
+                    throw backend.Unavailable;
                 await Task.Delay(5 * Backend.RetryPause, cancellation);
             }
         }

@@ -80,6 +80,28 @@ public sealed class CutOffSpec
         Assert.Equal(await led.PutAsync("k"), (await watch.NextAsync()).Events.Single().Kv.ModRevision);
     }
 
+    [Fact]
+    public async Task A_follower_that_stops_gracefully_never_reads_behind_its_own_responses()
+    {
+        await using var cluster = await RecoverKvTestCluster.StartAsync(3);
+        var sequencer = await cluster.WaitUntilReadyAsync();
+        var node = cluster.Nodes.First(other => other != sequencer);
+        using var etcd = new EtcdClient(new Uri(node.Server.EtcdUrl!).Port);
+        await etcd.PutAsync("k");
+
+        var stopping = node.StopAsync();
+        await EndAsync(async () =>
+        {
+            while (true)
+            {
+                var revision = await etcd.PutAsync("k");
+                var read = await etcd.RangeAsync(new() { Key = B("k"), Serializable = true });
+                Assert.Equal(revision, read.Kvs[0].ModRevision);
+            }
+        });
+        await stopping;
+    }
+
     private static async Task<Status> EndAsync(Func<Task> call) =>
         (await Assert.ThrowsAsync<RpcException>(call)).Status;
 }
