@@ -116,7 +116,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     // What waits in its connection already counts, too.
     private static bool MayAnswer(Caller caller, long bytes)
     {
-        if (caller.ReadBytes == 0) return caller.Client is not ClientConnection first || first.HasMemoryFor(bytes);
+        if (caller.ReadBytes == 0) return caller.Link is not ClientConnection first || first.HasMemoryFor(bytes);
         bytes += caller.ReadBytes;
         return bytes <= StepBytes && (caller.Link is not ClientConnection connection || connection.MayAnswer(bytes));
     }
@@ -132,11 +132,11 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     /// <summary>Sends a page of a scan at once.</summary>
     public void Send(ICaller to, ScanReply page, IActorRef sender)
     {
-        var client = Audited(to, page.Error, page.Text).Client;
-        if (client is ClientConnection connection
+        var caller = Audited(to, page.Error, page.Text);
+        if (caller.Link is ClientConnection connection
             && !connection.HasMemoryFor(page.Items.Sum(item => 64L + item.Key.Length + item.Version.Value.Length)))
             page = new ScanReply(page.Id, ReadStatus.Busy, [], default);
-        client.Tell(page, sender);
+        caller.Client.Tell(page, sender);
     }
 
     /// <summary>Sends a reply about leases at once.</summary>

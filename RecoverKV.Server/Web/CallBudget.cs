@@ -34,6 +34,9 @@ internal sealed class CallBudget(MemoryBudget memory)
     /// <summary>The number of calls now.</summary>
     public int Calls => Volatile.Read(ref _calls);
 
+    /// <summary>The most calls at once, apart from urgent ones.</summary>
+    public int MaxCalls => memory.Calls;
+
     /// <summary>Whether a client that does not read holds up others.</summary>
     public bool IsContended => Responses.Waiting > 0 || Events.Taken >= Events.MaxBytes;
 

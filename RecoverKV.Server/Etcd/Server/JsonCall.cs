@@ -96,8 +96,10 @@ internal sealed class JsonCall(HttpContext http, CallBudget budget, int maxBytes
         var text = new StringBuilder();
         var reader = new Utf8JsonReader(json);
         long copied = 0;
-        while (reader.Read())
+        for (var tokens = 0; reader.Read(); tokens++)
         {
+            // A field has a name and a value.
+            if (tokens > 2 * FieldCount.Max) throw FieldCount.TooMany;
             var (start, length) = (reader.TokenStartIndex, reader.BytesConsumed - reader.TokenStartIndex);
             if (reader.TokenType != JsonTokenType.Number || length <= exactDigits) continue;
             text.Append(Encoding.UTF8.GetString(json.Slice(copied, start - copied)))

@@ -60,6 +60,19 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
     }
 
     [Fact]
+    public async Task A_request_of_countless_empty_operations_is_refused_before_it_is_parsed()
+    {
+        var inner = new TxnRequest { Success = { Enumerable.Repeat(new RequestOp(), 500_000) } };
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => _etcd.TxnAsync(new RequestOp { RequestTxn = inner }));
+        using var json = new StringContent($"{{\"success\":[{string.Join(',', Enumerable.Repeat("{}", 500_000))}]}}");
+        using var response = await _etcd.Http.PostAsync("/v3/kv/txn", json);
+
+        Assert.Equal("the request has more than 131072 fields", error.Status.Detail);
+        Assert.Contains(error.Status.Detail, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_transaction_that_only_reads_takes_no_log_entry()
     {
         // The shared node has client leases, whose clock takes log entries at any time.
