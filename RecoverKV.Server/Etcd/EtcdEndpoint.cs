@@ -70,14 +70,10 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
 
     private void Configure(KestrelServerOptions kestrel)
     {
-        var (memory, http2) = (_backend.Settings.Memory, kestrel.Limits.Http2);
         kestrel.AllowAlternateSchemes = true;
         kestrel.RequestHeaderEncodingSelector = AnyAuthority.For;
-        http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
-        // Requests that wait for memory must not use up the window of their connection, which Kestrel only renews when
-        // half of it has been read.
-        http2.InitialStreamWindowSize = memory.Window;
-        http2.InitialConnectionWindowSize = (int)(2 * memory.Backlog + 4 * memory.Window);
+        kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
+        Budget.SetWindows(kestrel.Limits.Http2);
         // A client that does not read its watch events only holds its own bounded buffers.
         kestrel.Limits.MinResponseDataRate = null;
         // As in etcd, idle connections stay open. TCP's keep-alive finds those whose client has gone.

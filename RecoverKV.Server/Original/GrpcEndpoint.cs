@@ -14,7 +14,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     // What a message may have beside its key and value.
     private const int Overhead = 4 * 1024;
 
-    private const int MaxConnections = 1000, MaxStreamsPerConnection = 100, Window = 128 * 1024;
+    private const int MaxConnections = 1000, MaxStreamsPerConnection = 100;
 
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
 
@@ -61,7 +61,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         await _nodes.DisposeAsync();
     }
 
-    private static void SetLimits(KestrelServerLimits limits)
+    private void SetLimits(KestrelServerLimits limits)
     {
         // A call checks the size of each message.
         limits.MaxRequestBodySize = null;
@@ -70,9 +70,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         limits.MinRequestBodyDataRate = new(bytesPerSecond: 4 * 1024, gracePeriod: TimeSpan.FromSeconds(10));
         limits.MaxRequestHeadersTotalSize = 16 * 1024;
         limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
-        // What may arrive before a call has begun to read it.
-        limits.Http2.InitialConnectionWindowSize = 2 * Window;
-        limits.Http2.InitialStreamWindowSize = Window;
+        _options.Budget.SetWindows(limits.Http2);
     }
 
     private Task ServeAsync(HttpContext http) => GrpcRoutes.IsGrpc(http.Request)

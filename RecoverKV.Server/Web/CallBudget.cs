@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Network;
 
@@ -47,6 +48,11 @@ internal sealed class CallBudget(MemoryBudget memory)
         Interlocked.Increment(ref _calls) <= memory.Calls + (isUrgent ? memory.Calls / 4 : 0);
 
     public void EndCall() => Interlocked.Decrement(ref _calls);
+
+    /// <summary>Sets the flow control of a port. Requests that wait for memory must not use up the window of their
+    /// connection, which Kestrel only renews when half of it has been read.</summary>
+    public void SetWindows(Http2Limits http2) => (http2.InitialStreamWindowSize, http2.InitialConnectionWindowSize) =
+        (memory.Window, (int)(2 * memory.Backlog + 4 * memory.Window));
 
     public Reservation ForRequest() => new(Requests);
 
