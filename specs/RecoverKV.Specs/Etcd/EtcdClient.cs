@@ -5,7 +5,7 @@ using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Specs.Etcd;
 
-/// <summary>A gRPC and an HTTP client of etcd's API on a loopback port. No call takes longer than a minute.</summary>
+/// <summary>A gRPC and an HTTP client of etcd's API on a loopback port. Every call has a deadline.</summary>
 internal sealed class EtcdClient(int port) : IDisposable
 {
     private Metadata? _metadata;
@@ -22,7 +22,9 @@ internal sealed class EtcdClient(int port) : IDisposable
     public HttpClient Http { get; } =
         new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
 
-    private CallOptions Options => new(_metadata, deadline: DateTime.UtcNow.AddMinutes(1));
+    public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(1);
+
+    private CallOptions Options => new(_metadata, deadline: DateTime.UtcNow + Limit);
 
     public static ByteString B(string text) => ByteString.CopyFromUtf8(text);
 

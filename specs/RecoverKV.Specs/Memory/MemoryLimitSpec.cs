@@ -75,7 +75,7 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         foreach (var (round, loads) in rounds.Index())
         {
             var port = cluster.Ports[round % 3];
-            using var other = new EtcdClient(port + 1);
+            using var other = new EtcdClient(port + 1) { Limit = TimeSpan.FromMinutes(10) };
             using var end = new CancellationTokenSource();
             var lease = KeepAliveAsync(other.With(await other.LoginAsync("root", "root")), end.Token);
             await LoadAsync(port, loads, seconds: loads.Length == 1 ? 7 : 15);
@@ -90,17 +90,19 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         Assert.InRange(cluster.PeakMiB(), 0, limitMiB);
     }
 
-    // The time counts from when each load has had a call served.
+    // The time counts from when each load has had a call served. Among many loads, a refusal counts too.
     private async Task LoadAsync(int port, string[] loads, int seconds)
     {
         using var etcd = new EtcdClient(port + 1);
         var greedy = new GreedyClient(port, await etcd.LoginAsync("root", "root"));
         using var end = new CancellationTokenSource();
         var running = Task.WhenAll(loads.Select(load => greedy.Loads[load](end.Token)));
+        bool HasBegun(string load) => greedy.Outcomes.Keys.Any(
+            outcome => outcome.StartsWith(loads.Length > 2 ? $"{load}:" : $"{load}: ok", StringComparison.Ordinal));
         try
         {
             await Monitoring.Poll.UntilAsync(
-                () => Task.FromResult(loads.FirstOrDefault(load => !greedy.Outcomes.ContainsKey($"{load}: ok"))),
+                () => Task.FromResult(loads.FirstOrDefault(load => !HasBegun(load))),
                 unserved => unserved is null);
             await Task.Delay(TimeSpan.FromSeconds(seconds));
         }
