@@ -21,6 +21,8 @@ internal sealed class GreedyClient(int port, string token)
     private static readonly ByteString Value = B(Text);
     private static readonly Api.RangeRequest Data = new() { Key = B("data/"), RangeEnd = EndOf("data/") };
 
+    private int _puts;
+
     /// <summary>How the calls have ended, and how many.</summary>
     public ConcurrentDictionary<string, int> Outcomes { get; } = [];
 
@@ -57,7 +59,8 @@ internal sealed class GreedyClient(int port, string token)
 
     // 10,000 watches on 100 streams. Each put is an event for 1,000 of them.
     private Task WatchAsync(CancellationToken end) => Task.WhenAll(
-        EtcdAsync("watched puts", 4, (etcd, _) => etcd.PutAsync($"watched/{Random.Shared.Next(10)}"), end),
+        EtcdAsync("watched puts", 4, (etcd, _) =>
+            etcd.PutAsync($"watched/{Interlocked.Increment(ref _puts) % 10}"), end),
         EtcdAsync("watches", 100, async (etcd, _) =>
         {
             using var stream = etcd.Stream<Api.WatchResponse>("etcdserverpb.Watch/Watch");
