@@ -205,6 +205,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         _context = clients is null ? _nodes.ListenerContext("a")
             : _nodes.ListenerContext("a", secret: "", _certificates.Settings("a", clients));
         var system = Neighbours.System(_context);
+        _ = _context.Tls?.WatchAsync(_ => { }, system.WhenTerminated);
         _transport = _nodes.Transport(system, "a");
         var (_, listener) = await _transport.Listen();
         listener.SetResult(new Listener(_told.Writer));
