@@ -29,19 +29,19 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     public long Quota => Math.Max(16 * MiB, (Limit - Base) / 5 * 2);
 
     /// <summary>The key history. Under load it takes up to twice as much until it is compacted.</summary>
-    public long History => Share(16, 4 * MiB, 64 * MiB);
+    public long History => OfWrites(16, 4 * MiB, 64 * MiB);
 
     /// <summary>Committed entries that are kept for peers.</summary>
-    public long Log => Share(64, MiB, 16 * MiB);
+    public long Log => OfWrites(64, MiB, 16 * MiB);
 
     /// <summary>Entries that a replica has received while it catches up, and cannot write or apply yet.</summary>
-    public long CatchUp => Frames(16, 256 * MiB);
+    public long CatchUp => OfWrites(16, 4L * FrameSize, 256 * MiB);
 
     /// <summary>Messages that wait to be sent to one peer.</summary>
-    public long PeerLink => Frames(16, 64 * MiB);
+    public long PeerLink => OfWrites(16, 4L * FrameSize, 64 * MiB);
 
     /// <summary>Writes that wait for a uid.</summary>
-    public long WaitingWrites => Share(32, 2L * FrameSize, 64 * MiB);
+    public long WaitingWrites => OfWrites(32, 2L * FrameSize, 64 * MiB);
 
     /// <summary>Reads that wait for a commit.</summary>
     public long WaitingReads => Share(64, FrameSize, 64 * MiB);
@@ -53,13 +53,13 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     public long NativeResponses => Frames(24, 48 * MiB);
 
     /// <summary>Requests that the fronts are receiving or handling, with the copies that they make.</summary>
-    public long Requests => Frames(12, 1024 * MiB);
+    public long Requests => OfWrites(12, 4L * FrameSize, 1024 * MiB);
 
     /// <summary>Responses that the fronts are collecting or sending.</summary>
     public long Responses => Frames(12, 2048 * MiB);
 
     /// <summary>What the fronts receive of requests that wait for memory: one <see cref="Window"/> of each.</summary>
-    public long Backlog => Share(12, 4 * MiB, 1000 * MiB);
+    public long Backlog => OfWrites(12, 4 * MiB, 1000 * MiB);
 
     /// <summary>How much a client may send on a stream or a socket before the node reads it.</summary>
     public int Window => (int)Share(16 * KiB, 64 * KiB, 768 * KiB);
@@ -98,6 +98,11 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
 
     private long Share(long divisor, long least, long most) =>
         Math.Max(least, Math.Min((Limit - Base) / divisor, most));
+
+    // Large writes fill all their buffers at once, which a small heap cannot hold beside the quota. Their shares
+    // therefore fall from the whole at a limit of 704 MiB to half at 512 MiB.
+    private long OfWrites(long divisor, long least, long most) =>
+        Share(divisor, least, Math.Min(most, 2 * (Limit - 416 * MiB) / divisor));
 
     private long Frames(long divisor, long most) => Share(divisor, 4L * FrameSize, most);
 }

@@ -8,7 +8,7 @@ public sealed class MemoryBudgetSpec
     private const long MiB = 1024 * 1024;
 
     [Theory]
-    [InlineData("512MiB", 153, 24, 6, 12, 6, 96)]
+    [InlineData("512MiB", 153, 12, 3, 8, 6, 96)]
     [InlineData("2GiB", 768, 64, 16, 60, 30, 480)]
     [InlineData("64GiB", 26163, 64, 16, 64, 64, 1024)]
     public void The_limit_yields_the_quota_and_the_buffers(
