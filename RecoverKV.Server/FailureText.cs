@@ -6,7 +6,7 @@ namespace RecoverKV.Server;
 /// <summary>Describes failures in one line, for logs and error responses.</summary>
 internal static class FailureText
 {
-    /// <summary>A part of the program, or of .NET, is not there or cannot be opened.</summary>
+    /// <summary>The message for an assembly that is missing or cannot be opened.</summary>
     public const string CannotLoad =
         "cannot load a part of the program; check the limit on open files (ulimit -n)";
 
@@ -23,13 +23,13 @@ internal static class FailureText
     /// <summary>The message of a failure, or the resource whose lack has caused it.</summary>
     public static string Cause(Exception failure) => Lack(failure) ?? failure.Message;
 
-    /// <summary>What the system lacks, wherever it was found and however it was wrapped up.</summary>
+    /// <summary>The exhausted resource that caused a failure or one of its inner exceptions; null if none.</summary>
     public static string? Lack(Exception failure)
     {
         for (var cause = failure; cause is not null; cause = cause.InnerException)
         {
             if (cause.Message.Contains("Too many open files", StringComparison.Ordinal)) return TooManyFiles;
-            // .NET also calls it so when there is no file for what a thread needs.
+            // .NET also throws this when it has no file descriptor for a new thread.
             if (cause is OutOfMemoryException) return CanOpenFile() ? "out of memory" : TooManyFiles;
             if (cause is FileNotFoundException or FileLoadException
                 && cause.Message.StartsWith("Could not load file or assembly", StringComparison.Ordinal))
@@ -52,7 +52,7 @@ internal static class FailureText
         }
     }
 
-    /// <summary>Where a failure that nobody expected began, for who has to find it.</summary>
+    /// <summary>The first stack frame of an unexpected exception.</summary>
     private static string Place(Exception failure) =>
         failure.StackTrace?.Split('\n', 2)[0].Trim() is { Length: > 0 } first ? $" ({first})" : "";
 

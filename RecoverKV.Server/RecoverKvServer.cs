@@ -5,7 +5,6 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
-using RecoverKV.Actors.Pool;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.Store;
@@ -117,9 +116,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
 
     /// <summary>What the node says about itself; null if it does not run or does not respond.</summary>
     internal async Task<NodeStatus?> StatusAsync(CancellationToken cancellation) =>
-        _fronts.Store.Current is { Completion.IsCompleted: false } node
-            ? await new OwnGateway(received => node.Connect(Principal.Node, received, static () => true))
-                .AskAsync<NodeStatus>(new NodeStatusRequest(0), cancellation).ConfigureAwait(false)
+        Store.IsRunning
+            ? await Store.Gateway.StatusAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false)
             : null;
 
     private void BeginStop() => _ = _stopping.CancelAsync();
