@@ -1,142 +1,175 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"math"
 	"os"
 	"sort"
 	"strings"
-	"sync/atomic"
-	"syscall"
 	"time"
-
-	"go.etcd.io/etcd/clientv3"
 )
 
-// apiLoad is one load of the comparison through etcd's API. It returns its figures by name.
-type apiLoad func(c *cluster, duration time.Duration) (figures, error)
-
-// figures maps the name of a load to what was measured.
-type figures map[string]rate
-
-type rate struct {
-	perSecond float64
-	// CPU time per call in microseconds, of the three nodes together and of this client.
-	serverCPU, clientCPU float64
+// load measures one or more rows of the comparison through etcd's API.
+type load struct {
+	name string
+	run  func(c *cluster, duration time.Duration) ([]row, error)
+	// Loads of puts and gets share one cluster, and so one warm-up. Every other load gets a new cluster.
+	sharesCluster bool
+	// Whether a new member of etcd must copy a snapshot, and not replay the whole log.
+	snapshotsOften bool
 }
 
-const jitWarmup = 15 * time.Second
-
-var apiLoads = map[string]apiLoad{
-	"shared":   putsAndGets("256 callers on 8 connections", 256, 8),
-	"separate": putsAndGets("256 callers, a connection each", 256, 256),
-	"single":   putsAndGets("one caller", 1, 1),
-	"update":   kubernetesUpdates,
-	"list":     pagedLists,
+type row struct {
+	name          string
+	value         float64
+	lowerIsBetter bool
+	// What a call, an event or a page has cost the three nodes together.
+	cost usage
+	// Writes per fsync of a node; 0 if the load has no puts.
+	batch float64
 }
 
-// compare runs the loads on a new cluster of each store in turn, and prints a table of medians and ranges.
-func compare(program, loads string, runs int, duration time.Duration, port int) error {
-	fmt.Println("| Load | RecoverKV | etcd | Ratio | Server CPU per call, RecoverKV and etcd |\n|---|---|---|---|---|")
-	for _, load := range strings.Split(loads, ",") {
-		if apiLoads[load] == nil {
-			return fmt.Errorf("unknown load %q", load)
+var loads = []load{
+	{name: "start", run: firstPuts},
+	{name: "puts-256", run: calls("Puts/s, 256 callers", 256, 100), sharesCluster: true},
+	{name: "puts-64", run: calls("Puts/s, 64 callers", 64, 100), sharesCluster: true},
+	{name: "puts-16", run: calls("Puts/s, 16 callers", 16, 100), sharesCluster: true},
+	{name: "puts-4", run: calls("Puts/s, 4 callers", 4, 100), sharesCluster: true},
+	{name: "puts-1", run: calls("Puts/s, 1 caller", 1, 100), sharesCluster: true},
+	{name: "gets-256", run: calls("Gets/s, 256 callers", 256, 0), sharesCluster: true},
+	{name: "gets-1", run: calls("Gets/s, 1 caller", 1, 0), sharesCluster: true},
+	{name: "mixed-256", run: calls("90% gets and 10% puts per second, 256 callers", 256, 10), sharesCluster: true},
+	{name: "mixed-16", run: calls("90% gets and 10% puts per second, 16 callers", 16, 10), sharesCluster: true},
+	{name: "watches", run: manyWatches},
+	{name: "join", run: join, snapshotsOften: true},
+	{name: "idle", run: idle},
+	{name: "update", run: kubernetesUpdates},
+	{name: "list", run: pagedLists},
+}
+
+// selectLoads returns the loads whose name, or its part before the hyphen, is in the list. An empty list selects all.
+func selectLoads(list string) ([]load, error) {
+	var selected []load
+	for _, name := range strings.Split(list, ",") {
+		before := len(selected)
+		for _, candidate := range loads {
+			if name == "" || name == candidate.name || strings.HasPrefix(candidate.name, name+"-") {
+				selected = append(selected, candidate)
+			}
 		}
-		var measured [2][]figures
+		if len(selected) == before {
+			return nil, fmt.Errorf("unknown load %q", name)
+		}
+	}
+	return selected, nil
+}
+
+// compare runs the loads on new clusters of the two programs in turn, and prints a table of medians and ranges. An empty
+// program stands for etcd.
+func compare(programs [2]string, list string, runs int, duration time.Duration, port int) error {
+	selected, err := selectLoads(list)
+	if err != nil {
+		return err
+	}
+	other := "etcd"
+	if programs[1] != "" {
+		other = "The other build"
+	}
+	fmt.Printf("| Load | RecoverKV | %s | Ratio | CPU time (µs) | Context switches | Writes per fsync |\n", other)
+	fmt.Println("|---|---|---|---|---|---|---|")
+	for len(selected) > 0 {
+		count := 1
+		for count < len(selected) && selected[0].sharesCluster && selected[count].sharesCluster {
+			count++
+		}
+		var measured [2][][]row
 		for run := 0; run < 2*runs; run++ {
-			c, err := startCluster(port, []string{program, ""}[run%2], nil)
+			rows, err := runLoads(programs[run%2], selected[:count], duration, port)
 			if err != nil {
 				return err
 			}
-			result, err := apiLoads[load](c, duration)
-			c.stop()
-			if err != nil {
-				return err
+			for _, row := range rows {
+				fmt.Fprintf(os.Stderr, "%s, %s: %s\n", []string{"RecoverKV", other}[run%2], row.name, number(row.value))
 			}
-			fmt.Fprintf(os.Stderr, "%s %.0f\n", []string{"RecoverKV", "etcd"}[run%2], numbers(result))
-			measured[run%2] = append(measured[run%2], result)
+			measured[run%2] = append(measured[run%2], rows)
 		}
 		printRows(measured[0], measured[1])
+		selected = selected[count:]
 	}
 	return nil
 }
 
-func sortedNames(result figures) []string {
-	var names []string
-	for name := range result {
-		names = append(names, name)
+func runLoads(program string, selected []load, duration time.Duration, port int) (all []row, err error) {
+	var flags []string
+	if selected[0].snapshotsOften {
+		flags = []string{"--snapshot-count", "1000"}
 	}
-	sort.Strings(names)
-	return names
-}
-
-func numbers(result figures) (all [][3]float64) {
-	for _, name := range sortedNames(result) {
-		all = append(all, [3]float64{result[name].perSecond, result[name].serverCPU, result[name].clientCPU})
+	c, err := startCluster(port, program, flags)
+	if err != nil {
+		return nil, err
 	}
-	return all
-}
-
-func printRows(ours, theirs []figures) {
-	for _, name := range sortedNames(ours[0]) {
-		var texts [2]string
-		var medians [2]rate
-		for i, runs := range [][]figures{ours, theirs} {
-			sort.Slice(runs, func(a, b int) bool { return runs[a][name].perSecond < runs[b][name].perSecond })
-			medians[i] = runs[len(runs)/2][name]
-			texts[i] = fmt.Sprintf("%.0f (%.0f to %.0f)",
-				medians[i].perSecond, runs[0][name].perSecond, runs[len(runs)-1][name].perSecond)
+	defer c.stop()
+	if _, err := c.leader(); err != nil {
+		return nil, err
+	}
+	if selected[0].sharesCluster {
+		if err := warmUp(c); err != nil {
+			return nil, err
 		}
-		fmt.Printf("| %s | %s | %s | %.1f | %.0f µs, %.0f µs |\n", name, texts[0], texts[1],
-			medians[0].perSecond/medians[1].perSecond, medians[0].serverCPU, medians[1].serverCPU)
 	}
-}
-
-// timed runs callers in a closed loop: first to warm up, then to measure. RecoverKV warms up for longer, until the JIT
-// has optimized its code.
-func timed(c *cluster, callers int, duration time.Duration, call func(ctx context.Context, caller int) error) (
-	result rate, err error) {
-	warmup := 2 * time.Second
-	if c.program != "" {
-		warmup = jitWarmup
-	}
-	for _, duration := range []time.Duration{warmup, duration} {
-		var calls int64
-		server, client, start := c.cpuTime(), ownCPUTime(), time.Now()
-		_, err = measure("", callers, callers, func(ctx context.Context, caller int) error {
-			for time.Since(start) < duration {
-				if err := call(ctx, caller); err != nil {
-					return err
-				}
-				atomic.AddInt64(&calls, 1)
-			}
-			return nil
-		})
+	for _, next := range selected {
+		rows, err := next.run(c, duration)
 		if err != nil {
-			break
+			return nil, fmt.Errorf("%s: %w", next.name, err)
 		}
-		n := math.Max(1, float64(calls))
-		result = rate{n / time.Since(start).Seconds(),
-			float64((c.cpuTime() - server).Microseconds()) / n, float64((ownCPUTime() - client).Microseconds()) / n}
+		c.closeOthers()
+		all = append(all, rows...)
 	}
-	return result, err
+	return all, nil
 }
 
-func ownCPUTime() time.Duration {
-	var usage syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+func printRows(ours, theirs [][]row) {
+	for i, first := range ours[0] {
+		sorted := func(runs [][]row, of func(row) float64) (values []float64) {
+			for _, run := range runs {
+				values = append(values, of(run[i]))
+			}
+			sort.Float64s(values)
+			return values
+		}
+		median := func(values []float64) float64 { return values[len(values)/2] }
+		withRange := func(values []float64) string {
+			return fmt.Sprintf("%s (%s to %s)", number(median(values)), number(values[0]), number(values[len(values)-1]))
+		}
+		both := func(of func(row) float64) string {
+			if of(first) == 0 {
+				return ""
+			}
+			return number(median(sorted(ours, of))) + " / " + number(median(sorted(theirs, of)))
+		}
+		value := func(r row) float64 { return r.value }
+		ratio := median(sorted(ours, value)) / median(sorted(theirs, value))
+		if first.lowerIsBetter {
+			ratio = 1 / ratio
+		}
+		fmt.Printf("| %s | %s | %s | %.2f | %s | %s | %s |\n",
+			first.name, withRange(sorted(ours, value)), withRange(sorted(theirs, value)), ratio,
+			both(func(r row) float64 { return r.cost.cpuMicroseconds }),
+			both(func(r row) float64 { return r.cost.switches }),
+			both(func(r row) float64 { return r.batch }))
+	}
 }
 
-// toLeader opens connections to the leader, which saves both stores a forwarding hop. They are closed with the cluster.
-func toLeader(c *cluster, count int) ([]*clientv3.Client, error) {
-	leader, err := c.leader()
-	clients := make([]*clientv3.Client, count)
-	for i := 0; i < count && err == nil; i++ {
-		if clients[i], err = connect(c.clientURL(leader)); err == nil {
-			c.others = append(c.others, clients[i])
-		}
+// number has at least two significant digits, and separators of thousands.
+func number(value float64) string {
+	switch {
+	case value < 1:
+		return fmt.Sprintf("%.2g", value)
+	case value < 100:
+		return fmt.Sprintf("%.1f", value)
 	}
-	return clients, err
+	text := fmt.Sprintf("%.0f", value)
+	for at := len(text) - 3; at > 0; at -= 3 {
+		text = text[:at] + "," + text[at:]
+	}
+	return text
 }

@@ -22,13 +22,19 @@ const members = 3
 // cluster is three processes with default settings except for the given flags, and a client for each. They are etcd,
 // unless program is the path of recoverkv.
 type cluster struct {
-	dir       string
-	port      int
-	program   string
-	flags     []string
-	processes [members]*exec.Cmd
+	dir     string
+	port    int
+	program string
+	flags   []string
+	// The last one is for a node that joins.
+	processes [members + 1]*exec.Cmd
 	clients   [members]*clientv3.Client
 	others    []*clientv3.Client
+	// Keys that loads have written.
+	written int64
+	// Context switches of each thread, and of all.
+	switches    map[string]float64
+	allSwitches float64
 }
 
 func startCluster(port int, program string, flags []string) (*cluster, error) {
@@ -36,7 +42,7 @@ func startCluster(port int, program string, flags []string) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{dir: dir, port: port, program: program, flags: flags}
+	c := &cluster{dir: dir, port: port, program: program, flags: flags, switches: map[string]float64{}}
 	for i := 0; i < members && err == nil; i++ {
 		if err = c.start(i); err == nil {
 			c.clients[i], err = connect(c.clientURL(i))
@@ -50,33 +56,39 @@ func startCluster(port int, program string, flags []string) (*cluster, error) {
 }
 
 // connect reconnects every 20 ms, so that gRPC's backoff does not count as etcd's restart time.
-func connect(url string) (*clientv3.Client, error) {
+func connect(urls ...string) (*clientv3.Client, error) {
 	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1, MaxDelay: 20 * time.Millisecond}
 	option := grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: time.Second})
 	// The client would log each retry while the nodes start.
 	quiet := logutil.DefaultZapLoggerConfig
 	quiet.OutputPaths = nil
 	return clientv3.New(
-		clientv3.Config{Endpoints: []string{url}, DialOptions: []grpc.DialOption{option}, LogConfig: &quiet})
+		clientv3.Config{Endpoints: urls, DialOptions: []grpc.DialOption{option}, LogConfig: &quiet})
 }
 
+func (c *cluster) peerPort(i int) int     { return c.port + members + 1 + i }
 func (c *cluster) clientURL(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", c.port+i) }
-func (c *cluster) peerURL(i int) string   { return fmt.Sprintf("http://127.0.0.1:%d", c.port+members+i) }
+func (c *cluster) peerURL(i int) string   { return fmt.Sprintf("http://127.0.0.1:%d", c.peerPort(i)) }
 
 func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
-	var nodes []string
+	var nodes, addresses []string
 	for j := 0; j < members; j++ {
-		nodes = append(nodes, fmt.Sprintf(`"n%d@127.0.0.1:%d"`, j, c.port+members+j))
+		addresses = append(addresses, fmt.Sprintf(`"127.0.0.1:%d"`, c.peerPort(j)))
+		nodes = append(nodes, fmt.Sprintf(`"n%d@127.0.0.1:%d"`, j, c.peerPort(j)))
 	}
 	data := filepath.Join(c.dir, fmt.Sprintf("n%d", i))
-	config := fmt.Sprintf("recoverkv { node = n%d, members = [%s], data = %q, etcd { enabled = on, port = %d } }",
-		i, strings.Join(nodes, ", "), data, c.port+i)
+	peers := fmt.Sprintf("members = [%s]", strings.Join(nodes, ", "))
+	if i == members {
+		peers = fmt.Sprintf(`address = "127.0.0.1:%d", join = [%s]`, c.peerPort(i), strings.Join(addresses, ", "))
+	}
+	config := fmt.Sprintf(`recoverkv { node = n%d, %s, data = %q, secret = "only for this benchmark"
+		etcd { enabled = on, port = %d } }`, i, peers, data, c.port+i)
 	return exec.Command(c.program, "node", "--config", data+".conf"), os.WriteFile(data+".conf", []byte(config), 0o600)
 }
 
 func (c *cluster) etcd(i int) (*exec.Cmd, error) {
 	var peers []string
-	for j := 0; j < members; j++ {
+	for j := 0; j < members || j == i; j++ {
 		peers = append(peers, fmt.Sprintf("n%d=%s", j, c.peerURL(j)))
 	}
 	name := fmt.Sprintf("n%d", i)
@@ -85,6 +97,9 @@ func (c *cluster) etcd(i int) (*exec.Cmd, error) {
 		"--listen-peer-urls", c.peerURL(i), "--initial-advertise-peer-urls", c.peerURL(i),
 		"--initial-cluster", strings.Join(peers, ","), "--logger", "zap", "--log-level", "error")
 	process.Args = append(process.Args, c.flags...)
+	if i == members {
+		process.Args = append(process.Args, "--initial-cluster-state", "existing")
+	}
 	return process, nil
 }
 
@@ -113,8 +128,17 @@ func (c *cluster) kill(i int) {
 	}
 }
 
+// closeOthers closes the clients that a load has opened.
+func (c *cluster) closeOthers() {
+	for _, client := range c.others {
+		_ = client.Close()
+	}
+	c.others = nil
+}
+
 func (c *cluster) stop() {
-	for _, client := range append(c.others, c.clients[:]...) {
+	c.closeOthers()
+	for _, client := range c.clients {
 		if client != nil {
 			_ = client.Close()
 		}
@@ -137,27 +161,4 @@ func (c *cluster) leader() (int, error) {
 		}
 	}
 	return 0, errors.New("no leader after 30 s; are the ports free?")
-}
-
-// cpuTime is that of all nodes since their start. The kernel reports it in ticks of 10 ms.
-func (c *cluster) cpuTime() (total time.Duration) {
-	for _, process := range c.processes {
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", process.Process.Pid))
-		if fields := strings.Fields(string(stat)); len(fields) > 14 {
-			var user, system time.Duration
-			_, _ = fmt.Sscan(fields[13]+" "+fields[14], &user, &system)
-			total += (user + system) * 10 * time.Millisecond
-		}
-	}
-	return total
-}
-
-func (c *cluster) residentBytes(i int) (int64, error) {
-	statm, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", c.processes[i].Process.Pid))
-	if err != nil {
-		return 0, err
-	}
-	var size, resident int64
-	_, err = fmt.Sscan(string(statm), &size, &resident)
-	return resident * int64(os.Getpagesize()), err
 }

@@ -36,16 +36,18 @@ func main() {
 	callers := flag.Int("callers", 256, "concurrent callers")
 	count := flag.Int("count", 50000, "keys")
 	warmup := flag.Duration("warmup", 2*time.Second, "time of puts and gets before the measurement")
-	port := flag.Int("port", 23790, "the first of six ports on loopback")
+	port := flag.Int("port", 23790, "the first of eight ports on loopback")
 	program := flag.String("recoverkv", "", "the program to compare with etcd through etcd's API")
-	loads := flag.String("loads", "shared,separate,single,update,list", "with -recoverkv: the loads")
+	other := flag.String("other", "", "with -recoverkv: another build of RecoverKV to compare with, in place of etcd")
+	loads := flag.String("loads", "", "with -recoverkv: some of start, puts, gets, mixed, watches, join, idle, update "+
+		"and list, or single rows such as puts-16; all by default")
 	runs := flag.Int("runs", 3, "with -recoverkv: runs of each store")
-	duration := flag.Duration("duration", 5*time.Second, "with -recoverkv: time of a measurement")
+	duration := flag.Duration("duration", 4*time.Second, "with -recoverkv: time of a measurement")
 	flag.Parse()
 
 	var err error
 	if *program != "" {
-		err = compare(*program, *loads, *runs, *duration, *port)
+		err = compare([2]string{*program, *other}, *loads, *runs, *duration, *port)
 	} else {
 		err = printReport(*workload, *callers, *count, *warmup, *port)
 	}

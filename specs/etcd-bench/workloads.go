@@ -158,17 +158,8 @@ func restart(c *cluster, leader, count int) (*report, error) {
 	if err := c.start(follower); err != nil {
 		return nil, err
 	}
-	for {
-		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
-		err := get(ctx, c.clients[follower], count+more-1)
-		cancel()
-		if err == nil {
-			break
-		}
-		if time.Since(start) > 2*time.Minute {
-			return nil, fmt.Errorf("the follower did not come back: %w", err)
-		}
-		time.Sleep(10 * time.Millisecond)
+	if err := awaitGet(c.clients[follower], count+more-1); err != nil {
+		return nil, fmt.Errorf("the follower did not come back: %w", err)
 	}
 	result := &report{Recoveries: []recovery{{time.Since(start).Seconds()}}}
 	for i := 0; i < members; i++ {
@@ -179,4 +170,16 @@ func restart(c *cluster, leader, count int) (*report, error) {
 		result.Nodes = append(result.Nodes, node{resident})
 	}
 	return result, nil
+}
+
+// awaitGet repeats a get until it succeeds, for at most two minutes.
+func awaitGet(client *clientv3.Client, i int) error {
+	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(10 * time.Millisecond) {
+		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+		err := get(ctx, client, i)
+		cancel()
+		if err == nil || time.Now().After(end) {
+			return err
+		}
+	}
 }

@@ -12,31 +12,10 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// putsAndGets writes new keys, and then reads random ones of them.
-func putsAndGets(name string, callers, connections int) apiLoad {
-	return func(c *cluster, duration time.Duration) (figures, error) {
-		clients, err := toLeader(c, connections)
-		if err != nil {
-			return nil, err
-		}
-		var written int64
-		puts, err := timed(c, callers, duration, func(ctx context.Context, caller int) error {
-			return put(ctx, clients[caller%connections], int(atomic.AddInt64(&written, 1)-1))
-		})
-		if err != nil {
-			return nil, err
-		}
-		gets, err := timed(c, callers, duration, func(ctx context.Context, caller int) error {
-			return get(ctx, clients[caller%connections], rand.Intn(int(written)))
-		})
-		return figures{"puts/s, " + name: puts, "gets/s, " + name: gets}, err
-	}
-}
-
 // kubernetesUpdates replaces objects of 2 KB as kube-apiserver does. Each update is seen by one of 100 watches.
-func kubernetesUpdates(c *cluster, duration time.Duration) (figures, error) {
+func kubernetesUpdates(c *cluster, duration time.Duration) ([]row, error) {
 	const callers, watches = 256, 100
-	clients, err := toLeader(c, 8)
+	clients, err := spread(c, 8)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +34,7 @@ func kubernetesUpdates(c *cluster, duration time.Duration) (figures, error) {
 	}
 	var revisions [callers]int64
 	object := strings.Repeat("x", 2000)
-	result, err := timed(c, callers, duration, func(ctx context.Context, caller int) error {
+	update := func(ctx context.Context, caller int) error {
 		name := fmt.Sprintf("/registry/%d/%d", caller%watches, caller)
 		response, err := clients[caller%8].Txn(ctx).
 			If(clientv3.Compare(clientv3.ModRevision(name), "=", revisions[caller])).
@@ -69,22 +48,26 @@ func kubernetesUpdates(c *cluster, duration time.Duration) (figures, error) {
 		revisions[caller] = response.Header.Revision
 		atomic.AddInt64(&updates, 1)
 		return nil
-	})
+	}
+	if _, _, err := timed(c, callers, c.warmupTime(), update); err != nil {
+		return nil, err
+	}
+	rate, cost, err := timed(c, callers, duration, update)
 	for end := time.Now().Add(30 * time.Second); err == nil && atomic.LoadInt64(&events) != updates; {
 		if time.Sleep(10 * time.Millisecond); time.Now().After(end) {
 			err = fmt.Errorf("the watches got %d events for %d updates", atomic.LoadInt64(&events), updates)
 		}
 	}
-	return figures{"Kubernetes updates/s, 256 callers, 100 watches": result}, err
+	return []row{{name: "Kubernetes updates/s, 256 callers, 100 watches", value: rate, cost: cost}}, err
 }
 
 // pagedLists lists 250,000 and then 1,000,000 keys in pages of 500 at one revision, while one caller overwrites them.
-func pagedLists(c *cluster, duration time.Duration) (figures, error) {
-	clients, err := toLeader(c, 2)
+func pagedLists(c *cluster, duration time.Duration) ([]row, error) {
+	clients, err := spread(c, 2)
 	if err != nil {
 		return nil, err
 	}
-	result, stored := figures{}, 0
+	result, stored := []row{}, 0
 	for _, keys := range []int{250000, 1000000} {
 		if err := fill(clients[0], stored, keys, 100); err != nil {
 			return nil, err
@@ -102,30 +85,30 @@ func pagedLists(c *cluster, duration time.Duration) (figures, error) {
 		if err != nil {
 			return nil, err
 		}
-		result[fmt.Sprintf("keys/s, list of %d in pages of 500", keys)] = listed
+		listed.name = fmt.Sprintf("Keys/s in a list of %s", number(float64(keys)))
+		result = append(result, listed)
 	}
 	return result, nil
 }
 
-// list reads all keys once. Its CPU figures are per page. A list that takes longer than the limit is timed for its
+// list reads all keys once. Its cost is per page. A list that takes longer than the limit is timed for its
 // first pages only.
-func list(c *cluster, client *clientv3.Client, keys int, limit time.Duration) (rate, error) {
-	server, own, start := c.cpuTime(), ownCPUTime(), time.Now()
+func list(c *cluster, client *clientv3.Client, keys int, limit time.Duration) (row, error) {
+	before, start := c.usage(), time.Now()
 	from, revision, read, pages := "bench/", int64(0), 0, 0.0
 	for ; read < keys && time.Since(start) < limit; pages++ {
 		page, err := client.Get(context.Background(), from,
 			clientv3.WithRange("bench0"), clientv3.WithLimit(500), clientv3.WithRev(revision))
 		if err != nil {
-			return rate{}, err
+			return row{}, err
 		}
 		if page.Count != int64(keys-read) || string(page.Kvs[0].Key) != key(read) {
-			return rate{}, fmt.Errorf("the page after %d keys is wrong", read)
+			return row{}, fmt.Errorf("the page after %d keys is wrong", read)
 		}
 		if revision == 0 {
 			revision = page.Header.Revision
 		}
 		from, read = string(page.Kvs[len(page.Kvs)-1].Key)+"\x00", read+len(page.Kvs)
 	}
-	return rate{float64(read) / time.Since(start).Seconds(),
-		float64((c.cpuTime() - server).Microseconds()) / pages, float64((ownCPUTime() - own).Microseconds()) / pages}, nil
+	return row{value: float64(read) / time.Since(start).Seconds(), cost: c.usagePer(pages, before)}, nil
 }

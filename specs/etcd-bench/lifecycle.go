@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// join measures the time from the start of a fourth node's process to its first linearizable read, in an idle cluster.
+func join(c *cluster, _ time.Duration) ([]row, error) {
+	const keys = 1000000
+	if err := fill(c.clients[0], 0, keys, 100); err != nil {
+		return nil, err
+	}
+	// Both stores write a snapshot after the fill.
+	time.Sleep(10 * time.Second)
+	// A node of RecoverKV adds itself, within the measured time.
+	if c.program == "" {
+		if _, err := c.clients[0].MemberAdd(context.Background(), []string{c.peerURL(members)}); err != nil {
+			return nil, err
+		}
+	}
+	client, err := connect(c.clientURL(members))
+	if err != nil {
+		return nil, err
+	}
+	c.others = append(c.others, client)
+	start := time.Now()
+	if err := c.start(members); err != nil {
+		return nil, err
+	}
+	if err := awaitGet(client, keys-1); err != nil {
+		return nil, fmt.Errorf("the new node does not serve: %w", err)
+	}
+	seconds := time.Since(start).Seconds()
+	return []row{{name: "Seconds until a new node serves, 1,000,000 keys", value: seconds, lowerIsBetter: true}}, nil
+}
+
+// idle measures an empty cluster that has served one put at each node.
+func idle(c *cluster, duration time.Duration) ([]row, error) {
+	for i, client := range c.clients {
+		if err := put(context.Background(), client, i); err != nil {
+			return nil, err
+		}
+	}
+	time.Sleep(5 * duration)
+	before, start := c.usage(), time.Now()
+	time.Sleep(3 * duration)
+	perSecond := c.usagePer(time.Since(start).Seconds()*members, before)
+	var megabytes float64
+	for i := 0; i < members; i++ {
+		resident, err := c.residentBytes(i)
+		if err != nil {
+			return nil, err
+		}
+		megabytes += float64(resident) / 1e6 / members
+	}
+	return []row{
+		{name: "Idle: percent of a core per node", value: perSecond.cpuMicroseconds / 1e4, lowerIsBetter: true,
+			cost: usage{switches: perSecond.switches}},
+		{name: "Idle: resident MB per node", value: megabytes, lowerIsBetter: true},
+	}, nil
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+)
+
+// manyWatches offers a million events per second to 10,000 watches of one prefix in one client, with a put of 1 kB every
+// 10 ms. Each watch must get every revision in order.
+func manyWatches(c *cluster, duration time.Duration) ([]row, error) {
+	const watches = 10000
+	clients, err := spread(c, 1)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	var events, failures int64
+	for i := 0; i < watches; i++ {
+		responses := clients[0].Watch(ctx, "watched/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+		go func(last int64) {
+			for response := range responses {
+				for _, event := range response.Events {
+					if last++; event.Kv.ModRevision != last {
+						atomic.AddInt64(&failures, 1)
+					}
+				}
+				atomic.AddInt64(&events, int64(len(response.Events)))
+			}
+			if ctx.Err() == nil {
+				atomic.AddInt64(&failures, 1)
+			}
+		}((<-responses).Header.Revision)
+	}
+	go func() {
+		ticks, value := time.NewTicker(10*time.Millisecond), strings.Repeat("x", 1000)
+		defer ticks.Stop()
+		for i := 0; ctx.Err() == nil; i++ {
+			if _, err := c.clients[i%members].Put(ctx, fmt.Sprintf("watched/%d", i), value); err != nil {
+				atomic.AddInt64(&failures, 1)
+			}
+			<-ticks.C
+		}
+	}()
+	before, start := c.usage(), time.Now()
+	time.Sleep(3 * duration)
+	count := float64(atomic.LoadInt64(&events))
+	if atomic.LoadInt64(&failures) > 0 {
+		return nil, errors.New("a put has failed, or a watch has ended or missed a revision")
+	}
+	return []row{{
+		name:  "Events/s to 10,000 watches of one prefix",
+		value: count / time.Since(start).Seconds(),
+		cost:  c.usagePer(count, before),
+	}}, nil
+}
