@@ -13,10 +13,17 @@ internal sealed class BatchPipeline(
     // The slowest link that is assumed at first, in bytes per millisecond. Each resend halves the assumption.
     private const int MinLinkRate = 1024;
 
+    // A commit within this time is worth waiting for.
+    private static readonly TimeSpan QuickCommit = TimeSpan.FromMilliseconds(10);
+
+    // So many requests cost about as much to apply as one more batch does.
+    private const int WorthABatch = 64;
+
     private readonly ProtocolOptions _options = context.Options;
 
     // Invariant: these are consecutive, end at Last, and cover every uid of this view above Committed.
-    private readonly Queue<(Batch Batch, long Bytes)> _inFlight = new();
+    private readonly Queue<(Batch Batch, long Bytes, TimeSpan SentAt)> _inFlight = new();
+    private bool _commitsQuickly;
 
     /// <summary>The last uid that has been assigned, in this view or before it.</summary>
     public Uid Last { get; private set; } = view.FirstUid.Previous;
@@ -35,7 +42,7 @@ internal sealed class BatchPipeline(
             var (requests, bytes) = queue.DequeueBatch();
             var batch = new Batch(view.Epoch, Last.Next, requests);
             var append = new Append(view.Epoch, batch, Committed);
-            _inFlight.Enqueue((batch, bytes));
+            _inFlight.Enqueue((batch, bytes, context.Now));
             BytesInFlight += bytes;
             // This node's disk is given the batch first, because it has no network to hide its latency behind.
             context.Replicate(followers.Own.Member.Node, append);
@@ -50,15 +57,16 @@ internal sealed class BatchPipeline(
         }
     }
 
-    // A batch is sent at once if none is in flight, and otherwise when it has at least half as many requests as are in
-    // flight. Each batch costs every replica an fsync, so batches grow with the load, and nothing waits without load.
+    // Each batch costs every replica an fsync and its messages, so batches grow with the load, and nothing waits
+    // without load. Beside others in flight, a batch needs at least half as many requests as they have. While commits
+    // are quick, a small one waits for the next commit.
     private bool MaySend()
     {
         if (!queue.TryPeek(out var first) || _inFlight.Count >= _options.BatchesInFlight) return false;
         if (_inFlight.Count == 0) return true;
         var bytes = Math.Max(first.Encoded.Length, Math.Min(queue.Bytes, _options.BatchBytes));
         if (BytesInFlight + bytes > (long)_options.BatchBytes * _options.BatchesInFlight) return false;
-        return 2L * queue.Count >= Last - Committed
+        return (2L * queue.Count >= Last - Committed && (!_commitsQuickly || queue.Count >= WorthABatch))
             || queue.Count >= _options.BatchRequests || queue.Bytes >= _options.BatchBytes;
     }
 
@@ -69,13 +77,16 @@ internal sealed class BatchPipeline(
         if (committed <= Committed) return;
         Committed = committed;
         while (_inFlight.TryPeek(out var oldest) && oldest.Batch.Last <= committed)
+        {
             BytesInFlight -= _inFlight.Dequeue().Bytes;
+            _commitsQuickly = context.Now - oldest.SentAt < QuickCommit;
+        }
 
         // This node's replica produces the responses, so it is always notified at once. The others learn the commit
-        // point from the next batch if there will be one.
+        // point from the next batch if one follows now.
         var commit = new Commit(view.Epoch, committed);
         context.Replicate(followers.Own.Member.Node, commit);
-        if (queue.Count > 0)
+        if (MaySend())
         {
             Send();
             return;
@@ -112,7 +123,7 @@ internal sealed class BatchPipeline(
 
     private LogEntry? EntryAt(Uid uid)
     {
-        foreach (var (batch, _) in _inFlight)
+        foreach (var (batch, _, _) in _inFlight)
             if (uid >= batch.First && uid <= batch.Last) return batch.EntryAt((int)(uid - batch.First));
         return null;
     }

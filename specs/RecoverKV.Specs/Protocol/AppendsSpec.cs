@@ -63,6 +63,47 @@ public sealed class AppendsSpec
     }
 
     [Fact]
+    public void R3_while_commits_are_quick_few_requests_wait_for_the_next_one()
+    {
+        var kit = AfterACommitOf(milliseconds: 2);
+        Assert.Equal([[2L]], Numbered(kit.Submit(Ann, R(2))));
+        Assert.Empty(Numbered(kit.Submit(Ann, R(3))));
+        Assert.Empty(Numbered(kit.Submit(Ann, R(4), R(5))));
+        Assert.Equal([[3L, 4L, 5L]], Numbered(kit.AllAcknowledge(2)));
+        Assert.Empty(Numbered(kit.Submit(Ann, Rs(6, 68))));
+        Assert.Equal(64, Assert.Single(Numbered(kit.Submit(Ann, R(69)))).Length);
+    }
+
+    [Fact]
+    public void R3_after_a_slow_commit_a_request_does_not_wait_for_the_next_one()
+    {
+        var kit = AfterACommitOf(milliseconds: 40);
+        Assert.Equal([[2L]], Numbered(kit.Submit(Ann, R(2))));
+        Assert.Equal([[3L]], Numbered(kit.Submit(Ann, R(3))));
+    }
+
+    [Fact]
+    public void R4_a_commit_is_sent_by_itself_if_the_waiting_requests_are_held_back()
+    {
+        var kit = Sequencer();
+        kit.Submit(Ann, R(1));
+        kit.Submit(Ann, R(2));
+        kit.Submit(Ann, R(3));
+        kit.Submit(Ann, R(4));
+        var commit = new Commit(new Epoch(2), U(1));
+        kit.AllAcknowledge(1).Exactly(Answers(Ann, 1), To(2, commit), To(3, commit));
+    }
+
+    private static CoreKit AfterACommitOf(int milliseconds)
+    {
+        var kit = Sequencer();
+        kit.Submit(Ann, R(1));
+        kit.Later(milliseconds);
+        kit.AllAcknowledge(1);
+        return kit;
+    }
+
+    [Fact]
     public void R3_what_is_in_flight_is_bounded_by_bytes_but_a_single_request_may_be_larger()
     {
         var size = R(2).Encoded.Length;
