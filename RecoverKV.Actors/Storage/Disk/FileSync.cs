@@ -18,6 +18,7 @@ internal static class FileSync
     private const uint WaitWriteWait = 7;
 
     private static readonly FsyncFunction? Fsync = Find<FsyncFunction>("fsync");
+    private static readonly FdatasyncFunction? Fdatasync = Find<FdatasyncFunction>("fdatasync");
     private static readonly SyncFileRangeFunction? SyncFileRange = Find<SyncFileRangeFunction>("sync_file_range");
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
@@ -25,6 +26,9 @@ internal static class FileSync
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
     private delegate int SyncFileRangeFunction(SafeFileHandle file, long offset, long count, uint flags);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
+    private delegate int FdatasyncFunction(int descriptor);
 
     /// <summary>The kinds of sync.</summary>
     internal enum Call
@@ -59,6 +63,13 @@ internal static class FileSync
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
         Flush(file, path);
+    }
+
+    /// <summary>On Linux, makes the data and the length of a file durable, but not its times. Never throws.</summary>
+    public static bool TryFlushData(int descriptor)
+    {
+        while (true)
+            if (ErrorOf(Fdatasync!(descriptor)) is var error and not Interrupted) return error == 0;
     }
 
     /// <summary>Makes the names in a directory durable. Windows does so by itself.</summary>

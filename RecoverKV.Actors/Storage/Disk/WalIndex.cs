@@ -20,8 +20,8 @@ namespace RecoverKV.Actors.Storage;
 /// </remarks>
 internal static class WalIndex
 {
-    // SQLITE_FCNTL_FILE_POINTER, and the position of xShmMap in sqlite3_io_methods.
-    private const int FilePointer = 7, MapMethod = 13;
+    // SQLITE_FCNTL_FILE_POINTER and _JOURNAL_POINTER, and the position of xShmMap in sqlite3_io_methods.
+    private const int FilePointer = 7, JournalPointer = 28, MapMethod = 13;
     private const int RegionBytes = 32 * 1024, BackfillOffset = 96;
 
     /// <summary>Marks all frames as not copied, for all connections. No WAL checkpoint may be running.</summary>
@@ -36,9 +36,14 @@ internal static class WalIndex
     }
 
     /// <summary>The <c>sqlite3_file</c> of a connection's database.</summary>
-    internal static nint FileOf(SqliteConnection connection)
+    internal static nint FileOf(SqliteConnection connection) => PointerOf(connection, FilePointer);
+
+    /// <summary>The <c>sqlite3_file</c> of a connection's WAL.</summary>
+    internal static nint LogOf(SqliteConnection connection) => PointerOf(connection, JournalPointer);
+
+    private static nint PointerOf(SqliteConnection connection, int operation)
     {
-        var result = FileControl(connection.Handle!, 0, FilePointer, out var file);
+        var result = FileControl(connection.Handle!, 0, operation, out var file);
         SqliteException.ThrowExceptionForRC(result, connection.Handle);
         return file;
     }

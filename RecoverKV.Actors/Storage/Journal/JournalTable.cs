@@ -9,11 +9,14 @@ namespace RecoverKV.Actors.Storage;
 /// thread-safe.</summary>
 internal sealed class JournalTable : IDisposable
 {
+    private const long SynchronousFull = 2;
+
     private readonly SqliteConnection _connection;
     private readonly WriteAheadLog? _log;
     private readonly JournalCount? _count;
     private readonly SqliteCommand _insert;
     private readonly SqliteParameter _persistenceId, _number, _created, _message, _manifest, _writer;
+    private bool _hasCommitted;
 
     /// <summary>One event.</summary>
     /// <param name="Number">Its sequence number: the number of the fact.</param>
@@ -41,6 +44,9 @@ internal sealed class JournalTable : IDisposable
         _writer = _insert.Parameters.Add("$writer", SqliteType.Text);
     }
 
+    /// <summary>Whether commits use <see cref="WalDataSync"/>.</summary>
+    public bool SyncsDataOnly { get; private set; }
+
     /// <summary>Appends events whose payloads are facts; ends when all of them are as durable as the connection's
     /// settings say, or none.</summary>
     /// <returns>Their bytes.</returns>
@@ -65,6 +71,13 @@ internal sealed class JournalTable : IDisposable
         }
 
         transaction?.Commit();
+        if (!_hasCommitted && bytes > 0)
+        {
+            _hasCommitted = true;
+            SyncsDataOnly = JournalFile.Scalar(_connection, "PRAGMA synchronous") is SynchronousFull
+                && WalDataSync.TryUse(_connection);
+        }
+
         if (events.LastOrDefault() is { } last) _count?.Write(last.PersistenceId, last.SequenceNr);
         _log?.Logged(bytes);
         return bytes;

@@ -199,6 +199,23 @@ public sealed class JournalSpec : IDisposable
     }
 
     [Theory]
+    [InlineData(Durability.Full)]
+    [InlineData(Durability.Os)]
+    public void Commits_on_Linux_use_fdatasync_once_the_directory_is_synced(Durability durability)
+    {
+        using var folder = DataFolder.Open(_folder.Path, new NodeId("node1"));
+        using var table = new JournalTable(JournalFile.ConnectForWriting(folder.Journal, durability, ""));
+        Assert.False(table.SyncsDataOnly);
+
+        for (var i = 0; i < Facts.Length; i++)
+            table.Append([new Akka.Persistence.Persistent(Facts[i], i + 1, "replica", writerGuid: "writer")]);
+
+        Assert.Equal(durability == Durability.Full && OperatingSystem.IsLinux(), table.SyncsDataOnly);
+        Assert.Equal(
+            Facts.Select(Generators.Show), table.Read("replica", 1, 100).Select(row => Generators.Show(row.Fact)));
+    }
+
+    [Theory]
     [InlineData(Durability.Full, 2L)]
     [InlineData(Durability.Os, 1L)]
     public void Connections_sync_as_the_durability_asks(Durability durability, long synchronous)
