@@ -1,17 +1,14 @@
 #!/usr/bin/env python3
-"""Measures the write pauses of membership changes, and how soon a new node serves beside a new member of etcd.
+"""Measures the write pauses of membership changes.
 
-PROGRAM is a published `recoverkv`. `join` also needs etcd. Uses 200 ports on loopback, from --port.
+PROGRAM is a published `recoverkv`. Uses 100 ports on loopback, from --port.
 """
 import argparse
-import base64
-import concurrent.futures
 import contextlib
 import http.client
 import itertools
 import json
 import pathlib
-import random
 import signal
 import statistics
 import subprocess
@@ -21,7 +18,6 @@ import threading
 import time
 
 KILL = "kill -9 of the sequencer"
-VALUE_BYTES, KEYS_PER_TRANSACTION = 100, 100
 
 
 def wait_for(what, find, interval=0.01):
@@ -39,14 +35,6 @@ def call(port, path, body=None, timeout=60):
             response = connection.getresponse()
             if response.status == 200:
                 return json.load(response) if "json" in response.getheader("Content-Type", "") else response.read()
-
-
-def encode(data):
-    return base64.b64encode(data).decode()
-
-
-def key(index):
-    return encode(b"key/%012d" % index)
 
 
 def summary(values, digits):
@@ -94,35 +82,12 @@ class Cluster(contextlib.AbstractContextManager):
         process.send_signal(number)
         process.wait()
 
-    def serves(self, node, index=0, timeout=0.25):
+    def serves(self, node, timeout):
         """The response to a linearizable read, if the node gives one. A read that comes too early may hang."""
-        return call(self.etcd_port(node), "/v3/kv/range", {"key": key(index)}, timeout)
+        return call(self.etcd_port(node), "/v3/kv/range", {"key": "a2V5"}, timeout)
 
     def await_members(self):
         wait_for("the nodes", lambda: all(self.serves(node) for node in self.members))
-
-    def load(self, keys):
-        def put(first):
-            values = random.Random(first)
-            puts = [{"requestPut": {"key": key(index), "value": encode(values.randbytes(VALUE_BYTES))}}
-                    for index in range(first, min(first + KEYS_PER_TRANSACTION, keys))]
-            assert call(self.etcd_port(1), "/v3/kv/txn", {"success": puts}), "a transaction has failed"
-
-        with concurrent.futures.ThreadPoolExecutor(8) as pool:
-            list(pool.map(put, range(0, keys, KEYS_PER_TRANSACTION)))
-
-    def time_join(self, keys):
-        """The seconds from the start of a new node's process until it has served the last key."""
-        node = self.new_node()
-        self.announce(node)
-        started = time.monotonic()
-        self.start(node)
-        wait_for("the new node", lambda: (self.serves(node, keys - 1) or {}).get("kvs"))
-        seconds = time.monotonic() - started
-        self.members.append(node)
-        self.remove(node)
-        self.stop(node, signal.SIGKILL)
-        return seconds
 
 
 class RecoverKV(Cluster):
@@ -152,8 +117,8 @@ class RecoverKV(Cluster):
         subprocess.run([self.program, *arguments, "--contact", self.contact(), "--timeout", "60"],
                        check=True, stdout=subprocess.DEVNULL)
 
-    def serves(self, node, index=0, timeout=10):
-        return call(self.http_port(node), "/readyz") and super().serves(node, index, timeout)
+    def serves(self, node, timeout=10):
+        return call(self.http_port(node), "/readyz") and super().serves(node, timeout)
 
     def sequencer(self):
         statuses = {node: call(self.http_port(node), "/status") or {} for node in self.members}
@@ -162,9 +127,6 @@ class RecoverKV(Cluster):
     def follower(self):
         sequencer = self.sequencer()
         return next(node for node in self.members if node != sequencer)
-
-    def announce(self, node):
-        """A node adds itself, within the measured time."""
 
     def add(self):
         node = self.new_node()
@@ -192,30 +154,6 @@ class RecoverKV(Cluster):
         if number == signal.SIGKILL:
             wait_for("the election", self.sequencer, interval=0.1)
         self.start(node)
-
-
-class Etcd(Cluster):
-    def command(self, node):
-        nodes = sorted({*self.members, node})
-        peer, client = f"http://{self.address(node)}", f"http://127.0.0.1:{self.etcd_port(node)}"
-        # With the default --snapshot-count, a new member would replay the whole load and not copy a snapshot.
-        return ["etcd", "--name", f"n{node}", "--data-dir", self.folder / f"n{node}", "--snapshot-count", "1000",
-                "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                "--listen-client-urls", client, "--advertise-client-urls", client,
-                "--initial-cluster", ",".join(f"n{i}=http://{self.address(i)}" for i in nodes),
-                "--initial-cluster-state", "new" if node <= 3 else "existing"]
-
-    def change(self, action, request):
-        # etcd refuses a change until its members have been connected for 5 s.
-        wait_for(f"etcd to {action} a member", interval=0.5,
-                 find=lambda: call(self.etcd_port(1), f"/v3/cluster/member/{action}", request))
-
-    def announce(self, node):
-        self.change("add", {"peerURLs": [f"http://{self.address(node)}"]})
-
-    def remove(self, node):
-        self.change("remove", {"ID": call(self.etcd_port(node), "/v3/maintenance/status", {})["header"]["member_id"]})
-        self.members.remove(node)
 
 
 class Writer(threading.Thread):
@@ -280,35 +218,13 @@ def pauses(options):
         print(f"  {name}: {summary(values, 0)}, {statistics.median(values) / statistics.median(results[KILL]):.2f}")
 
 
-def join(options):
-    with RecoverKV(options.port, options.program) as ours, Etcd(options.port + 100) as etcd:
-        results = {ours: [], etcd: []}
-        for cluster in results:
-            cluster.await_members()
-            cluster.load(options.keys)
-        ours.run("checkpoint")
-        for run in range(options.rounds):
-            for cluster in [ours, etcd][::-1 if run % 2 else 1]:
-                time.sleep(2)
-                results[cluster].append(cluster.time_join(options.keys))
-                print(f"round {run + 1}, {type(cluster).__name__}: {results[cluster][-1]:.2f} s", file=sys.stderr)
-    print(f"Seconds until a new node serves a linearizable read, median (range); {options.keys} keys of 16 bytes with "
-          f"values of {VALUE_BYTES}")
-    print(f"  RecoverKV: {summary(results[ours], 2)}\n  etcd: {summary(results[etcd], 2)}")
-    print(f"  ratio: {summary([a / b for a, b in zip(results[ours], results[etcd])], 2)}")
-
-
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", metavar="PROGRAM")
-    parser.add_argument("--only", choices=["pauses", "join"])
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--keys", type=int, default=1_000_000)
     parser.add_argument("--port", type=int, default=24600)
     arguments = parser.parse_args()
-    if min(arguments.rounds, arguments.keys) < 1:
-        parser.error("--rounds and --keys must be at least 1")
+    if arguments.rounds < 1:
+        parser.error("--rounds must be at least 1")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    for measure in pauses, join:
-        if arguments.only in (None, measure.__name__):
-            measure(arguments)
+    pauses(arguments)

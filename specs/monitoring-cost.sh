@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Measures what metrics cost under load, and the CPU time of idle nodes beside idle members of etcd.
+# Measures what metrics cost under load.
 #   specs/monitoring-cost.sh PROGRAM scrape [RUNS]   alternating runs with and without a scrape every second
-#   specs/monitoring-cost.sh PROGRAM idle [RUNS]     windows of 30 s, all clusters at the same time
-# PROGRAM is a published `recoverkv`. Needs Linux, curl and python3; `idle` also needs etcd. Uses ports 25100 to 25399.
+# PROGRAM is a published `recoverkv`. Needs Linux, curl and python3. Uses ports 25100 to 25399.
 set -euo pipefail
 program=$1 mode=$2 runs=${3:-5}
 work=$(mktemp -d)
@@ -67,37 +66,7 @@ for operation in "puts", "gets":
 END
 }
 
-idle() {
-  local i peers=e1=http://127.0.0.1:25311,e2=http://127.0.0.1:25312,e3=http://127.0.0.1:25313
-  start 25100 ''
-  start 25200 'http { enabled = on, port = @HTTP, console = read-only }
-    etcd { enabled = on, port = @ETCD }'
-  for i in 1 2 3; do
-    etcd --name e$i --data-dir "$work/etcd$i" --initial-cluster $peers \
-      --listen-client-urls http://127.0.0.1:2530$i --advertise-client-urls http://127.0.0.1:2530$i \
-      --listen-peer-urls http://127.0.0.1:2531$i --initial-advertise-peer-urls http://127.0.0.1:2531$i 2> /dev/null &
-    pids+=($!)
-  done
-  # The JIT recompiles what runs often in the first minutes.
-  sleep 180
-  python3 - "$runs" "${pids[@]}" <<'END'
-import ctypes, statistics, sys, time
-def cpu(pid):
-    clock = ctypes.c_int()
-    ctypes.CDLL(None).clock_getcpuclockid(int(pid), ctypes.byref(clock))
-    return time.clock_gettime(clock.value)
-pids, windows = sys.argv[2:], []
-for _ in range(int(sys.argv[1])):
-    before = [cpu(pid) for pid in pids]
-    time.sleep(30)
-    windows.append([(cpu(pid) - start) / 30 * 100 for pid, start in zip(pids, before)])
-for i, name in enumerate(["default settings", "metrics, console and etcd's API", "etcd"]):
-    means = [statistics.mean(window[3 * i:3 * i + 3]) for window in windows]
-    print(f"{name}: {statistics.median(means):.2f} % of a core per node ({min(means):.2f} to {max(means):.2f})")
-END
-}
-
 case $mode in
-  scrape | idle) "$mode" ;;
-  *) echo "expected scrape or idle, got \"$mode\"" >&2; exit 2 ;;
+  scrape) "$mode" ;;
+  *) echo "expected scrape, got \"$mode\"" >&2; exit 2 ;;
 esac

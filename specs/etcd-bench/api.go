@@ -12,7 +12,7 @@ import (
 type load struct {
 	name string
 	run  func(c *cluster, duration time.Duration) ([]row, error)
-	// Loads of puts and gets share one cluster, and so one warm-up. Every other load gets a new cluster.
+	// Loads of puts, gets and watches share one cluster, and so one warm-up. Every other load gets a new cluster.
 	sharesCluster bool
 	// Whether a new member of etcd must copy a snapshot, and not replay the whole log.
 	snapshotsOften bool
@@ -39,7 +39,7 @@ var loads = []load{
 	{name: "gets-1", run: calls("Gets/s, 1 caller", 1, 0), sharesCluster: true},
 	{name: "mixed-256", run: calls("90% gets and 10% puts per second, 256 callers", 256, 10), sharesCluster: true},
 	{name: "mixed-16", run: calls("90% gets and 10% puts per second, 16 callers", 16, 10), sharesCluster: true},
-	{name: "watches", run: manyWatches},
+	{name: "watches", run: manyWatches, sharesCluster: true},
 	{name: "join", run: join, snapshotsOften: true},
 	{name: "idle", run: idle},
 	{name: "update", run: kubernetesUpdates},

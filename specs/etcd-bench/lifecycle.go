@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os/exec"
 	"time"
 )
 
@@ -12,13 +13,8 @@ func join(c *cluster, _ time.Duration) ([]row, error) {
 	if err := fill(c.clients[0], 0, keys, 100); err != nil {
 		return nil, err
 	}
-	// Both stores write a snapshot after the fill.
-	time.Sleep(10 * time.Second)
-	// A node of RecoverKV adds itself, within the measured time.
-	if c.program == "" {
-		if _, err := c.clients[0].MemberAdd(context.Background(), []string{c.peerURL(members)}); err != nil {
-			return nil, err
-		}
+	if err := prepareJoin(c); err != nil {
+		return nil, err
 	}
 	client, err := connect(c.clientURL(members))
 	if err != nil {
@@ -36,6 +32,18 @@ func join(c *cluster, _ time.Duration) ([]row, error) {
 	return []row{{name: "Seconds until a new node serves, 1,000,000 keys", value: seconds, lowerIsBetter: true}}, nil
 }
 
+// prepareJoin makes both stores send a snapshot. A node of RecoverKV adds itself, within the measured time.
+func prepareJoin(c *cluster) error {
+	if c.program != "" {
+		return exec.Command(c.program, "checkpoint", "--timeout", "120", "--contact",
+			fmt.Sprintf("127.0.0.1:%d", c.peerPort(0))).Run()
+	}
+	// etcd refuses a change until its members have been connected for 5 s.
+	time.Sleep(5 * time.Second)
+	_, err := c.clients[0].MemberAdd(context.Background(), []string{c.peerURL(members)})
+	return err
+}
+
 // idle measures an empty cluster that has served one put at each node.
 func idle(c *cluster, duration time.Duration) ([]row, error) {
 	for i, client := range c.clients {
@@ -43,7 +51,8 @@ func idle(c *cluster, duration time.Duration) ([]row, error) {
 			return nil, err
 		}
 	}
-	time.Sleep(5 * duration)
+	// The JIT optimizes the code of heartbeats after about a minute.
+	time.Sleep(6 * c.warmupTime())
 	before, start := c.usage(), time.Now()
 	time.Sleep(3 * duration)
 	perSecond := c.usagePer(time.Since(start).Seconds()*members, before)

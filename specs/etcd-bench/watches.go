@@ -48,9 +48,10 @@ func manyWatches(c *cluster, duration time.Duration) ([]row, error) {
 			<-ticks.C
 		}
 	}()
-	before, start := c.usage(), time.Now()
-	time.Sleep(3 * duration)
-	count := float64(atomic.LoadInt64(&events))
+	time.Sleep(duration)
+	earlier, before, start := atomic.LoadInt64(&events), c.usage(), time.Now()
+	time.Sleep(2 * duration)
+	count := float64(atomic.LoadInt64(&events) - earlier)
 	if atomic.LoadInt64(&failures) > 0 {
 		return nil, errors.New("a put has failed, or a watch has ended or missed a revision")
 	}
