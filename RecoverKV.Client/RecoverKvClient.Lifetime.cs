@@ -43,7 +43,7 @@ public sealed partial class RecoverKvClient
         if (options.Zone is not null || local is not null)
             _core.Map.Preference = new ReadPreference(options.Zone, local?.Address);
         _core.Map.LoginFailure = () => _connections.ForwarderFailure ?? _connections.Login?.Failure;
-        if (local is not null) _connections.Forward(local, options.Delegation!);
+        if (local is not null) _connections.Forward(local, options.Delegation!, _core.Writes);
         _sweeps.Wake();
     }
 

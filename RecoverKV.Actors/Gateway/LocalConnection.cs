@@ -61,3 +61,7 @@ internal sealed class LocalConnection(
 /// <summary>R14: asks how far the watches of this connection are, without waiting for the periodic report. Only a
 /// <see cref="LocalConnection"/> can send it.</summary>
 internal sealed record WatchProgressRequest : IClientMessage;
+
+/// <summary>R14: the connection takes events again, so its watches need not wait for the next tick. Only a
+/// <see cref="LocalConnection"/> can send it.</summary>
+internal sealed record WatchesResumed : IClientMessage;

@@ -3,6 +3,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Actors.Gateway;
 
@@ -12,6 +13,9 @@ namespace RecoverKV.Actors.Gateway;
 /// <param name="current">The latest run of the node; null before the first.</param>
 internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> current) : ILocalNode
 {
+    /// <inheritdoc/>
+    public string Name => settings.Self.Node.Name;
+
     /// <inheritdoc/>
     public ContactPoint Address { get; } = new(settings.Self.Host, settings.Self.Port);
 
@@ -30,7 +34,8 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
         followsNewCluster: true);
 
     /// <inheritdoc/>
-    public Action<IClientMessage> Connect(Action<IClientMessage> received, Action lost, Func<bool> takesChanges)
+    public Action<IClientMessage> Connect(
+        WritePipeline writes, Action<IClientMessage> received, Action lost, Func<bool> takesChanges)
     {
         var gate = new Lock();
         (RecoverKvNode? Node, LocalConnection? Connection) latest = default;
@@ -46,6 +51,7 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
             {
                 if (latest.Node == node) return latest.Connection!;
                 latest = (node, node.Connect(Principal.Node, received, takesChanges));
+                node.Progress.Forwarder = writes;
                 node.MembershipChanged += view => received(view);
                 _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
                 return latest.Connection;
@@ -56,8 +62,10 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
     // The replica keeps a write, so it gets the encoded copy and none of the caller's memory.
     private static IClientMessage Detached(IClientMessage message) => message switch
     {
-        ForwardedWrites writes =>
-            new ForwardedWrites([.. writes.Batches.Select(batch => batch with { Message = Detached(batch.Message) })]),
+        ForwardedWrites writes => writes with
+        {
+            Batches = [.. writes.Batches.Select(batch => batch with { Message = Detached(batch.Message) })],
+        },
         WriteBatch(var requests, var cluster) =>
             new WriteBatch([.. requests.Select(request => WriteRequestCodec.Decode(request.Encoded))], cluster),
         _ => message,

@@ -68,6 +68,9 @@ public abstract record Effect
     /// <summary>Answer a write.</summary>
     public sealed record AnswerWrite(ICaller Caller, WriteAnswer Answer) : Effect;
 
+    /// <summary>These writes have been applied here. Only if <see cref="ReplicaCore.ReportsResults"/>.</summary>
+    internal sealed record Results(IReadOnlyList<State.AppliedWrite> Writes) : Effect;
+
     /// <summary>Answer a read.</summary>
     public sealed record AnswerRead(ICaller Caller, ReadAnswer Answer) : Effect;
 

@@ -57,6 +57,13 @@ public sealed partial class ReplicaCore
         init => _context.Bugs = State.InjectedBugs = value;
     }
 
+    /// <summary>Whether the host wants the results of all writes, because this node has forwarded some.</summary>
+    internal bool ReportsResults
+    {
+        get => _parts.Applier.ReportsResults;
+        set => _parts.Applier.ReportsResults = value;
+    }
+
     /// <summary>R10: checkpoints, which the host schedules and writes.</summary>
     internal Checkpoints Checkpoints => _parts.Checkpoints;
 
@@ -255,6 +262,12 @@ public sealed partial class ReplicaCore
 
     /// <summary>R14: tells a client now how far its watches are.</summary>
     internal void ReportWatchProgress(ICaller caller) => _machine.Watches.TellProgress(caller);
+
+    /// <summary>R14: sends the watches that are behind their next changes, as each tick does.</summary>
+    internal void CatchUpWatches()
+    {
+        if (_parts.Service is { IsHalted: false, DataLoss: null }) _machine.Watches.CatchUp();
+    }
 
     /// <summary>R14: a client is gone, and so are its watches.</summary>
     public void EndWatches(ICaller caller) => _parts.Watches.End(caller);

@@ -30,6 +30,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
         public IActorRef Link { get; } = ForwardedSender.KeyOf(client).Link;
         public Share Share { get; } = new();
         public TimeSpan UsedAt { get; set; }
+        public string? AppliedBy { get; set; }
         public List<WriteAnswer> Writes { get; set; } = [];
         public List<ReadAnswer> Reads { get; set; } = [];
         public long ReadBytes { get; set; }
@@ -40,7 +41,10 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     }
 
     /// <summary>The caller that stands for a client.</summary>
-    public ICaller Of(IActorRef client, TimeSpan now)
+    /// <param name="client">The client.</param>
+    /// <param name="now">The local clock.</param>
+    /// <param name="appliedBy"><see cref="ForwardedWrites.AppliedBy"/> of its latest message.</param>
+    public ICaller Of(IActorRef client, TimeSpan now, string? appliedBy = null)
     {
         var key = ForwardedSender.KeyOf(client);
         if (!_callers.TryGetValue(key, out var caller))
@@ -50,9 +54,12 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
             _callers.Add(key, caller = new Caller(client));
         }
 
-        (caller.UsedAt, caller.Share.Principal) = (now, IConnection.PrincipalOf(client));
+        (caller.UsedAt, caller.Share.Principal, caller.AppliedBy) = (now, IConnection.PrincipalOf(client), appliedBy);
         return caller;
     }
+
+    /// <summary><see cref="ForwardedWrites.AppliedBy"/> of a caller's latest message.</summary>
+    public static string? AppliedBy(ICaller caller) => ((Caller)caller).AppliedBy;
 
     /// <summary>Forgets, from time to time, the clients that have been silent for long.</summary>
     public void Tick(TimeSpan now)

@@ -18,10 +18,11 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="self">Its actor.</param>
 /// <param name="gateway">In whose name clients are answered.</param>
 /// <param name="tell">Sends to a peer.</param>
+/// <param name="load">Whether clients would wait for large parts.</param>
 /// <param name="log">Where failures are told of.</param>
 internal sealed class DiskReads(
     ReplicaCore core, DataFolder folder, IActorRef self, IActorRef gateway, Action<NodeId, PeerMessage> tell,
-    ILoggingAdapter log)
+    ClientLoad load, ILoggingAdapter log)
 {
     // Gaps of peers that are read from the journal at once; as many as eight peers ask for by default.
     private const int MaxForPeers = 32;
@@ -31,6 +32,10 @@ internal sealed class DiskReads(
 
     // A thousand small records: while a part is encoded, this node does nothing else, and writes wait for it.
     private int PartBytes => Math.Min(core.Options.FetchBytes, 128 * 1024);
+
+    // Each part costs a request, a thread and two transactions. A link must carry one within a fetch timeout.
+    private int LargePartBytes => core.Options.FetchBytes;
+
     private readonly JournalReader _journal = new(folder);
     private int _forPeers;
     private int _forBackups;
@@ -64,7 +69,7 @@ internal sealed class DiskReads(
     {
         if (_forPeers >= MaxForPeers) return;
         _forPeers++;
-        var (store, request, bytes) = (folder.Store, serve.Request, PartBytes);
+        var (store, request, bytes) = (folder.Store, serve.Request, load.IsPresent ? PartBytes : LargePartBytes);
         OwnThread.Run(() => CheckpointReader.Part(store, request.At, request.After, bytes)).PipeTo(
             self, success: part => new StateRead(serve, new StatePage(request.Epoch, request.Id, part?.Chunk)),
             failure: e => new Failed(e, true));

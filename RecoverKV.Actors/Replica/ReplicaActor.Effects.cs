@@ -4,6 +4,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
 
@@ -17,6 +18,7 @@ internal sealed partial class ReplicaActor
     private void CarryOut()
     {
         var effects = _core.Effects;
+        IEnumerable<AppliedWrite>? results = null;
         foreach (var effect in effects)
         {
             switch (effect)
@@ -37,6 +39,9 @@ internal sealed partial class ReplicaActor
                     break;
                 case Effect.AnswerWrite write:
                     _callers.Answer(write.Caller, write.Answer);
+                    break;
+                case Effect.Results(var writes):
+                    results = results?.Concat(writes) ?? writes;
                     break;
                 case Effect.AnswerRead read:
                     _callers.Answer(read.Caller, read.Answer);
@@ -66,7 +71,7 @@ internal sealed partial class ReplicaActor
                     _reads.Serve(serve);
                     break;
                 case Effect.TakeState take:
-                    _storeWriter.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk));
+                    _storeWriter.Tell(new CheckpointWriter.Take(take.At, take.IsFirst, take.Chunk, !_load.IsPresent));
                     break;
                 case Effect.DropState:
                     _storeWriter.Tell(CheckpointWriter.Drop.Instance);
@@ -109,10 +114,11 @@ internal sealed partial class ReplicaActor
         }
 
         _callers.Flush(() => ViewFor(0), _gateway);
+        if (results is not null) _owner.Progress.Forwarder!.Applied(results.Select(static write => write.Answer));
     }
 
     private void Tell(NodeId to, PeerMessage message) =>
-        _links.To(to)?.Tell(new PeerEnvelope(_core.HeaderTo(to, message), message), Self);
+        _links.To(to)?.Tell(new PeerEnvelope(_core.HeaderTo(to, message), message), ActorRefs.NoSender);
 
     private void Follow(View view)
     {
@@ -123,6 +129,7 @@ internal sealed partial class ReplicaActor
     // Facts are numbered as the journal numbers them.
     private void FactPersisted(Fact fact)
     {
+        _core.ReportsResults = _owner.Progress.Forwarder is { AwaitsResults: true };
         _core.Persisted(Now, LastSequenceNr);
         CarryOut();
     }

@@ -57,6 +57,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private TransactionQueries _transactions = null!;
 
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
+    private readonly ClientLoad _load = new();
     private readonly Callers _callers;
     private readonly PeerLinks _links;
     private readonly SequencerLink _sequencer;
@@ -178,7 +179,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         var quota = _settings.Quota;
         _room = new DiskSpaceMonitor(
             _core, _checkpoints, _folder, new DiskQuota(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
-        _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _log);
+        _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _load, _log);
         _ticks = new ReplicaTicks(_core, Timers, Now);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
         _transactions = new TransactionQueries(_core.State, _access.Audit, Context);
@@ -244,6 +245,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         // After a failed recovery, the node is about to stop.
         if (_replay is not null) return;
+        _core.ReportsResults = _owner.Progress.Forwarder is { AwaitsResults: true };
         var deferred = message as AccessGate.Deferred;
         message = deferred?.Request ?? message;
         switch (message)
@@ -276,6 +278,9 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             case WatchProgressRequest:
                 _core.ReportWatchProgress(Caller);
                 break;
+            case WatchesResumed:
+                _core.CatchUpWatches();
+                break;
             case TransactionQuery query:
                 _transactions.Begin(query);
                 break;
@@ -295,9 +300,11 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             case ReadBatch reads:
                 _core.Read(Now, Caller, reads.Consistency, reads.Reads);
                 _checkpoints.Read(reads.Reads.Count);
+                _load.Read(reads.Reads.Count);
                 break;
             case ScanRequest scan:
                 _core.Scan(Now, Caller, scan);
+                _load.Read(1);
                 break;
             case WatchRequest watch:
                 _core.Watch(Now, Caller, watch);
@@ -390,6 +397,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);
         _callers.Tick(now);
+        _load.Tick(now, _core.Committed);
         _owner.Progress.Tick(_core, now);
         if (_folder.Cluster != _core.Cluster) RememberStore();
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Actors.Replica;
 
@@ -40,6 +41,10 @@ internal sealed class ReplicaProgress
 
     /// <summary>Whether the replica has left its cluster gracefully, and so gets no more writes.</summary>
     public bool HasLeft => _hasLeft;
+
+    /// <summary>The writes of the node's forwarder, which get their results from the replica; null while the node has
+    /// no forwarder.</summary>
+    public WritePipeline? Forwarder { get; set; }
 
     /// <summary>Completes when the replica has applied a uid, or <see cref="HasLeft"/>.</summary>
     public Task AppliedAsync(long uid)

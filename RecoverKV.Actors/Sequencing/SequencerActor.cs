@@ -72,13 +72,13 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 _sequencer.Receive(now, input);
                 break;
             case WriteBatch writes:
-                Submit(now, Sender, writes, isLast: true);
+                Submit(now, Sender, writes, null, isLast: true);
                 break;
-            case ForwardedWrites(var batches):
+            case ForwardedWrites(var batches, var appliedBy):
                 for (var i = 0; i < batches.Count; i++)
                 {
                     var sender = new ForwardedSender(Sender, batches[i].Principal);
-                    Submit(now, sender, (WriteBatch)batches[i].Message, isLast: i == batches.Count - 1);
+                    Submit(now, sender, (WriteBatch)batches[i].Message, appliedBy, isLast: i == batches.Count - 1);
                 }
 
                 break;
@@ -99,31 +99,37 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 break;
         }
 
-        CarryOut();
+        CarryOut(areResults: message is SequencerInput.Applied);
     }
 
-    private void Submit(TimeSpan now, IActorRef sender, WriteBatch writes, bool isLast)
+    private void Submit(TimeSpan now, IActorRef sender, WriteBatch writes, string? appliedBy, bool isLast)
     {
         if (ClusterIdMismatch.Refusal(writes, _view.Cluster, _currentView) is { } refusal)
             sender.Tell(refusal, _gateway);
-        else _sequencer.Submit(now, _callers.Of(sender, now), writes.Requests, isLast);
+        else _sequencer.Submit(now, _callers.Of(sender, now, appliedBy), writes.Requests, isLast);
     }
 
     // What the sequencer of an idle cluster receives.
     private static bool IsRoutine(object message) => message is Ticker.Tick or SequencerInput.NextSlice
         or SequencerInput.StatusChanged or SequencerInput.FromMember { Message: HeartbeatAck };
 
-    private void CarryOut()
+    private void CarryOut(bool areResults)
     {
         foreach (var effect in _sequencer.Effects)
         {
             switch (effect)
             {
+                case Effect.AnswerWrite(var caller, var answer)
+                    when areResults && ForwardedWrites.IsSameEverywhere(answer)
+                    && Callers.AppliedBy(caller) is { } node && _sequencer.IsFollowedBy(new NodeId(node)):
+                    // The caller is a forwarder, and gets the same result from the replica of its own node.
+                    break;
                 case Effect.AnswerWrite write:
                     _callers.Answer(write.Caller, write.Answer);
                     break;
                 case Effect.Send(var to, var message):
-                    _links.To(to)?.Tell(new PeerEnvelope(_sequencer.HeaderTo(to, message), message), _replica);
+                    _links.To(to)?.Tell(
+                        new PeerEnvelope(_sequencer.HeaderTo(to, message), message), ActorRefs.NoSender);
                     break;
                 case Effect.ToReplica(var message):
                     if (message is SequencerOutput.Resigned) _view = _view with { Sequencer = null };

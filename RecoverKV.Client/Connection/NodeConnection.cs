@@ -248,7 +248,7 @@ internal sealed class NodeConnection
 
     private bool IsAnsweredHere(IClientMessage message) => message switch
     {
-        CancelWatch or Forwarded { Message: CancelWatch } => false,
+        CancelWatch or Forwarded { Message: CancelWatch } or ForwardedWrites { AppliedBy: not null } => false,
         Forwarded or ForwardedWrites => _acceptsForwarded,
         _ => true,
     };

@@ -50,11 +50,11 @@ internal sealed class NodeConnections(
 
     /// <summary>Makes the client the forwarder of this node, which it reaches without a socket. To be called before the
     /// first message.</summary>
-    internal void Forward(ILocalNode node, Delegation credentials)
+    internal void Forward(ILocalNode node, Delegation credentials, Writes.WritePipeline writes)
     {
         Forwarder = credentials;
         _local = (node.Address, node.Connect(
-            message => ReceivedLocally(message, node.Address), () => loop.Post(() => lost(node.Address)),
+            writes, message => ReceivedLocally(message, node.Address), () => loop.Post(() => lost(node.Address)),
             () => Volatile.Read(ref _localMessages) < MaxLocalMessages));
     }
 

@@ -78,11 +78,37 @@ internal sealed partial class WritePipeline
             if (ended.Count > 0) (_refusals, _whyRefused) = (0, null);
             if (busy || silent || redirected) Refused(atOnce: !busy && !silent);
             if (silent) _map.WantView();
-            coalescer = _coalescer.Expect(ended.Count);
+            // The callers of a forwarder return over the network, too late to be waited for.
+            coalescer = _map.LocalNode is null && _coalescer.Expect(ended.Count);
         }
 
         foreach (var (write, answer) in ended) End(write, answer);
         if (coalescer) _coalescer.Begin();
+        Send();
+    }
+
+    /// <summary>The forwarder's own node has applied writes of any clients, with these results. Ends those that are
+    /// open here.</summary>
+    internal void Applied(IEnumerable<WriteAnswer> results)
+    {
+        List<(PendingWrite Write, WriteAnswer Answer)>? ended = null;
+        lock (_gate)
+        {
+            foreach (var answer in results)
+            {
+                if (!ForwardedWrites.IsSameEverywhere(answer)
+                    || _sessions.GetValueOrDefault(answer.Session)?.Find(answer.Number) is not { } write)
+                    continue;
+                if (write.UnderWay) _window.Answered(write.Bytes, write.SentAt, _clock());
+                Release(write);
+                (ended ??= []).Add((write, answer));
+            }
+
+            if (ended is null) return;
+            (_refusals, _whyRefused) = (0, null);
+        }
+
+        foreach (var (write, answer) in ended) End(write, answer);
         Send();
     }
 

@@ -45,7 +45,7 @@ internal sealed partial class WritePipeline
             requests = [];
         }
 
-        return forwarded is null ? null : new ForwardedWrites(forwarded);
+        return forwarded is null ? null : new ForwardedWrites(forwarded, message.AppliedBy);
     }
 
     // Its call ended before anything of it was sent.
@@ -104,7 +104,9 @@ internal sealed partial class WritePipeline
         if (writes.Count == 0) return null;
         var flight = _inFlight.Depart(now, writes.Count);
         foreach (var write in writes) write.Sent(sequencer, flight, now);
-        return new Message(sequencer, writes, table.View.Cluster);
+        // A caller may choose any session, so a result does not show whose write it belongs to.
+        var appliedBy = _callerNumbered.Count == 0 ? _map.LocalNode?.Name : null;
+        return new Message(sequencer, writes, table.View.Cluster, appliedBy);
     }
 
     /// <summary>Adds a writer's writes to a message. Returns false if not even one fits.</summary>
@@ -175,5 +177,5 @@ internal sealed partial class WritePipeline
         count == 0 || count < Timing.MessageCalls && write.Bytes <= room;
 
     /// <summary>What to send where.</summary>
-    private sealed record Message(NodeRoute To, List<PendingWrite> Writes, Guid Cluster);
+    private sealed record Message(NodeRoute To, List<PendingWrite> Writes, Guid Cluster, string? AppliedBy);
 }

@@ -114,6 +114,10 @@ internal sealed partial class WritePipeline
         }
     }
 
+    /// <summary>Whether a write has been sent and not answered. It takes no lock, so it is a hint: a write whose result
+    /// is missed gets it by a retry.</summary>
+    internal bool AwaitsResults => _window.Out > 0 || _again.Count > 0;
+
     /// <summary>Ends calls past their deadline, and sends again what is lost.</summary>
     internal void Sweep(long now)
     {

@@ -19,7 +19,13 @@ internal sealed class BoundedListeners(SilentConnections silent) : IConnectionLi
     private const int ReadBuffer = 64 * 1024;
 
     private readonly SocketTransportFactory _inner = new(
-        Options.Create(new SocketTransportOptions { CreateBoundListenSocket = Bind, MaxReadBufferSize = ReadBuffer }),
+        Options.Create(new SocketTransportOptions
+        {
+            CreateBoundListenSocket = Bind,
+            MaxReadBufferSize = ReadBuffer,
+            // Saves two system calls per read, for 4 KiB per idle connection.
+            WaitForDataBeforeAllocatingBuffer = false,
+        }),
         NullLoggerFactory.Instance);
 
     /// <inheritdoc/>

@@ -29,6 +29,7 @@ internal sealed class GrpcCall(
     private const int CopiesOfRequest = 4;
 
     private bool _hasResponded;
+    private int _buffered;
 
     /// <summary>The time that the client has given the call; null if it is unlimited, or longer than a day.</summary>
     public TimeSpan? Timeout
@@ -67,6 +68,17 @@ internal sealed class GrpcCall(
 
     /// <inheritdoc/>
     public override Task SendAsync(IMessage response) => WriteAsync(response, flush: true);
+
+    /// <inheritdoc/>
+    public override Task BufferAsync(IMessage response) => WriteAsync(response, flush: _buffered >= Pieces.Size);
+
+    /// <inheritdoc/>
+    public override Task SendBufferedAsync()
+    {
+        if (_buffered == 0) return Task.CompletedTask;
+        _buffered = 0;
+        return FlushAsync(TimeSpan.MaxValue);
+    }
 
     /// <inheritdoc/>
     public override Task EndAsync(Status status)
@@ -155,8 +167,9 @@ internal sealed class GrpcCall(
         var body = Http.Response.BodyWriter;
         Encode(response, body.GetSpan(size)[..size]);
         body.Advance(size);
+        _buffered += size;
         // The end of a unary call sends its headers, response and trailers together.
-        return flush ? FlushAsync(TimeSpan.MaxValue) : Task.CompletedTask;
+        return flush ? SendBufferedAsync() : Task.CompletedTask;
     }
 
     private static IEnumerable<ReadOnlyMemory<byte>> PiecesOf(IMessage response, int size)

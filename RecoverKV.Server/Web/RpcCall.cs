@@ -135,6 +135,12 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     /// <summary>Sends a response of a stream.</summary>
     public abstract Task SendAsync(IMessage response);
 
+    /// <summary>The same, but the response may wait for further ones, until <see cref="SendBufferedAsync"/>.</summary>
+    public virtual Task BufferAsync(IMessage response) => SendAsync(response);
+
+    /// <summary>Sends the responses that wait.</summary>
+    public virtual Task SendBufferedAsync() => Task.CompletedTask;
+
     /// <summary>Ends the call with a status.</summary>
     public abstract Task EndAsync(Status status);
 

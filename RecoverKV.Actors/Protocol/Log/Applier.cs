@@ -12,6 +12,9 @@ internal sealed class Applier(
 {
     private bool _isStepRequested;
 
+    /// <inheritdoc cref="ReplicaCore.ReportsResults"/>
+    public bool ReportsResults { get; set; }
+
     /// <summary>All uids up to this one are committed. Returns whether that is new.</summary>
     public bool LearnCommitted(Uid committed)
     {
@@ -45,9 +48,14 @@ internal sealed class Applier(
         var budget = log.Entries.IsReplaying ? long.MaxValue : context.Options.DeletesPerStep;
         // A step that resumes a request ends with it, so that what cannot begin during a pause gets its turn.
         var limit = machine.IsPaused ? machine.Applied.Next : log.Applicable;
-        List<AppliedWrite>? answers = leadership.HasSequencer ? [] : null;
+        List<AppliedWrite>? answers = leadership.HasSequencer || ReportsResults ? [] : null;
         machine.Apply(this, limit, budget, answers);
-        if (answers is { Count: > 0 }) leadership.Applied(answers);
+        if (answers is { Count: > 0 })
+        {
+            if (leadership.HasSequencer) leadership.Applied(answers);
+            if (ReportsResults) context.Emit(new Effect.Results(answers));
+        }
+
         lease.Applied(machine.Applied);
         log.Entries.Evict(machine.Applied, context.Options.LogBytesInMemory);
         reads.ServeWaiting();

@@ -72,6 +72,15 @@ internal sealed class Sequencer
         ? $"the disk of the sequencer, {_context.Self.Node}, is not accepting writes: {trouble}"
         : _active?.StalledDisks;
 
+    /// <summary>Whether a node is in-sync and follows the log, so that it applies a write right after its
+    /// commit.</summary>
+    public bool IsFollowedBy(NodeId node)
+    {
+        foreach (var follower in _active?.Followers.InSync ?? [])
+            if (follower.Member.Node == node) return !follower.HasLeft;
+        return false;
+    }
+
     /// <summary>R12: the header of a message to another node.</summary>
     public Header HeaderTo(NodeId to, PeerMessage message) =>
         _header with { To = to, Version = Math.Max(_header.Version, Header.VersionOf(message)) };

@@ -65,6 +65,10 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     // Beyond it a change that many watch is told to the others in the next steps.
     private const long MaxBytesTold = 8 * StepBytes;
 
+    // How many late watches get the same change in one step. The others wait for a later step, so that each watch gets
+    // many changes in one answer, which costs its client far less than an answer for each.
+    private const int MaxSharers = 128;
+
     // Of an answer, besides its changes.
     private const long BytesOfAnswer = 128;
     private readonly Dictionary<ICaller, Dictionary<long, Watch>> _watches = [];
@@ -232,6 +236,8 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         _bytesTold = 0;
         // History ends in the middle of a revision while the state is paused.
         if (_allLate.Count == 0 || state.IsPaused) return;
+        // A single client can have very many watches.
+        if (_watches.Count < _allLate.Count && !_watches.Keys.Any(caller => caller.TakesMore)) return;
         var reading = _allLate.Where(w => w.Caller.TakesMore).ToArray();
         if (reading.Length == 0) return;
         foreach (var watch in reading.Where(w => w.Next < History.First).ToArray())
@@ -245,14 +251,12 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         if (!reading.Any(w => w.Next >= _reader)) _reader = 0;
         reading = [.. reading.Where(w => w.Next >= _reader)];
         foreach (var watch in reading) watch.IsReading = true;
-        var (number, bytes) = (reading.Min(w => w.Next), 0L);
-        for (var cost = 0; number <= History.Last && cost < StepCost && bytes < StepBytes;
-            cost += ChangeCost + _late.Ranges)
-            bytes += Find(number++, _late);
+        var number = ReadHistory(reading);
         _reader = number > History.Last ? 0 : number;
-        bytes = 0;
+        var bytes = 0L;
         foreach (var watch in reading)
         {
+            if (!watch.IsReading) continue;
             watch.IsReading = false;
             if (bytes >= MaxBytesTold && watch.Changes.Count > 0)
             {
@@ -274,6 +278,32 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         }
 
         _told.Clear();
+    }
+
+    // Collects the changes of one step, and returns the number of the first one that it has not read.
+    private long ReadHistory(Watch[] reading)
+    {
+        var (index, number, bytes, copied) = (_late, reading.Min(w => w.Next), 0L, 0L);
+        for (var cost = 0; number <= History.Last && cost < StepCost && bytes < StepBytes && copied < MaxBytesTold / 2;
+            number++)
+        {
+            var (size, watches) = Find(number, index);
+            (bytes, copied) = (bytes + size, copied + size * watches);
+            cost += ChangeCost + index.Ranges + _found.Count;
+            if (watches < MaxSharers || _found.Count == watches) continue;
+            foreach (var watch in _found)
+            {
+                if (watch is { IsReading: true, Changes.Count: 0 })
+                    (watch.IsReading, watch.Next) = (false, Math.Max(watch.Next, number));
+            }
+
+            // The next changes need not look at all of those again.
+            if (2 * _found.Count < index.Count) continue;
+            index = new WatchIndex();
+            foreach (var watch in reading.Where(w => w.IsReading)) index.Add(watch);
+        }
+
+        return number;
     }
 
     // Up to which revision all changes are below this one.
@@ -303,29 +333,30 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         _allLate.Add(watch);
     }
 
-    // Adds the change to what is about to be told, and says roughly how many bytes that are.
-    private long Find(long number, WatchIndex index)
+    // Adds the change to what is about to be told. Returns its size, and to how many watches it was added.
+    private (long Bytes, int Watches) Find(long number, WatchIndex index)
     {
         var change = History[number];
         _found.Clear();
         index.Find(change.Key, _found);
-        if (_found.Count == 0) return 0;
+        if (_found.Count == 0) return default;
         var after = state.Keys.After(number, change.Key);
         var item = after?.ToKeyValue()
             ?? new KeyValue(change.Key, default, 0, change.Revision, 0, 0, 0);
         var told = new WatchChange(item, change.Before?.ToKeyValue());
-        var bytes = 0L;
+        var watches = 0;
         foreach (var watch in _found)
         {
             if (change.Revision < watch.From || !watch.Wants(after is not null)) continue;
             var takes = state.HasBug(InjectedBugs.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
             if (watch.IsLate && (watch.Next > number || !takes)) continue;
+            if (watch.IsLate && watches >= MaxSharers && watch.Changes.Count == 0) continue;
             watch.Changes.Add(watch.Tailored(told));
             _told.Add(watch);
-            bytes += WatchesCodec.SizeOf(told);
+            watches++;
         }
 
-        return bytes;
+        return (watches == 0 ? 0 : WatchesCodec.SizeOf(told), watches);
     }
 
     // In pieces that fit a message; all but the last one are not all of their last revision. Says how many bytes they

@@ -272,9 +272,9 @@ internal sealed class CheckpointFile : IDisposable
     }
 
     /// <summary>R10: writes a part of a peer's state, which counts for this process, and for the next. Of a session
-    /// there may be a part already.</summary>
+    /// there may be a part already. If it hurries, writing it back is left to <see cref="Sync"/>.</summary>
     /// <exception cref="FormatException">It is a part of another state.</exception>
-    public void Take(Uid at, StatePart part)
+    public void Take(Uid at, StatePart part, bool hurries = false)
     {
         BeginChanges();
         var of = CheckpointReader.IncomingOf(_connection);
@@ -296,11 +296,11 @@ internal sealed class CheckpointFile : IDisposable
         JournalFile.Execute(_connection, "COMMIT");
         // Its log would have all of it else; what a power loss makes of it is found when all is there. Left in memory,
         // it would keep the journals waiting for it when somebody has the whole disk synced.
-        _log.MoveUnsynced();
+        _log.MoveUnsynced(writesBack: !hurries);
     }
 
     /// <inheritdoc cref="CheckpointWal.Sync"/>
-    public void Sync() => _log.Sync();
+    public void Sync(bool hurries = false) => _log.Sync(hurries);
 
     /// <summary>R10: the totals of all its records.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>

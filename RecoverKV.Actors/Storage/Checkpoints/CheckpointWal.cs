@@ -84,11 +84,12 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         return (long)pages * CheckpointFile.PageBytes;
     }
 
-    /// <summary>Moves it into the file, and most of that to the disk, without care for a loss of power.</summary>
-    public void MoveUnsynced()
+    /// <summary>Moves it into the file, without care for a loss of power.</summary>
+    /// <param name="writesBack">Whether to bring most of that to the disk too.</param>
+    public void MoveUnsynced(bool writesBack)
     {
         Move();
-        Guard(() => _file.Run());
+        if (writesBack) Guard(() => _file.Run());
     }
 
     /// <summary>

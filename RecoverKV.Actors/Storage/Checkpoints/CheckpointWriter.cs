@@ -74,9 +74,9 @@ internal sealed class CheckpointWriter : ReceiveActor
 
     /// <summary>
     /// Write a part of a peer's state to the incoming file. After the last part, verify the totals that the peer
-    /// announced.
+    /// announced. If it hurries, there are no clients to leave the disk to.
     /// </summary>
-    public sealed record Take(Uid At, bool IsFirst, StateChunk Chunk);
+    public sealed record Take(Uid At, bool IsFirst, StateChunk Chunk, bool Hurries = false);
 
     /// <summary>The part was written. On a failure, the incoming file is deleted.</summary>
     public sealed record Taken(Exception? Failure);
@@ -146,7 +146,7 @@ internal sealed class CheckpointWriter : ReceiveActor
             var taken = new Taken(Attempt(() => Keep(take), DropIncoming));
             // Leave the disk to other nodes on this machine. The pause is only as long as the work, because this node
             // is out of service until the transfer is complete.
-            if (take.Chunk.Next is not null) PacedSync.Rest(Stopwatch.GetElapsedTime(begun));
+            if (take.Chunk.Next is not null && !take.Hurries) PacedSync.Rest(Stopwatch.GetElapsedTime(begun));
             Context.Parent.Tell(taken);
         });
         Receive<Drop>(_ => Quietly(DropIncoming));
@@ -183,12 +183,12 @@ internal sealed class CheckpointWriter : ReceiveActor
     {
         if (take.IsFirst) DropIncoming();
         _incoming ??= CheckpointFile.Open(IncomingPath);
-        _incoming.Take(take.At, take.Chunk.Part);
+        _incoming.Take(take.At, take.Chunk.Part, take.Hurries);
         if (take.Chunk.Next is not null) return;
         if (take.Chunk.Totals.Differs(_incoming.Sum()) is { } wrong)
             throw new FormatException($"the received state does not match what the peer announced ({wrong})");
         // Sync now, while the replica still responds, so that installing the file is quick.
-        _incoming.Sync();
+        _incoming.Sync(take.Hurries);
     }
 
     private void PutInPlace(CheckpointHead head)

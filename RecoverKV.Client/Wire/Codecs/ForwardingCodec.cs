@@ -25,6 +25,7 @@ internal static class ForwardingCodec
             writer.End(mark);
         }
 
+        if (writes.AppliedBy is { } node) writer.String(2, node);
         return writer;
     }
 
@@ -51,15 +52,17 @@ internal static class ForwardingCodec
     internal static ForwardedWrites DecodeWrites(ReadOnlyMemory<byte> encoded)
     {
         var batches = new List<Forwarded>();
+        string? appliedBy = null;
         var reader = new WireReader(encoded);
         while (reader.Next() is var field and not 0)
         {
             if (field == 1) ClientLimits.Add(batches, Decode(reader.Bytes()), ClientLimits.BatchItems);
+            else if (field == 2) appliedBy = reader.String();
             else reader.Skip();
         }
 
         return batches.TrueForAll(batch => batch.Message is WriteBatch)
-            ? new ForwardedWrites(batches)
+            ? new ForwardedWrites(batches, appliedBy)
             : throw new FormatException("Only writes can be forwarded together.");
     }
 

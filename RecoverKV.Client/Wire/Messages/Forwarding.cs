@@ -13,4 +13,12 @@ internal sealed record Forwarded(Principal Principal, IClientMessage Message) : 
 
 /// <summary>The writes of several principals, which the sequencer receives together.</summary>
 /// <param name="Batches">Each has a <see cref="WriteBatch"/>, and gets replies of its own.</param>
-internal sealed record ForwardedWrites(IReadOnlyList<Forwarded> Batches) : IClientMessage;
+/// <param name="AppliedBy">The forwarder's node, if the forwarder takes results from that node's replica. While that is
+/// in-sync, the sequencer omits the answers that <see cref="IsSameEverywhere"/>.</param>
+internal sealed record ForwardedWrites(IReadOnlyList<Forwarded> Batches, string? AppliedBy = null) : IClientMessage
+{
+    /// <summary>Whether an answer is the result of a write by its session's owner, which every replica computes alike.
+    /// A refusal may be that of a stranger who has used the same session and number.</summary>
+    public static bool IsSameEverywhere(WriteAnswer answer) =>
+        answer is { Session: > 0, Status: WriteStatus.Done or WriteStatus.ConditionFailed };
+}

@@ -34,15 +34,15 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
         });
 
     /// <summary>A method with a stream of responses.</summary>
-    public static EtcdMethod Stream<TRequest, TResponse>(
+    public static EtcdMethod Stream<TRequest>(
         string name, string[] paths, AccessRule rule, Admission admission,
-        Func<Caller, IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
-        where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : IMessage => new(name, paths, rule, call => admission.RunStreamAsync(call.Http, async end =>
+        Func<Caller, IAsyncEnumerable<TRequest>, RpcCall, CancellationToken, Task> serve)
+        where TRequest : class, IMessage<TRequest>, new() =>
+        new(name, paths, rule, call => admission.RunStreamAsync(call.Http, async end =>
         {
             var caller = await admission.AuthorizeAsync(call.Http, name, rule, end);
             await call.BeginStreamAsync();
-            await serve(caller, call.ReadAllAsync<TRequest>(end), response => call.SendAsync(response), end);
+            await serve(caller, call.ReadAllAsync<TRequest>(end), call, end);
         }))
         { IsStream = true };
 

@@ -18,12 +18,12 @@ internal sealed class EtcdMethods
         var (kv, leases) = (new KvService(backend, reader), new LeaseService(backend));
         var (members, concurrency) = (new MemberService(backend), new ConcurrencyService(backend, reader, kv, leases));
         AddKeys(kv);
-        AddStream<Api.WatchRequest, Api.WatchResponse>(
-            $"{Core}.Watch/Watch", ["watch"], Requests, async (caller, requests, send, end) =>
+        _all.Add(EtcdMethod.Stream<Api.WatchRequest>(
+            $"{Core}.Watch/Watch", ["watch"], Requests, admission, async (caller, requests, call, end) =>
             {
-                using var session = new WatchSession(backend, caller, send);
+                using var session = new WatchSession(backend, caller, call.BufferAsync, call.SendBufferedAsync);
                 await session.RunAsync(requests, end);
-            });
+            }));
         AddLeases(leases);
         AddMembers(members);
         AddMaintenance(maintenance, members, new SnapshotService(backend));
@@ -170,5 +170,7 @@ internal sealed class EtcdMethods
         Func<Caller, IAsyncEnumerable<TRequest>, Func<TResponse, Task>, CancellationToken, Task> serve)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        _all.Add(EtcdMethod.Stream(name, paths, rule, _admission, serve));
+        _all.Add(EtcdMethod.Stream<TRequest>(
+            name, paths, rule, _admission,
+            (caller, requests, call, end) => serve(caller, requests, call.SendAsync, end)));
 }

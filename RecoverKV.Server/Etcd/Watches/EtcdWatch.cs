@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -10,6 +11,11 @@ namespace RecoverKV.Server.Etcd;
 /// <param name="from">The first revision that it reports.</param>
 internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRange range, long from)
 {
+    private const int FragmentBytes = 2 * 1024 * 1024;
+
+    // A response of this size is encoded in one step. The rest is for its header and its events' tags.
+    private const int ResponseBytes = CallBudget.Small - 1024;
+
     // The changes of a revision that has not arrived completely.
     private readonly List<WatchChange> _partial = [];
     private readonly bool _withoutPuts = request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Noput);
@@ -59,19 +65,47 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
 
     /// <summary>Takes a native response, and returns the events of the revisions that are now complete. Clients resume
     /// after the last revision that they have seen, so a revision is never returned in parts.</summary>
-    public Api.Event[] Take(WatchAnswer answer)
+    public List<Api.Event> Take(WatchAnswer answer)
     {
         IsRunning = true;
         Complete = Math.Max(Complete, answer.Revision);
         _partial.AddRange(answer.Changes);
-        var count = _partial.FindLastIndex(change => change.Item.ModRevision <= Complete) + 1;
-        var wanted = _partial.Take(count).Where(change => !_withoutPuts || change.Item.Version == 0);
-        Api.Event[] events = [.. wanted.Select(WithPreviousRevision).Select(Responses.Event)];
+        var events = new List<Api.Event>(_partial.Count);
+        var count = 0;
+        for (; count < _partial.Count && _partial[count].Item.ModRevision <= Complete; count++)
+        {
+            if (!_withoutPuts || _partial[count].Item.Version == 0)
+                events.Add(Responses.Event(WithPreviousRevision(_partial[count])));
+        }
+
         _partial.RemoveRange(0, count);
         // An idle watch must not keep the array of its largest response.
         if (_partial.Count == 0) _partial.Capacity = 0;
-        IsIdle &= events.Length == 0;
+        IsIdle &= events.Count == 0;
         return events;
+    }
+
+    /// <summary>The next response with some of the events that <see cref="Take"/> has returned, without its header. It
+    /// ends with a revision, unless it is a fragment.</summary>
+    /// <param name="events">The events.</param>
+    /// <param name="sent">How many of them are in responses.</param>
+    /// <param name="revision">The revision for the header.</param>
+    public Api.WatchResponse NextResponse(List<Api.Event> events, ref int sent, out long revision)
+    {
+        var response = new Api.WatchResponse { WatchId = Id };
+        revision = Complete;
+        for (var bytes = 0L; sent < events.Count; response.Events.Add(events[sent++]))
+        {
+            var next = events[sent];
+            bytes += next.CalculateSize() + 4;
+            if (response.Events is not [.., var last]) continue;
+            var continues = last.Kv.ModRevision == next.Kv.ModRevision;
+            if (continues ? !Request.Fragment || bytes <= FragmentBytes : bytes <= ResponseBytes) continue;
+            (response.Fragment, revision) = (continues, last.Kv.ModRevision);
+            break;
+        }
+
+        return response;
     }
 
     // Nested transactions can put a key and then delete it. etcd reports the version before that put with both events,

@@ -14,11 +14,15 @@ namespace RecoverKV.Server.Etcd;
 /// </summary>
 /// <remarks>While the client does not read, the loop waits and the replica stops sending. The backlog stays in the key
 /// history, and the watch is canceled if that is compacted first.</remarks>
-internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.WatchResponse, Task> send) : IDisposable
+/// <param name="backend">The cluster.</param>
+/// <param name="caller">The client.</param>
+/// <param name="send">Sends a response, or buffers it.</param>
+/// <param name="flush">Sends the buffered responses; null if there never are any.</param>
+internal sealed class WatchSession(
+    Backend backend, Caller caller, Func<Api.WatchResponse, Task> send, Func<Task>? flush = null) : IDisposable
 {
     private const long NoWatch = -1;
     private const long MaxQueuedBytes = 1024 * 1024;
-    private const int FragmentBytes = 2 * 1024 * 1024;
     private const int MaxWatches = 48 * 1024;
     private const int BytesPerWatch = 768;
     private const long NotifyMilliseconds = 5000;
@@ -66,6 +70,7 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
             await foreach (var message in _inbox.Reader.ReadAllAsync(cancellation))
             {
                 await HandleAsync(message, cancellation);
+                if (flush is not null) await flush();
                 if (message is Timer.Tick) ticks.Change(second, Timeout.InfiniteTimeSpan);
             }
         }
@@ -94,8 +99,13 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
     private static RpcException Elsewhere() =>
         EtcdErrors.Other(StatusCode.Unavailable, "this node cannot serve watches now; use another one");
 
-    private static long SizeOf(WatchReplies replies) =>
-        replies.Answers.Sum(answer => 128 + answer.Changes.Sum(change => 128 + WatchesCodec.SizeOf(change)));
+    private static long SizeOf(WatchReplies replies)
+    {
+        var size = 128L * replies.Answers.Count;
+        foreach (var answer in replies.Answers.Items())
+            foreach (var change in answer.Changes.Items()) size += 128 + WatchesCodec.SizeOf(change);
+        return size;
+    }
 
     private bool TakesEvents() =>
         Interlocked.Read(ref _queuedBytes) < MaxQueuedBytes
@@ -166,7 +176,9 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
                 break;
             case (WatchReplies replies, long size):
                 foreach (var answer in replies.Answers) await HandleAsync(answer);
+                var wasFull = !TakesEvents();
                 CountQueued(-size);
+                if (wasFull && TakesEvents()) _connection!.Send(new WatchesResumed());
                 break;
             case Timer.Retry:
                 foreach (var interrupted in _interrupted) Start(interrupted);
@@ -316,25 +328,14 @@ internal sealed class WatchSession(Backend backend, Caller caller, Func<Api.Watc
         var before = watch.PartialChanges;
         var events = watch.Take(answer);
         CountPartial(watch.PartialChanges - before);
-        if (events.Length == 0) return;
+        if (events.Count == 0) return;
         _revision = Math.Max(_revision, watch.Complete);
-        var response = new Api.WatchResponse { Header = backend.Header(watch.Complete), WatchId = watch.Id };
-        var bytes = 0L;
-        foreach (var next in events)
+        for (var sent = 0; sent < events.Count;)
         {
-            var size = watch.Request.Fragment ? next.CalculateSize() : 0;
-            if (bytes > 0 && bytes + size > FragmentBytes)
-            {
-                response.Fragment = true;
-                await send(response);
-                (response, bytes) = (new Api.WatchResponse { Header = response.Header, WatchId = watch.Id }, 0);
-            }
-
-            response.Events.Add(next);
-            bytes += size;
+            var response = watch.NextResponse(events, ref sent, out var revision);
+            response.Header = backend.Header(revision);
+            await send(response);
         }
-
-        await send(response);
     }
 
     // The replica has no read lease, as during an election. The watch continues here if that ends soon.

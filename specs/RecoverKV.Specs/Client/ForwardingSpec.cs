@@ -14,12 +14,13 @@ public sealed class ForwardingSpec
     [Fact]
     public void Forwarded_writes_are_what_the_schema_says()
     {
-        var bytes = ClientCodec.Encode(new ForwardedWrites([new(Ann, Batch), new(Principal.Anonymous, Batch)]));
+        var bytes = ClientCodec.Encode(new ForwardedWrites([new(Ann, Batch), new(Principal.Anonymous, Batch)], "n2"));
 
         var generated = V1.ForwardedWrites.Parser.WithDiscardUnknownFields(true).ParseFrom(bytes.ToArray());
         var back = (ForwardedWrites)ClientCodec.Decode("FW", generated.ToByteArray());
 
         Assert.Equal([Ann, Principal.Anonymous], back.Batches.Select(batch => batch.Principal));
+        Assert.Equal(("n2", "n2"), (generated.AppliedBy, back.AppliedBy));
         Assert.All(back.Batches, batch => Assert.Equal(Canonical.Text(Batch), Canonical.Text(batch.Message)));
         Assert.InRange(bytes.Length, 0, 2 * (ClientCodec.Encode(Batch).Length + ForwardingCodec.Overhead));
     }

@@ -48,6 +48,29 @@ public sealed class EtcdWatchSpec(SharedEtcdNode shared) : IClassFixture<SharedE
     }
 
     [Fact]
+    public async Task A_backlog_arrives_in_responses_that_end_with_a_revision_and_name_it()
+    {
+        var (value, first) = (B(new string('x', 3000)), 0L);
+        for (var i = 0; i < 20; i++)
+        {
+            var puts = Enumerable.Range(0, i % 8 + 1)
+                .Select(key => new RequestOp { RequestPut = new() { Key = B($"backlog/{key}"), Value = value } });
+            var done = await _etcd.CallAsync<TxnResponse>("etcdserverpb.KV/Txn", new TxnRequest { Success = { puts } });
+            if (i == 0) first = done.Header.Revision;
+        }
+
+        using var stream = Watch();
+        await stream.AskAsync(Create("backlog/", w => w.StartRevision = first));
+        for (var next = first; next < first + 20;)
+        {
+            var response = await stream.NextAsync();
+            foreach (var revision in response.Events.GroupBy(change => change.Kv.ModRevision))
+                Assert.Equal((next, (int)(next++ - first) % 8 + 1), (revision.Key, revision.Count()));
+            Assert.Equal((next - 1, false), (response.Header.Revision, response.Fragment));
+        }
+    }
+
+    [Fact]
     public async Task A_compacted_start_is_created_and_then_canceled_with_the_compact_revision()
     {
         var first = await _etcd.PutAsync("compacted/k");

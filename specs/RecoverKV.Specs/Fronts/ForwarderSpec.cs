@@ -59,6 +59,21 @@ public sealed class ForwarderSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_gets_its_result_from_the_replica_of_its_own_node()
+    {
+        var client = await Store.ClientAsync(Principal.Anonymous, default);
+        for (var count = 1; count <= 200; count++)
+        {
+            var result = await client.PutAsync("k", $"{count}");
+            Assert.True(Store.Progress!.AppliedAsync(result.Uid).IsCompleted);
+            Assert.Equal(count == 1 ? null : $"{count - 1}", result.Previous[0]?.Text);
+        }
+
+        Assert.False((await client.PutIfAbsentAsync("k", "v")).Applied);
+        await Assert.ThrowsAsync<LeaseUnknownException>(() => client.PutAsync("k", "v", new PutOptions { Lease = 7 }));
+    }
+
+    [Fact]
     public async Task The_writes_of_all_users_take_effect_once_across_a_failover()
     {
         var users = Enumerable.Range(0, 20).Select(i => $"user{i}").ToList();

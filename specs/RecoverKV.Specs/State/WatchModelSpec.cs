@@ -106,6 +106,29 @@ public sealed class WatchModelSpec
         (range, from, previous, kind) => new WatchRequest(0, range, from, previous, kind == 0, kind == 1));
 
     [Fact]
+    public void So_are_hundreds_that_share_their_changes_and_catch_up_in_turns() =>
+        Gen.Select(
+            Gen.Select(Gen.Int[0, 2], ARequest).Array[3, 6], RequestGen.Any.Array[20, 40], Gen.Int[0, 19]).Sample(
+            (kinds, requests, pause) =>
+            {
+                var spec = new WatchModelSpec(1000);
+                foreach (var client in spec._clients) client.TakesMore = false;
+                for (var i = 0; i < 600; i++) spec.Begin(kinds[i % kinds.Length].Item1, kinds[i % kinds.Length].Item2);
+                for (var i = 0; i < requests.Length; i++)
+                {
+                    spec.Do(requests[i](1, i + 1));
+                    spec._clients[i % 3].TakesMore = i > pause && i % 4 == 0;
+                    if (i % 2 == 0) spec._table.CatchUp();
+                }
+
+                foreach (var client in spec._clients) client.TakesMore = true;
+                for (var step = 0; step < 100 && spec._table.HasLate; step++) spec._table.CatchUp();
+                foreach (var watcher in spec._watchers)
+                    Assert.Equal(watcher.Due(spec._plain, long.MaxValue), watcher.Told);
+            },
+            iter: 20);
+
+    [Fact]
     public void Each_is_told_of_what_it_asked_for_in_order_once_and_all_of_it() =>
         Gen.Select(
             Gen.Select(Gen.Int[0, 99], Gen.Int[0, 2], ARequest, RequestGen.Any).Array[1, 100], Gen.Int[1, 1000]).Sample(
