@@ -13,8 +13,11 @@ namespace RecoverKV.Actors.Gateway;
 /// <param name="current">The latest run of the node; null before the first.</param>
 internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> current) : ILocalNode
 {
+    private WritePipeline? _writes;
+
     /// <inheritdoc/>
-    public string Name => settings.Self.Node.Name;
+    public string? NameIfReporting =>
+        current()?.Progress.Forwarder is { } served && served == _writes ? settings.Self.Node.Name : null;
 
     /// <inheritdoc/>
     public ContactPoint Address { get; } = new(settings.Self.Host, settings.Self.Port);
@@ -37,6 +40,7 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
     public Action<IClientMessage> Connect(
         WritePipeline writes, Action<IClientMessage> received, Action lost, Func<bool> takesChanges)
     {
+        _writes = writes;
         var gate = new Lock();
         (RecoverKvNode? Node, LocalConnection? Connection) latest = default;
         return message =>
@@ -51,7 +55,7 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
             {
                 if (latest.Node == node) return latest.Connection!;
                 latest = (node, node.Connect(Principal.Node, received, takesChanges));
-                node.Progress.Forwarder = writes;
+                node.Progress.ReportTo(writes);
                 node.MembershipChanged += view => received(view);
                 _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
                 return latest.Connection;

@@ -114,7 +114,8 @@ internal sealed partial class ReplicaActor
         }
 
         _callers.Flush(() => ViewFor(0), _gateway);
-        if (results is not null) _owner.Progress.Forwarder!.Applied(results.Select(static write => write.Answer));
+        if (results is not null)
+            _owner.Progress.Forwarder!.Applied(_core.Cluster, results.Select(static write => write.Answer));
     }
 
     private void Tell(NodeId to, PeerMessage message) =>

@@ -24,6 +24,7 @@ internal sealed class ReplicaProgress
     private volatile bool _isStarting = true;
     private volatile bool _lacksSequencer;
     private volatile bool _hasLeft;
+    private WritePipeline? _forwarder;
     private long _applied;
     private Uid _storedAtStart;
     private TimeSpan? _lackingSince;
@@ -44,7 +45,11 @@ internal sealed class ReplicaProgress
 
     /// <summary>The writes of the node's forwarder, which get their results from the replica; null while the node has
     /// no forwarder.</summary>
-    public WritePipeline? Forwarder { get; set; }
+    public WritePipeline? Forwarder => _forwarder;
+
+    /// <summary>Sets <see cref="Forwarder"/>, unless there is one. A further one gets its results from the
+    /// sequencer.</summary>
+    public void ReportTo(WritePipeline forwarder) => Interlocked.CompareExchange(ref _forwarder, forwarder, null);
 
     /// <summary>Completes when the replica has applied a uid, or <see cref="HasLeft"/>.</summary>
     public Task AppliedAsync(long uid)

@@ -6,8 +6,8 @@ namespace RecoverKV.Client.Connection;
 /// <summary>A node in the client's own process, which the client reaches without a socket. Thread-safe.</summary>
 internal interface ILocalNode
 {
-    /// <summary>Its name in the cluster's views.</summary>
-    string Name { get; }
+    /// <summary>Its name, if its replica gives this forwarder the results of writes; otherwise null.</summary>
+    string? NameIfReporting { get; }
 
     /// <summary>Its address in the cluster's views.</summary>
     ContactPoint Address { get; }

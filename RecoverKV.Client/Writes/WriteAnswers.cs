@@ -89,11 +89,13 @@ internal sealed partial class WritePipeline
 
     /// <summary>The forwarder's own node has applied writes of any clients, with these results. Ends those that are
     /// open here.</summary>
-    internal void Applied(IEnumerable<WriteAnswer> results)
+    internal void Applied(Guid cluster, IEnumerable<WriteAnswer> results)
     {
         List<(PendingWrite Write, WriteAnswer Answer)>? ended = null;
         lock (_gate)
         {
+            // Another cluster has other sessions with the same ids.
+            if (_map.Table?.View.Cluster is { } known && known != Guid.Empty && known != cluster) return;
             foreach (var answer in results)
             {
                 if (!ForwardedWrites.IsSameEverywhere(answer)

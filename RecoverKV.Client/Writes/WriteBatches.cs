@@ -63,7 +63,9 @@ internal sealed partial class WritePipeline
         lock (_gate)
         {
             var now = _clock();
-            if (Collect(now) is { } message) return message;
+            var message = Collect(now);
+            _awaitsResults = _window.Out > 0 || _again.Count > 0;
+            if (message is not null) return message;
             _sending = false;
             return null;
         }
@@ -105,7 +107,7 @@ internal sealed partial class WritePipeline
         var flight = _inFlight.Depart(now, writes.Count);
         foreach (var write in writes) write.Sent(sequencer, flight, now);
         // A caller may choose any session, so a result does not show whose write it belongs to.
-        var appliedBy = _callerNumbered.Count == 0 ? _map.LocalNode?.Name : null;
+        var appliedBy = _callerNumbered.Count == 0 ? _map.LocalNode?.NameIfReporting : null;
         return new Message(sequencer, writes, table.View.Cluster, appliedBy);
     }
 

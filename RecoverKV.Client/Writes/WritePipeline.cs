@@ -41,6 +41,7 @@ internal sealed partial class WritePipeline
     private long _pauseUntil;
     private int _refusals;
     private bool _sending;
+    private volatile bool _awaitsResults;
     private string? _closed;
 
     internal WritePipeline(
@@ -114,9 +115,8 @@ internal sealed partial class WritePipeline
         }
     }
 
-    /// <summary>Whether a write has been sent and not answered. It takes no lock, so it is a hint: a write whose result
-    /// is missed gets it by a retry.</summary>
-    internal bool AwaitsResults => _window.Out > 0 || _again.Count > 0;
+    /// <summary>Whether a write may have been sent and not answered.</summary>
+    internal bool AwaitsResults => _awaitsResults;
 
     /// <summary>Ends calls past their deadline, and sends again what is lost.</summary>
     internal void Sweep(long now)

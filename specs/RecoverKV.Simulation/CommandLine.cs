@@ -17,7 +17,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private readonly Option<bool> _mutations = new("--mutations")
     {
-        Description = "Inject each bug on its own, "
+        Description = "Inject each bug, or each of --bug, on its own, "
             + $"and search for the lowest seed up to {MutationSearch.LastSeed} that finds it.",
     };
 
@@ -92,7 +92,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             : throw new WrongException("expected exactly one of --seeds FROM..TO, --trace SEED and --mutations");
         Option[] fitting = mode == _seeds ? [_bug, _faults, _failures, _threads, _results]
             : mode == _trace ? [_bug, _faults, _build, _picture]
-            : [_threads, _results];
+            : [_bug, _threads, _results];
         Option[] others = [_bug, _faults, _build, _picture, _failures, _threads, _results];
         if (others.Except(fitting).FirstOrDefault(o => IsGiven(options, o)) is { } unfit)
             throw new WrongException($"{unfit.Name} cannot be combined with {mode.Name}");
@@ -103,7 +103,11 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             throw new WrongException($"--results cannot be combined with {unlike.Name}");
 
         if (mode == _mutations)
-            return MutationReport.Run(Threads(options), output, Page(options, MutationReport.Section)) ? 0 : 1;
+        {
+            var only = Names<InjectedBugs>(options, _bug);
+            return MutationReport.Run(Threads(options), output, Page(options, MutationReport.Section), only) ? 0 : 1;
+        }
+
         var mistakes = Names<InjectedBugs>(options, _bug) ?? InjectedBugs.None;
         var runner = new SeedRunner(mistakes, Names<Faults>(options, _faults));
         return mode == _trace ? Trace(options, runner) : Seeds(options, runner);

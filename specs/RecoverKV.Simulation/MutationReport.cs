@@ -16,10 +16,10 @@ internal static class MutationReport
     public const string Command = "dotnet run --project specs/RecoverKV.Simulation -c Release -- --mutations";
 
     /// <returns>Whether every bug was found, each by a seed that passes without the bug.</returns>
-    public static bool Run(int threads, TextWriter output, Action<string>? write)
+    public static bool Run(int threads, TextWriter output, Action<string>? write, InjectedBugs? only = null)
     {
         var all = new List<(InjectedBugs Mistake, FoundMistake? Found)>();
-        foreach (var mistake in MutationSearch.All)
+        foreach (var mistake in MutationSearch.All.Where(bug => only?.HasFlag(bug) != false))
         {
             var found = MutationSearch.Find(mistake, threads);
             all.Add((mistake, found));

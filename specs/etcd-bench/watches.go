@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -22,9 +23,10 @@ func manyWatches(c *cluster, duration time.Duration) ([]row, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var events, failures int64
+	var eventsOf [watches]int64
 	for i := 0; i < watches; i++ {
 		responses := clients[0].Watch(ctx, "watched/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
-		go func(last int64) {
+		go func(own *int64, last int64) {
 			for response := range responses {
 				for _, event := range response.Events {
 					if last++; event.Kv.ModRevision != last {
@@ -32,11 +34,12 @@ func manyWatches(c *cluster, duration time.Duration) ([]row, error) {
 					}
 				}
 				atomic.AddInt64(&events, int64(len(response.Events)))
+				atomic.AddInt64(own, int64(len(response.Events)))
 			}
 			if ctx.Err() == nil {
 				atomic.AddInt64(&failures, 1)
 			}
-		}((<-responses).Header.Revision)
+		}(&eventsOf[i], (<-responses).Header.Revision)
 	}
 	go func() {
 		ticks, value := time.NewTicker(10*time.Millisecond), strings.Repeat("x", 1000)
@@ -55,9 +58,13 @@ func manyWatches(c *cluster, duration time.Duration) ([]row, error) {
 	if atomic.LoadInt64(&failures) > 0 {
 		return nil, errors.New("a put has failed, or a watch has ended or missed a revision")
 	}
-	return []row{{
-		name:  "Events/s to 10,000 watches of one prefix",
-		value: count / time.Since(start).Seconds(),
-		cost:  c.usagePer(count, before),
-	}}, nil
+	least := math.Inf(1)
+	for i := range eventsOf {
+		least = math.Min(least, float64(atomic.LoadInt64(&eventsOf[i])))
+	}
+	return []row{
+		{name: "Events/s to 10,000 watches of one prefix", value: count / time.Since(start).Seconds(),
+			cost: c.usagePer(count, before)},
+		{name: "Events/s to the slowest of those watches", value: least / (3 * duration).Seconds()},
+	}, nil
 }

@@ -65,9 +65,8 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     // Beyond it a change that many watch is told to the others in the next steps.
     private const long MaxBytesTold = 8 * StepBytes;
 
-    // How many late watches get the same change in one step. The others wait for a later step, so that each watch gets
-    // many changes in one answer, which costs its client far less than an answer for each.
-    private const int MaxSharers = 128;
+    // See _sharers.
+    private const int MinSharers = 128;
 
     // Of an answer, besides its changes.
     private const long BytesOfAnswer = 128;
@@ -87,6 +86,10 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     // begins again with who is furthest behind: else those who are ahead would wait for ever for others who begin.
     private long _reader;
 
+    // How many late watches get the same change in one step. The others wait for their turn. It falls while there is a
+    // backlog, so that each watch gets many changes in one answer, which costs its client far less than one for each.
+    private int _sharers = MaxWatches;
+
     // The last change that PartlyApplied has looked at, and the bounds of that revision's keys so far.
     private long _checked;
     private (Key Lowest, Key Highest)? _checkedKeys;
@@ -96,6 +99,11 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
 
     /// <summary>The most bytes of all watches, with the bounds of their ranges.</summary>
     public long MaxBytes { get; init; } = long.MaxValue;
+
+    /// <summary>For specs: the most late watches that get the same change in one step.</summary>
+    internal int MaxSharers { get; init; } = MaxWatches;
+
+    private int Sharers => Math.Min(_sharers, MaxSharers);
 
     private History History => state.Keys.History;
 
@@ -234,6 +242,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     public void CatchUp()
     {
         _bytesTold = 0;
+        if (_allLate.Count == 0) _sharers = MaxWatches;
         // History ends in the middle of a revision while the state is paused.
         if (_allLate.Count == 0 || state.IsPaused) return;
         // A single client can have very many watches.
@@ -252,7 +261,6 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         reading = [.. reading.Where(w => w.Next >= _reader)];
         foreach (var watch in reading) watch.IsReading = true;
         var number = ReadHistory(reading);
-        _reader = number > History.Last ? 0 : number;
         var bytes = 0L;
         foreach (var watch in reading)
         {
@@ -260,7 +268,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             watch.IsReading = false;
             if (bytes >= MaxBytesTold && watch.Changes.Count > 0)
             {
-                watch.Changes = [];
+                (watch.Changes, _reader) = ([], Math.Min(_reader, watch.Next));
                 continue;
             }
 
@@ -283,27 +291,40 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     // Collects the changes of one step, and returns the number of the first one that it has not read.
     private long ReadHistory(Watch[] reading)
     {
-        var (index, number, bytes, copied) = (_late, reading.Min(w => w.Next), 0L, 0L);
+        // Watches that do not read, such as those of a stalled client, must not use up the step.
+        var index = 2 * reading.Length < _late.Count ? IndexOfReading(reading) : _late;
+        var (number, bytes, copied) = (reading.Min(w => w.Next), 0L, 0L);
+        long? nextTurn = null;
         for (var cost = 0; number <= History.Last && cost < StepCost && bytes < StepBytes && copied < MaxBytesTold / 2;
             number++)
         {
             var (size, watches) = Find(number, index);
             (bytes, copied) = (bytes + size, copied + size * watches);
             cost += ChangeCost + index.Ranges + _found.Count;
-            if (watches < MaxSharers || _found.Count == watches) continue;
+            if (watches < Sharers || _found.Count == watches) continue;
             foreach (var watch in _found)
             {
-                if (watch is { IsReading: true, Changes.Count: 0 })
-                    (watch.IsReading, watch.Next) = (false, Math.Max(watch.Next, number));
+                if (watch is not { IsReading: true, Changes.Count: 0 }) continue;
+                (watch.IsReading, watch.Next) = (false, Math.Max(watch.Next, number));
+                nextTurn = Math.Min(nextTurn ?? long.MaxValue, watch.Next);
             }
 
-            // The next changes need not look at all of those again.
-            if (2 * _found.Count < index.Count) continue;
-            index = new WatchIndex();
-            foreach (var watch in reading.Where(w => w.IsReading)) index.Add(watch);
+            if (2 * (_found.Count - watches) >= index.Count) index = IndexOfReading(reading);
         }
 
+        var hasBacklog = number <= History.Last;
+        _reader = Math.Min(nextTurn ?? number, number) is var next && next <= History.Last ? next : 0;
+        if (!hasBacklog) _sharers = Math.Min(2 * _sharers, MaxWatches);
+        else if (copied >= MaxBytesTold / 2) _sharers = Math.Max(_sharers / 4, MinSharers);
         return number;
+    }
+
+    private static WatchIndex IndexOfReading(Watch[] watches)
+    {
+        var index = new WatchIndex();
+        foreach (var watch in watches)
+            if (watch.IsReading) index.Add(watch);
+        return index;
     }
 
     // Up to which revision all changes are below this one.
@@ -350,7 +371,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             if (change.Revision < watch.From || !watch.Wants(after is not null)) continue;
             var takes = state.HasBug(InjectedBugs.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
             if (watch.IsLate && (watch.Next > number || !takes)) continue;
-            if (watch.IsLate && watches >= MaxSharers && watch.Changes.Count == 0) continue;
+            if (watch.IsLate && watches >= Sharers && watch.Changes.Count == 0) continue;
             watch.Changes.Add(watch.Tailored(told));
             _told.Add(watch);
             watches++;

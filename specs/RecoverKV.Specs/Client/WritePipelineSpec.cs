@@ -44,12 +44,13 @@ public sealed class WritePipelineSpec
 
         // A stranger who uses the same session and number is refused.
         _h.Writes.Applied(
+        Guid.Empty,
         [
             new(8, 2, WriteStatus.Done, 9, []), new(7, 1, WriteStatus.Done, 10, []),
             new(7, 2, WriteStatus.SessionUnknown, 11, []), new(7, 2, WriteStatus.Invalid, 12, []),
         ]);
         Assert.False(put.IsCompleted);
-        _h.Writes.Applied([new(7, 2, WriteStatus.Done, 13, [])]);
+        _h.Writes.Applied(Guid.Empty, [new(7, 2, WriteStatus.Done, 13, [])]);
 
         Assert.Equal(13, (await put).Uid);
         Assert.False(_h.Writes.AwaitsResults);

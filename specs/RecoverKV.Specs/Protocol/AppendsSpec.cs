@@ -47,6 +47,7 @@ public sealed class AppendsSpec
         var kit = Sequencer(options: o => o with { BatchBytes = 2 * size });
         var large = Write(1, 9, Put("k9", new string('x', 3 * size)));
         Assert.Equal([[2L, 3L], [4L], [9L]], Numbered(kit.Submit(Ann, R(2), R(3), R(4), large, R(5))));
+        kit.Later(40);
         Assert.Equal([[5L]], Numbered(kit.AllAcknowledge(2)));
     }
 

@@ -89,7 +89,8 @@ public sealed class SequencerSpec
         var keep = WriteRequestCodec.Create(1, 3, 0, [], command: new Transaction([], [put], []));
         kit.Submit(_ann, keep).Nothing();
         kit.Submit(_ann, R(4)).Nothing();
-        Assert.Equal([3, 4], Numbers(kit.Settle()));
+        Assert.Equal([3], Numbers(kit.Settle()));
+        Assert.Equal([4], Numbers(kit.AllAcknowledge(3)));
     }
 
     [Fact]

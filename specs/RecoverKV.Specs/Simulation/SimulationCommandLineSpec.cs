@@ -36,7 +36,7 @@ public class SimulationCommandLineSpec
     [InlineData("--seeds", "1", "--build", "abc")]
     [InlineData("--seeds", "1", "--trace", "1")]
     [InlineData("--trace", "1", "--results", "page.md")]
-    [InlineData("--mutations", "--bug", "NoEpochGate")]
+    [InlineData("--mutations", "--faults", "None")]
     [InlineData("--seeds", "1", "--bug", "NoEpochGate", "--results", "page.md")]
     [InlineData("--no-such-option")]
     [InlineData]

@@ -21,26 +21,50 @@ public sealed class LateWatchSpec
         public void Drain() => _yes = int.MaxValue;
     }
 
-    [Fact]
-    public void R14_watches_of_the_same_keys_get_many_changes_at_once_and_do_not_delay_another()
+    private readonly KeyValueState _state = new();
+    private readonly List<WatchAnswer> _answers = [];
+
+    private WatchTable LateWatches(int watches, int changes, ICaller client)
     {
-        var state = new KeyValueState();
-        state.Apply(U(1), R(1));
-        for (var uid = 2; uid <= 21; uid++) state.Apply(U(uid), Write(1, uid, Put("hot", new string('x', 1000))));
-        state.Apply(U(22), R(22));
-        var answers = new List<WatchAnswer>();
-        var watches = new WatchTable(state, (_, answer) => answers.Add(answer), 1024 * 1024);
-        var client = new Filling(int.MaxValue);
-        for (var id = 1; id <= 2000; id++) watches.Begin(client, new WatchRequest(id, KeyRange.Only("hot"), From: 1));
-        watches.Begin(client, new WatchRequest(2001, KeyRange.Only("k22"), From: 1));
-        answers.Clear();
+        _state.Apply(U(1), R(1));
+        for (var uid = 2; uid < 2 + changes; uid++)
+            _state.Apply(U(uid), Write(1, uid, Put("hot", new string('x', 1000))));
+        var table = new WatchTable(_state, (_, answer) => _answers.Add(answer), 1024 * 1024);
+        for (var id = 1; id <= watches; id++) table.Begin(client, new WatchRequest(id, KeyRange.Only("hot"), From: 1));
+        _answers.Clear();
+        return table;
+    }
 
-        watches.CatchUp();
-        Assert.Single(Assert.Single(answers, answer => answer.Id == 2001).Changes);
-        for (var step = 0; step < 100 && watches.HasLate; step++) watches.CatchUp();
+    [Fact]
+    public void R14_watches_with_the_same_backlog_get_many_changes_at_once_and_advance_together()
+    {
+        var table = LateWatches(2000, 200, new Filling(int.MaxValue));
 
-        Assert.Equal(Enumerable.Range(1, 2001), answers.Select(answer => (int)answer.Id).Order());
-        Assert.All(answers.Where(answer => answer.Id <= 2000), answer => Assert.Equal(20, answer.Changes.Count));
+        for (var step = 0; step < 50; step++) table.CatchUp();
+        var told = _answers.GroupBy(answer => answer.Id, (_, own) => own.Sum(answer => answer.Changes.Count)).ToList();
+        Assert.Equal(2000, told.Count);
+        Assert.InRange(told.Max() - told.Min(), 0, 64);
+
+        for (var step = 0; step < 200; step++) table.CatchUp();
+        Assert.Equal(2000 * 200, _answers.Sum(answer => answer.Changes.Count));
+        Assert.InRange(_answers.Count, 2000, 2000 * 20);
+    }
+
+    [Fact]
+    public void R14_watches_without_a_backlog_take_no_turns()
+    {
+        var table = LateWatches(5000, 1, new Filling(int.MaxValue));
+        table.CatchUp();
+        Assert.False(table.HasLate);
+    }
+
+    [Fact]
+    public void R14_the_watches_of_a_stalled_client_do_not_slow_down_another()
+    {
+        var table = LateWatches(10_000, 400, new Filling(0));
+        table.Begin(new Filling(int.MaxValue), new WatchRequest(1, KeyRange.Only("hot"), From: 1));
+        table.CatchUp();
+        Assert.Equal(400, _answers.Sum(answer => answer.Changes.Count));
     }
 
     [Fact]

@@ -21,10 +21,10 @@ public sealed class WatchModelSpec
     {
     }
 
-    private WatchModelSpec(int maxBytes)
+    private WatchModelSpec(int maxBytes, int maxSharers = WatchTable.MaxWatches)
     {
         _state.Apply(_state.Applied.Next, WriteRequestCodec.Create(0, 1, 0, []));
-        _table = new WatchTable(_state, Tell, maxBytes);
+        _table = new WatchTable(_state, Tell, maxBytes) { MaxSharers = maxSharers };
     }
 
     private sealed class Client : ICaller
@@ -106,14 +106,14 @@ public sealed class WatchModelSpec
         (range, from, previous, kind) => new WatchRequest(0, range, from, previous, kind == 0, kind == 1));
 
     [Fact]
-    public void So_are_hundreds_that_share_their_changes_and_catch_up_in_turns() =>
+    public void So_are_those_that_share_their_changes_and_catch_up_in_turns() =>
         Gen.Select(
             Gen.Select(Gen.Int[0, 2], ARequest).Array[3, 6], RequestGen.Any.Array[20, 40], Gen.Int[0, 19]).Sample(
             (kinds, requests, pause) =>
             {
-                var spec = new WatchModelSpec(1000);
+                var spec = new WatchModelSpec(1000, maxSharers: 3);
                 foreach (var client in spec._clients) client.TakesMore = false;
-                for (var i = 0; i < 600; i++) spec.Begin(kinds[i % kinds.Length].Item1, kinds[i % kinds.Length].Item2);
+                for (var i = 0; i < 30; i++) spec.Begin(kinds[i % kinds.Length].Item1, kinds[i % kinds.Length].Item2);
                 for (var i = 0; i < requests.Length; i++)
                 {
                     spec.Do(requests[i](1, i + 1));
@@ -122,11 +122,11 @@ public sealed class WatchModelSpec
                 }
 
                 foreach (var client in spec._clients) client.TakesMore = true;
-                for (var step = 0; step < 100 && spec._table.HasLate; step++) spec._table.CatchUp();
+                for (var step = 0; step < 1000 && spec._table.HasLate; step++) spec._table.CatchUp();
                 foreach (var watcher in spec._watchers)
                     Assert.Equal(watcher.Due(spec._plain, long.MaxValue), watcher.Told);
             },
-            iter: 20);
+            iter: 200);
 
     [Fact]
     public void Each_is_told_of_what_it_asked_for_in_order_once_and_all_of_it() =>
