@@ -16,7 +16,7 @@ internal sealed record FoundMistake(
 internal static class MutationSearch
 {
     /// <summary>A mistake that no seed up to this one meets is not found.</summary>
-    public const int LastSeed = 2000;
+    public const int LastSeed = 3000;
 
     public static IReadOnlyList<InjectedBugs> All { get; } =
         [.. Enum.GetValues<InjectedBugs>().Where(m => m != InjectedBugs.None)];
