@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"sort"
 	"strings"
@@ -151,8 +152,12 @@ func printRows(ours, theirs [][]row) {
 		if first.lowerIsBetter {
 			ratio = 1 / ratio
 		}
-		fmt.Printf("| %s | %s | %s | %.2f | %s | %s | %s |\n",
-			first.name, withRange(sorted(ours, value)), withRange(sorted(theirs, value)), ratio,
+		ratioText := fmt.Sprintf("%.2f", ratio)
+		if math.IsInf(ratio, 0) || math.IsNaN(ratio) {
+			ratioText = ""
+		}
+		fmt.Printf("| %s | %s | %s | %s | %s | %s | %s |\n",
+			first.name, withRange(sorted(ours, value)), withRange(sorted(theirs, value)), ratioText,
 			both(func(r row) float64 { return r.cost.cpuMicroseconds }),
 			both(func(r row) float64 { return r.cost.switches }),
 			both(func(r row) float64 { return r.batch }))
