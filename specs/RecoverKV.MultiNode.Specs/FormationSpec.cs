@@ -88,7 +88,7 @@ public sealed class FormationSpec : MultiNodeSpec
         foreach (var pageSize in new[] { 1, 7, 1000 })
         {
             foreach (var node in _cluster.Nodes)
-                _cluster.Ledger.AssertIs((await _cluster.DumpAsync(node, pageSize))!, node.Name);
+                _cluster.Ledger.AssertIs(await _cluster.DumpWhenServingAsync(node, pageSize), node.Name);
         }
     }
 

@@ -115,7 +115,7 @@ public sealed class ReplicationStorySpec() : MultiNodeSpec(RecoverKvStore.Remote
         var gap = after.Uid - replayed;
         Assert.True(gap >= 40, $"The gap had {gap} entries, but there were 40 puts.");
         Assert.InRange(await replica.FetchedUidsAsync(), gap, gap + (after.Epoch - before.Epoch) * FetchChunk);
-        Assert.Equal(140, (await _cluster.DumpAsync(replica))?.Count);
+        Assert.Equal(140, (await _cluster.DumpWhenServingAsync(replica)).Count);
     }
 
     [Fact]

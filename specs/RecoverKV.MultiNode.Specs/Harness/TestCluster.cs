@@ -222,6 +222,14 @@ internal sealed class TestCluster : IAsyncDisposable
         return state;
     }
 
+    /// <summary>The same; waits while the node may not answer, as during a change of the view.</summary>
+    public async Task<Dictionary<Key, Version>> DumpWhenServingAsync(TestNode node, int pageSize = 4096)
+    {
+        for (var timeout = new Deadline(); !timeout.IsOver; await Task.Delay(PollInterval))
+            if (await DumpAsync(node, pageSize) is { } state) return state;
+        throw await FailureAsync($"{node.Name} answers a scan: did not come about");
+    }
+
     /// <summary>A linearizable read; waits while the node may not answer.</summary>
     public async Task<IReadOnlyList<Version?>> ReadAsync(TestNode node, params Key[] keys) =>
         (await ReadAsync(node, ReadConsistency.Linearizable, keys)).Versions;
