@@ -6,8 +6,8 @@ namespace RecoverKV.Actors.Replica;
 
 /// <summary>
 /// What the fronts need to know about their node's replica without asking it: how far it has applied the log, whether
-/// it is still starting, and whether it has lost its cluster. The replica's actor updates it, and any thread may read
-/// it.
+/// it is still starting, and whether it has lost its cluster. It also holds the forwarder that the replica gives
+/// results to. The replica's actor updates it, and any thread may read it.
 /// </summary>
 /// <remarks>Time counts only from a tick at which the replica knew no sequencer. A node that was merely busy or paused
 /// therefore handles the waiting heartbeats before it can count as cut off.</remarks>

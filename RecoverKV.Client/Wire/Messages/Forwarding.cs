@@ -18,7 +18,7 @@ internal sealed record Forwarded(Principal Principal, IClientMessage Message) : 
 internal sealed record ForwardedWrites(IReadOnlyList<Forwarded> Batches, string? AppliedBy = null) : IClientMessage
 {
     /// <summary>Whether an answer is the result of a write by its session's owner, which every replica computes alike.
-    /// A refusal may be that of a stranger who has used the same session and number.</summary>
+    /// A refusal may belong to another user's request with the same session and number.</summary>
     public static bool IsSameEverywhere(WriteAnswer answer) =>
         answer is { Session: > 0, Status: WriteStatus.Done or WriteStatus.ConditionFailed };
 }

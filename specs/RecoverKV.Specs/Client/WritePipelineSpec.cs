@@ -42,7 +42,7 @@ public sealed class WritePipelineSpec
         var put = _h.Put("k");
         Assert.True(_h.Writes.AwaitsResults);
 
-        // A stranger who uses the same session and number is refused.
+        // Another user's request with the same session and number is refused.
         _h.Writes.Applied(
         Guid.Empty,
         [
