@@ -94,7 +94,12 @@ internal static class Cli
     {
         var parsed = root.Parse(CommandTree.CommandFirst(root, args), Parsing);
         // An unknown option comes first, because it is usually the cause of the other errors.
-        if (parsed.Action is not ShowHelpAction) CommandTree.CheckOptions(parsed);
+        if (parsed.Action is not ShowHelpAction)
+        {
+            CommandTree.CheckOptions(parsed);
+            DashArguments.Check(parsed);
+        }
+
         return parsed.Action is ParseErrorAction
             ? throw new UsageException($"{parsed.Errors[0].Message} (see --help)")
             : parsed;

@@ -12,9 +12,18 @@ internal static partial class NodeConfig
     /// <exception cref="UsageException">A setting has another form.</exception>
     /// <exception cref="InvalidSettingsException">The file cannot be read, or something is wrong in them, and
     /// what.</exception>
-    public static NodeSettings Load(string file, IReadOnlyList<string> settings)
+    public static NodeSettings Load(string file, IReadOnlyList<string> settings) =>
+        Load(file, HoconFile.Read(HomePath.Expand(file).Path), settings);
+
+    /// <summary>The same for a file on standard input.</summary>
+    public static NodeSettings Load(Stream input, IReadOnlyList<string> settings)
     {
-        var text = HoconFile.Read(HomePath.Expand(file).Path);
+        const string name = "standard input";
+        return Load(name, HoconFile.Read(input, name), settings);
+    }
+
+    private static NodeSettings Load(string file, string text, IReadOnlyList<string> settings)
+    {
         try
         {
             return Of(text, settings);

@@ -26,6 +26,20 @@ internal static class HoconFile
         try
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            return Read(file, path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new InvalidSettingsException($"Cannot read the configuration file: {e.Message}", e);
+        }
+    }
+
+    /// <summary>The text of a stream, which errors call by this name.</summary>
+    /// <exception cref="InvalidSettingsException">It is too large, or has invalid bytes outside comments.</exception>
+    public static string Read(Stream file, string name)
+    {
+        try
+        {
             var buffer = new byte[MaxBytes + 1];
             // Not by its length: a pipe and a device have none.
             var read = file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
@@ -36,11 +50,7 @@ internal static class HoconFile
         }
         catch (InvalidSettingsException e)
         {
-            throw new InvalidSettingsException($"{path}: {e.Message}", e);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new InvalidSettingsException($"Cannot read the configuration file: {e.Message}", e);
+            throw new InvalidSettingsException($"{name}: {e.Message}", e);
         }
     }
 

@@ -83,8 +83,9 @@ internal sealed class BenchOptions
 
     private readonly Option<string> _html = Arguments.NeverEmpty(new Option<string>("--html")
     {
-        Description = "Write the report as a self-contained HTML page with charts.",
-        HelpName = "FILE",
+        Description = "Write the report as a self-contained HTML page with charts. With -, print it instead of the "
+            + "table.",
+        HelpName = DashArguments.FileOrStream,
     });
 
     private readonly Option<bool> _withTls = new("--tls")
@@ -136,7 +137,8 @@ internal sealed class BenchOptions
         var json = parsed.GetResult(_json) is { Implicit: false } ? parsed.GetValue(_json) ?? "-" : null;
         var html = parsed.GetValue(_html);
         if (json is not null and not "-") CheckWritable("--json", json);
-        if (html is not null) CheckWritable("--html", html);
+        if (json == "-" && html == "-") throw new UsageException("--json and --html cannot both use standard output");
+        if (html is not null and not "-") CheckWritable("--html", html);
         return new BenchSettings
         {
             Contact = contact,

@@ -495,6 +495,8 @@ internal static class HelpTopics
             """
             The backup is a point-in-time snapshot that contains every write acknowledged before the command started.
             The cluster keeps serving requests. FILE appears only once it is complete. See also `verify` and `restore`.
+
+            With - as FILE, the backup passes through $TMPDIR to standard output: `recoverkv backup - | gzip`.
             """,
             "recoverkv backup monday.rkv",
             "recoverkv backup monday.rkv --node node2"),

@@ -19,8 +19,9 @@ internal static class ReportOutput
     {
         // First the files: who reads the table may stop doing so.
         if (json is not null and not "-") File.WriteAllText(json, Json(report) + "\n");
-        if (html is not null) File.WriteAllText(html, ReportHtml.Page(report));
+        if (html is not null and not "-") File.WriteAllText(html, ReportHtml.Page(report));
         if (json == "-") terminal.Out.WriteLine(Json(report));
+        else if (html == "-") terminal.Out.Write(ReportHtml.Page(report));
         else ReportTable.Write(terminal, report);
         if (Complaint(report) is { } complaint)
             terminal.Error.WriteLine($"{Failures.Prefix}{FailureText.OneLine(complaint)}");

@@ -19,7 +19,8 @@ internal static class NodeCommand
         var command = new Command("node", "Run one node, from a file or to join a cluster");
         foreach (var option in options.All) command.Add(option);
         command.Add(stopWithInput);
-        command.SetAction((parsed, _) => RunAsync(terminal, options.Load(parsed), parsed.GetValue(stopWithInput)));
+        command.SetAction((parsed, _) =>
+            RunAsync(terminal, options.Load(parsed, terminal.Input), parsed.GetValue(stopWithInput)));
         return command;
     }
 

@@ -8,7 +8,8 @@ namespace RecoverKV.Host.Commands;
 /// <summary>The options of <c>node</c> that make up the node's settings.</summary>
 internal sealed class NodeOptions
 {
-    private readonly Option<string> _config = Text("--config", "FILE", "The node's configuration file (HOCON).");
+    private readonly Option<string> _config =
+        Text("--config", DashArguments.FileOrStream, "The node's configuration file (HOCON), or standard input.");
     private readonly Option<string> _name = Text("--name", "ID", "The ID of this node.");
     private readonly Option<string> _address =
         Text("--address", "HOST:PORT", "The address at which the other nodes reach this node.");
@@ -34,7 +35,7 @@ internal sealed class NodeOptions
 
     /// <exception cref="UsageException">An option is missing or malformed.</exception>
     /// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
-    public NodeSettings Load(ParseResult parsed)
+    public NodeSettings Load(ParseResult parsed, Stream input)
     {
         var (name, address) = (parsed.GetValue(_name), parsed.GetValue(_address));
         if (name is not null && !Member.IsNodeId(name))
@@ -54,7 +55,8 @@ internal sealed class NodeOptions
         if (join.Count > 0) settings.Add($"recoverkv.join=[{string.Join(", ", join.Select(Quote))}]");
         if (parsed.GetValue(_spare)) settings.Add("recoverkv.spare=on");
         if (parsed.GetValue(_observer)) settings.Add("recoverkv.observer=on");
-        if (parsed.GetValue(_config) is { } file) return NodeConfig.Load(file, settings);
+        if (parsed.GetValue(_config) is { } file)
+            return file == "-" ? NodeConfig.Load(input, settings) : NodeConfig.Load(file, settings);
         return name is not null && address is not null
             ? NodeConfig.Of($"recoverkv.data = {Quote(Path.Combine("data", name))}", settings)
             : throw new UsageException(

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Storage;
@@ -9,18 +11,19 @@ using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>backup FILE [--node NODE]</c>, <c>verify FILE</c> and <c>restore FILE DIR [--nodes NAMES]
+/// <summary><c>backup FILE|- [--node NODE]</c>, <c>verify FILE|-</c> and <c>restore FILE|- DIR [--nodes NAMES]
 /// [--bump-revision N]</c></summary>
 internal static class BackupCommands
 {
     private const string LocalNodes = "node1,node2,node3";
+    private const string Failed = "the backup failed";
     private const string Partial = ".partial";
     private const int GuidLength = 32;
     private static readonly TimeSpan Abandoned = TimeSpan.FromDays(1);
 
     public static Command CreateBackup(CommandContext context)
     {
-        var file = FileArgument("The backup file to create. It must not exist.");
+        var file = FileArgument("The backup file to create, which must not exist, or - for standard output.");
         var node = new Option<string?>("--node")
         {
             Description =
@@ -31,60 +34,55 @@ internal static class BackupCommands
             "backup", "Save a consistent backup of a running cluster",
             async (parsed, client, cancellation) =>
             {
-                var name = Path.GetFullPath(parsed.GetRequiredValue(file));
-                if (File.Exists(name) || Directory.Exists(name))
-                    throw new UsageException($"{name} already exists; choose another name or remove it");
-                // Another one may be under way to the same place.
-                var partial = $"{name}.{Guid.NewGuid():N}{Partial}";
+                var (terminal, name) = (context.Terminal, parsed.GetRequiredValue(file));
+                Task<BackupInfo> Create(string path) =>
+                    CreateAsync(terminal, client, parsed.GetValue(node), path, cancellation);
                 try
                 {
-                    RemoveAbandoned(name);
-                    var info = await InterruptSource.RunAsync(
-                        "the backup failed",
-                        ended => TakeAsync(context.Terminal, client, parsed.GetValue(node), partial, ended),
-                        cancellation);
-                    File.Move(partial, name, overwrite: false);
-                    DurableFiles.FlushFolder(Path.GetDirectoryName(name)!);
-                    JsonOutput.Print(
-                        context.Terminal, parsed, $"{name}: {Describe(info)}, {new FileInfo(name).Length} bytes",
-                        json => WriteFile(json, name, info));
+                    if (DumpRun.IsStandardOutput(name)) await ToOutputAsync(terminal, parsed, Create);
+                    else await ToFileAsync(terminal, parsed, Path.GetFullPath(name), Create);
                     return ExitCode.Done;
                 }
-                catch (Exception e) when (e is BadBackupException or IOException or UnauthorizedAccessException
-                    or SqliteException or FormatException)
+                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    var why = JournalFile.IsPassing(e) ? JournalFile.InWords(e, partial) : e.Message;
-                    throw new CommandFailedException($"the backup failed: {why}");
-                }
-                finally
-                {
-                    CheckpointFile.Delete(partial);
+                    throw new CommandFailedException($"{Failed}: {e.Message}");
                 }
             },
             timeout: 30);
         command.Add(file);
         command.Add(node);
         command.Add(JsonOutput.NewOption());
+        file.Validators.Add(result =>
+        {
+            if (context.Terminal.OutputIsTerminal
+                && result.Tokens is [var name] && DumpRun.IsStandardOutput(name.Value))
+                result.AddError("a backup is not written to a terminal; redirect standard output, or name a file");
+        });
         return command;
     }
 
     public static Command CreateVerify(Terminal terminal)
     {
-        var file = FileArgument("The backup file.");
+        var file = FileArgument("The backup file, or - for standard input.");
         var command = new Command(
             "verify", "Check the integrity of a backup file") { file, JsonOutput.NewOption() };
-        command.SetAction(parsed => Run(() =>
+        command.SetAction((parsed, cancellation) =>
         {
             var name = parsed.GetRequiredValue(file);
-            var info = Backup.Verify(name);
-            JsonOutput.Print(terminal, parsed, $"{name}: {Describe(info)}", json => WriteFile(json, name, info));
-        }));
+            return BackupStreams.ReadAsync(terminal, name, path =>
+            {
+                var info = Backup.Verify(path);
+                JsonOutput.Print(
+                    terminal, parsed, $"{(name == "-" ? "standard input" : name)}: {Describe(info)}",
+                    json => WriteFile(json, name, new FileInfo(path).Length, info));
+            }, cancellation);
+        });
         return command;
     }
 
     public static Command CreateRestore(Terminal terminal)
     {
-        var file = FileArgument("The backup file.");
+        var file = FileArgument("The backup file, or - for standard input.");
         var folder = Arguments.NeverEmpty(new Argument<string>("DIR")
         {
             Description = "The directory in which to create one data directory per node, named after the node.",
@@ -96,24 +94,28 @@ internal static class BackupCommands
         {
             file, folder, nodes, bumpRevision.Option,
         };
-        command.SetAction(parsed => Run(() =>
+        command.SetAction((parsed, cancellation) =>
+            BackupStreams.ReadAsync(terminal, parsed.GetRequiredValue(file), Restore(parsed), cancellation));
+        command.Add(JsonOutput.NewOption());
+        return command;
+
+        // The options are checked before standard input is read.
+        Action<string> Restore(ParseResult parsed)
         {
             var names = NodesOf(parsed, nodes);
             var bump = bumpRevision.ValueOf(parsed);
             var target = Path.GetFullPath(parsed.GetRequiredValue(folder));
-            var (info, cluster) = Backup.Restore(parsed.GetRequiredValue(file), target, names, bump);
-            BumpRevisionOption.Report(terminal, info, bump);
-            if (JsonOutput.IsRequested(parsed))
+            return path =>
             {
-                JsonOutput.Write(terminal, json => WriteNewCluster(json, target, info, cluster, names));
-                return;
-            }
-
-            terminal.Out.WriteLine($"{target}: {Describe(info)}");
-            terminal.Out.WriteLine($"restored as a new store, {cluster:D}, of {string.Join(", ", names)}");
-        }));
-        command.Add(JsonOutput.NewOption());
-        return command;
+                var (info, cluster) = Backup.Restore(path, target, names, bump);
+                BumpRevisionOption.Report(terminal, info, bump);
+                JsonOutput.Print(
+                    terminal, parsed,
+                    $"{target}: {Describe(info)}{terminal.Out.NewLine}"
+                    + $"restored as a new store, {cluster:D}, of {string.Join(", ", names)}",
+                    json => WriteNewCluster(json, target, info, cluster, names));
+            };
+        }
     }
 
     /// <summary>The nodes of a new store.</summary>
@@ -200,10 +202,10 @@ internal static class BackupCommands
         json.WriteEndObject();
     }
 
-    private static void WriteFile(Utf8JsonWriter json, string file, BackupInfo info)
+    private static void WriteFile(Utf8JsonWriter json, string file, long bytes, BackupInfo info)
     {
         json.WriteString("file", file);
-        json.WriteNumber("bytes", new FileInfo(file).Length);
+        json.WriteNumber("bytes", bytes);
         WriteContents(json, info);
     }
 
@@ -213,6 +215,61 @@ internal static class BackupCommands
         json.WriteNumber("keys", info.Totals.Keys);
         json.WritePosition(info.At.Value, info.Totals.Revision);
         json.WriteString("digest", info.Totals.Digest.ToString("x16", CultureInfo.InvariantCulture));
+    }
+
+    private static async Task ToFileAsync(
+        Terminal terminal, ParseResult parsed, string name, Func<string, Task<BackupInfo>> create)
+    {
+        if (File.Exists(name) || Directory.Exists(name))
+            throw new UsageException($"{name} already exists; choose another name or remove it");
+        // Another backup to the same name may be in flight.
+        var partial = $"{name}.{Guid.NewGuid():N}{Partial}";
+        try
+        {
+            RemoveAbandoned(name);
+            var info = await create(partial);
+            File.Move(partial, name, overwrite: false);
+            DurableFiles.FlushFolder(Path.GetDirectoryName(name)!);
+            var bytes = new FileInfo(name).Length;
+            JsonOutput.Print(
+                terminal, parsed, $"{name}: {Describe(info)}, {bytes} bytes",
+                json => WriteFile(json, name, bytes, info));
+        }
+        finally
+        {
+            CheckpointFile.Delete(partial);
+        }
+    }
+
+    // Standard output has only the backup, so the result goes to standard error.
+    private static async Task ToOutputAsync(
+        Terminal terminal, ParseResult parsed, Func<string, Task<BackupInfo>> create)
+    {
+        var (info, bytes) = await BackupStreams.WriteAsync(terminal, create);
+        if (!JsonOutput.IsRequested(parsed))
+        {
+            terminal.Error.WriteLine($"standard output: {Describe(info)}, {bytes} bytes");
+            return;
+        }
+
+        var line = new ArrayBufferWriter<byte>();
+        JsonOutput.Write(line, json => WriteFile(json, "-", bytes, info));
+        terminal.Error.Write(Encoding.UTF8.GetString(line.WrittenSpan));
+    }
+
+    private static async Task<BackupInfo> CreateAsync(
+        Terminal terminal, RecoverKvClient client, string? node, string path, CancellationToken cancellation)
+    {
+        try
+        {
+            return await InterruptSource.RunAsync(
+                Failed, ended => TakeAsync(terminal, client, node, path, ended), cancellation);
+        }
+        catch (Exception e) when (e is BadBackupException or IOException or SqliteException or FormatException)
+        {
+            var why = JournalFile.IsPassing(e) ? JournalFile.InWords(e, path) : e.Message;
+            throw new CommandFailedException($"{Failed}: {why}");
+        }
     }
 
     private static async Task<BackupInfo> TakeAsync(

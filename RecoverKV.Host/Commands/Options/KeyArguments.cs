@@ -31,8 +31,8 @@ internal sealed class KeyArguments
             };
             _file = Arguments.NeverEmpty(new Option<string>("--file")
             {
-                Description = "Read the value from this file.",
-                HelpName = "FILE",
+                Description = "Read the value from this file, or from standard input.",
+                HelpName = DashArguments.FileOrStream,
             });
             command.Add(_value);
             command.Add(_file);
@@ -71,12 +71,17 @@ internal sealed class KeyArguments
     /// <exception cref="UsageException">It has another form, a file cannot be read, or it is too much.</exception>
     public ReadOnlyMemory<byte> ValueOf(ParseResult parsed, Stream? input)
     {
-        if (parsed.GetResult(_file!) is { Implicit: false } file) return Read(file.GetValueOrDefault<string>()!);
+        if (parsed.GetValue(_file!) is { } file) return file == "-" ? ReadInput(input) : Read(file);
         var token = parsed.GetResult(_value!)!.Tokens[0];
-        if (token.Value != "-" || Arguments.IsBehindDashes(parsed, token))
-            return FormOf(parsed).Read("VALUE", token.Value);
+        return token.Value == "-" && !Arguments.IsBehindDashes(parsed, token)
+            ? ReadInput(input)
+            : FormOf(parsed).Read("VALUE", token.Value);
+    }
+
+    private static byte[] ReadInput(Stream? input)
+    {
         return input is null
-            ? throw new UsageException("cannot read a value from standard input inside the shell; use --file")
+            ? throw new UsageException("cannot read a value from standard input inside the shell; use --file FILE")
             : Read(input, "the standard input");
     }
 

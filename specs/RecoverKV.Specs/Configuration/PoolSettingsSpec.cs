@@ -17,7 +17,7 @@ public sealed class PoolSettingsSpec
     {
         var (options, command) = (new NodeOptions(), new Command("node"));
         foreach (var option in options.All) command.Add(option);
-        return options.Load(command.Parse(arguments));
+        return options.Load(command.Parse(arguments), Stream.Null);
     }
 
     [Theory]

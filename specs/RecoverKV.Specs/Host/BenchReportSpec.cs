@@ -54,6 +54,15 @@ public sealed class BenchReportSpec
     }
 
     [Fact]
+    public void A_dash_prints_the_page_instead_of_the_table()
+    {
+        using var terminal = new TestTerminal();
+        ReportOutput.Write(terminal.Terminal, Report(), json: null, html: "-");
+        Assert.Equal("html", XDocument.Parse(terminal.Output).Root!.Name.LocalName);
+        Assert.False(File.Exists("-"));
+    }
+
+    [Fact]
     public void The_json_has_all_figures()
     {
         using var json = JsonDocument.Parse(ReportOutput.Json(Report()));

@@ -12,8 +12,13 @@ internal sealed class TestTerminal : IDisposable
     private readonly TextWriter _sharedError;
 
     public TestTerminal(string input = "", bool outputIsTerminal = false)
+        : this(Encoding.UTF8.GetBytes(input), outputIsTerminal)
     {
-        _input = new MemoryStream(Encoding.UTF8.GetBytes(input));
+    }
+
+    public TestTerminal(byte[] input, bool outputIsTerminal = false)
+    {
+        _input = new MemoryStream(input);
         _sharedError = TextWriter.Synchronized(_error);
         Terminal = new Terminal(_input, _output, _sharedError, outputIsTerminal);
     }
