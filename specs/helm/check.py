@@ -115,7 +115,7 @@ class Release:
         wait_for(what, lambda: names == sorted(pod.name for pod in list(self.kubelet.pods.values()))
                  and all((pod := self.pod(i)) and pod.is_ready and not pod.is_ending for i in range(count)))
         assert all(self.pod(i).probe("livenessProbe") for i in range(count))
-        members = [line.split()[0] for line in self.recoverkv("member", "list").splitlines()[1:]]
+        members = [json.loads(line)["node"] for line in self.recoverkv("member", "list", "--json").splitlines()]
         assert sorted(members) == [f"node{i}" for i in range(count)], members
         self.writes += 1
         assert self.recoverkv("incr", "writes", "--contact", SERVICE).strip() == str(self.writes)
