@@ -48,10 +48,21 @@ public sealed class LoggerFactorySpec : IAsyncLifetime
     public async Task A_provider_that_blocks_does_not_delay_the_node_and_learns_what_was_dropped()
     {
         using var unblocked = new ManualResetEventSlim();
-        _provider.Before = unblocked.Wait;
+        var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _provider.Before = () =>
+        {
+            blocked.TrySetResult();
+            unblocked.Wait();
+        };
         try
         {
-            var node = await StartAndPutAsync(flood: 3000);
+            var node = await StartAndPutAsync(async log =>
+            {
+                // If the provider took its first event during the flood, the drops would be reported in two parts.
+                log.Warning("first");
+                await blocked.Task.WaitAsync(BarePeer.Limit);
+                for (var i = 0; i < 3000; i++) log.Warning("flood");
+            });
             await node.LeaveAsync();
             Assert.Equal(NodeExit.Left, await node.Completion);
         }
@@ -62,7 +73,7 @@ public sealed class LoggerFactorySpec : IAsyncLifetime
         }
 
         var (before, dropped) = await UntilDroppedAsync();
-        Assert.InRange(before, 1000, 1001);
+        Assert.Equal(1001, before);
         Assert.InRange(dropped, 2000, 3000);
     }
 
@@ -83,11 +94,11 @@ public sealed class LoggerFactorySpec : IAsyncLifetime
         Assert.False(node.Completion.IsCompleted);
     }
 
-    private async Task<RecoverKvNode> StartAndPutAsync(int flood = 0)
+    private async Task<RecoverKvNode> StartAndPutAsync(Func<ILoggingAdapter, Task>? meanwhile = null)
     {
         var settings = new Neighbours("a").Settings("a", _nodes.Folder.Path, more: "log-level = INFO");
         var node = await _nodes.StartAsync(settings with { LoggerFactory = _factory });
-        for (var i = 0; i < flood; i++) node.System.Log.Warning("flood");
+        if (meanwhile is not null) await meanwhile(node.System.Log);
         await using var client = await RunningNodes.ConnectAsync([settings.Self.Port]);
         await client.PutAsync("key", "value");
         return node;
