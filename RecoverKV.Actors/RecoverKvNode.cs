@@ -51,7 +51,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     private readonly IActorRef _gateway;
     private readonly Action<string>? _notice;
     private readonly NodeLogger _log;
-    private readonly Task _rootReset;
+    private readonly Task _accessChanges;
 
     private RecoverKvNode(
         NodeSettings settings, DataFolder folder, ActorSystem system, Owner owner, IActorRef supervisor,
@@ -62,9 +62,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         Pool = new NodePool(
             system, () => owner.View, new OwnGateway(received => Connect(Principal.Node, received, static () => true)),
             folder.Cluster);
-        _rootReset = new RootReset(
-                new LocalLink(settings, () => this), folder, Logging.GetLogger(system, typeof(RootReset)).Write)
-            .RunAsync(owner.End);
+        _accessChanges = ChangeAccessAsync();
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
 
@@ -159,6 +157,17 @@ public sealed class RecoverKvNode : IAsyncDisposable
             if (sharedLog is null) log.Close();
             throw;
         }
+    }
+
+    // In this order, because a cluster whose root has a password no longer counts as new.
+    private async Task ChangeAccessAsync()
+    {
+        var link = new LocalLink(Settings, () => this);
+        if (InitialRoot.Of(Settings) is { } root)
+            await root.RunAsync(link, Access, Logging.GetLogger(System, typeof(InitialRoot)).Write, _owner.End)
+                .ConfigureAwait(false);
+        await new RootReset(link, _folder, Logging.GetLogger(System, typeof(RootReset)).Write)
+            .RunAsync(_owner.End).ConfigureAwait(false);
     }
 
     private static void WarnOfFronts(NodeSettings settings, NodeLogger log)
@@ -287,7 +296,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         }
         finally
         {
-            await _rootReset.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _accessChanges.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _folder.Dispose();
             await poolEnded.ConfigureAwait(false);
         }

@@ -8,8 +8,22 @@ internal sealed record AuthSettings(TimeSpan TokenLifetime, bool AllowsPasswords
     /// <summary>For an actor system that was given no settings.</summary>
     public static AuthSettings Default { get; } = new(TimeSpan.FromMinutes(5), false);
 
+    /// <summary>The administrator of a cluster that has never had users; empty if there is none.</summary>
+    public string InitialRoot { get; init; } = "";
+
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
-    internal static AuthSettings Read(SettingsReader read) => new(
-        read.Duration("auth.token-ttl", mostHours: 24),
-        read.Choice("auth.passwords-without-tls", SettingsReader.OnOff));
+    internal static AuthSettings Read(SettingsReader read)
+    {
+        var root = read.User("auth.initial-root");
+        if (root.Length > 0 && !(TlsSettings.IsGiven(read) && read.Choice("tls.mode", SettingsReader.OnOff)))
+            throw InvalidSettingsException.Of(
+                SettingsReader.Full("auth.initial-root"), SettingsReader.Quote(root),
+                "it needs recoverkv.tls.mode = on, because this user has no password and is known by its certificate");
+        return new AuthSettings(
+            read.Duration("auth.token-ttl", mostHours: 24),
+            read.Choice("auth.passwords-without-tls", SettingsReader.OnOff))
+        {
+            InitialRoot = root,
+        };
+    }
 }

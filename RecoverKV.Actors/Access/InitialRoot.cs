@@ -1,0 +1,87 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Pool;
+using RecoverKV.Actors.State;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Access;
+
+/// <summary>
+/// <c>recoverkv.auth.initial-root</c>: gives a cluster that has never had users its administrator, and enables
+/// authentication. The steps are ordinary changes in the log. Every founding node submits them, and each takes effect
+/// once. Until the last one is applied, the gateway serves no client. Thread-safe.
+/// </summary>
+/// <param name="name">The administrator's user name.</param>
+internal sealed class InitialRoot(string name)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private readonly ChangeAccess[] _steps =
+    [
+        .. new[] { Principal.Root, name }.Distinct().SelectMany(user => new ChangeAccess[]
+        {
+            new(AccessAction.AddUser) { User = user },
+            new(AccessAction.GrantRole) { User = user, Role = Principal.Root },
+        }),
+        new(AccessAction.Enable),
+    ];
+
+    /// <summary>Null if the node has no such setting, or does not found its cluster.</summary>
+    public static InitialRoot? Of(NodeSettings settings) =>
+        settings is { Auth.InitialRoot: { Length: > 0 } user, Pool.IsJoining: false } ? new InitialRoot(user) : null;
+
+    /// <summary>The step that is due; null if all are done, or if anything else has ever changed users or roles, so
+    /// that an administrator's later decision is never undone.</summary>
+    public ChangeAccess? NextStep(AccessState state)
+    {
+        var done = _steps.TakeWhile(step => IsDone(step, state)).Count();
+        return done < _steps.Length && !state.IsEnabled && state.Revision == AccessState.Empty.Revision + done
+            ? _steps[done]
+            : null;
+    }
+
+    /// <summary>Submits the steps that are due. It waits for a quorum until the node ends.</summary>
+    public async Task RunAsync(LocalLink node, NodeAccess access, Action<LoggedEvent> log, Task nodeEnded)
+    {
+        using var stop = new CancellationTokenSource();
+        var running = SubmitAsync(node, access, new RepeatedProblem(LogEvents.SettingWarning, log), stop.Token);
+        await Task.WhenAny(running, nodeEnded).ConfigureAwait(false);
+        await stop.CancelAsync().ConfigureAwait(false);
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static bool IsDone(ChangeAccess step, AccessState state) =>
+        state.Users.TryGetValue(step.User, out var user)
+        && (step.Action == AccessAction.AddUser ? user.Hash.IsEmpty : user.Roles.Contains(step.Role));
+
+    private async Task SubmitAsync(LocalLink node, NodeAccess access, RepeatedProblem problems, CancellationToken stop)
+    {
+        while (!await access.RefreshAsync().ConfigureAwait(false) && NextStep(access.State) is not null)
+            await Task.Delay(Pause, stop).ConfigureAwait(false);
+        if (NextStep(access.State) is null) return;
+        var forwarder = node.StartForwarder();
+        await using var closing = forwarder.ConfigureAwait(false);
+        while (NextStep(access.State) is { } step)
+        {
+            try
+            {
+                var client = await forwarder.GetAsync(stop).ConfigureAwait(false);
+                await client.ActingFor(Principal.Node).ExecuteAsync(step, stop).ConfigureAwait(false);
+            }
+            catch (UserManagementException e) when (e.Reason == UserManagementError.UserExists)
+            {
+                // Another node was first.
+            }
+            catch (RecoverKvException e)
+            {
+                problems.Report($"recoverkv.auth.initial-root: cannot be applied yet: {e.Message.TrimEnd('.')}");
+                await Task.Delay(Pause, stop).ConfigureAwait(false);
+            }
+
+            while (!await access.RefreshAsync().ConfigureAwait(false))
+                await Task.Delay(Pause, stop).ConfigureAwait(false);
+        }
+    }
+}
