@@ -37,10 +37,31 @@ cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE "$st
 rm -rf "$stage/$name"/docs/samples/*/{bin,obj}
 cp packaging/recoverkv.service packaging/THIRD-PARTY-NOTICES.txt "$stage/$name"
 cp packaging/node.conf "$stage/$name/hocon"
+# The manual links to these files by the paths that they have in the repository.
+mkdir "$stage/$name/docker"
+cp -R docker/monitoring docker/helm "$stage/$name/docker"
+rm "$stage/$name/docker/monitoring/alerts.test.yaml"
 # The service's user must be able to read the files, whoever built them and with whatever umask.
 chmod -R u=rwX,go=rX "$stage/$name"
 if tar --version | grep -q GNU; then owner=(--owner=0 --group=0 --numeric-owner); else owner=(--uid 0 --gid 0); fi
 tar -C "$stage" "${owner[@]}" -czf "$out/$name.tar.gz" "$name"
+
+case $linux in
+  linux-x64) architecture=amd64 ;;
+  linux-arm64) architecture=arm64 ;;
+  *) architecture= ;;
+esac
+if [ -z "$architecture" ] || ! command -v dpkg-deb > /dev/null; then
+  echo "Not packing a Debian package: that needs dpkg-deb, and the platform linux-x64 or linux-arm64"
+else
+  echo "Packing recoverkv_${version}_$architecture.deb"
+  # The published program may be for another platform, so the portable one prints the completion scripts.
+  dotnet build RecoverKV.Host "${release[@]}" > /dev/null
+  for shell in bash zsh; do
+    dotnet run --project RecoverKV.Host -c Release --no-build -- completion $shell > "$stage/$shell"
+  done
+  packaging/debian/build.sh "$stage/$name" "$stage" "$version" $architecture "$out"
+fi
 
 echo "The packages are in $out:"
 ls -1 "$out"
