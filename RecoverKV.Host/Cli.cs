@@ -49,6 +49,7 @@ internal static class Cli
         root.Add(NodeCommand.Create(terminal));
         root.Add(UpCommand.Create(terminal));
         root.Add(CheckCommand.Create(terminal));
+        root.Add(InitCommand.Create(terminal));
         root.Add(CertsCommand.Create(terminal));
         root.Add(HelpCommand.Create(terminal));
         root.Add(CompletionCommand.Create(terminal));

@@ -51,6 +51,21 @@ internal static partial class NodeConfig
     /// <exception cref="UsageException">It is something else.</exception>
     public static Config ParseSetting(string setting, Func<string, string?>? environment = null)
     {
+        var line = LineOf(setting);
+        try
+        {
+            return NodeSettings.Parse(line, environment);
+        }
+        catch (InvalidSettingsException e)
+        {
+            throw new UsageException($"--set {setting.Split('=')[0].Trim()}: {e.Message}");
+        }
+    }
+
+    /// <summary>KEY=VALUE as a line of HOCON.</summary>
+    /// <exception cref="UsageException">It has another form.</exception>
+    public static string LineOf(string setting)
+    {
         var equals = setting.IndexOf('=', StringComparison.Ordinal);
         var key = equals < 1 ? "" : setting[..equals].Trim();
         if (key.Length == 0 || !key.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
@@ -59,15 +74,7 @@ internal static partial class NodeConfig
             throw new UsageException(
                 $"--set: {key} is not a setting; setting names start with \"recoverkv.\" or \"akka.\"");
         var value = setting[(equals + 1)..].Trim();
-        if (value is not ['[' or '{' or '"', ..]) value = Quote(value);
-        try
-        {
-            return NodeSettings.Parse($"{key} = {value}", environment);
-        }
-        catch (InvalidSettingsException e)
-        {
-            throw new UsageException($"--set {key}: {e.Message}");
-        }
+        return $"{key} = {(value is ['[' or '{' or '"', ..] ? value : Quote(value))}";
     }
 
     /// <summary>Quotes the text around the variables, which are the odd parts of the split.</summary>

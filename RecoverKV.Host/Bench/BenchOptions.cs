@@ -121,7 +121,8 @@ internal sealed class BenchOptions
     /// <exception cref="UsageException">They contradict each other, or a file cannot be written.</exception>
     public BenchSettings Read(ParseResult parsed, string? own = null)
     {
-        var contact = Contacts.Given(parsed, _contact, _tls);
+        // A default profile must not turn a benchmark of a temporary cluster into load on a real one.
+        var contact = Contacts.Given(parsed, _contact, _tls, anyProfile: false);
         var settings = parsed.GetValue(_settings) ?? [];
         var durability = parsed.GetValue(_durability);
         if (contact is not null && own is not null)

@@ -58,6 +58,17 @@ internal sealed class CertificateFolder
         return new CertificateFolder(path, X509Certificate2.CreateFromPemFile(certificate, key));
     });
 
+    /// <summary>A subdirectory for certificates of the same CA. It gets a copy of the CA's certificate, but not its
+    /// key.</summary>
+    /// <exception cref="CommandFailedException">It cannot be written.</exception>
+    public CertificateFolder Subdirectory(string name) => Try(_path, () =>
+    {
+        var child = new CertificateFolder(Path.Combine(_path, name), _authority);
+        DurableFiles.CreateFolder(child._path);
+        Write(child.Authority, File.ReadAllText(Authority).TrimEnd(), CertificateMode);
+        return child;
+    });
+
     /// <summary>The file of a certificate.</summary>
     public string Certificate(string name) => FileOf(_path, name, ".pem");
 

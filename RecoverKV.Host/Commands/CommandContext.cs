@@ -26,8 +26,8 @@ internal sealed class CommandContext
 
     /// <summary>The nodes to ask first.</summary>
     public Option<string> Contact { get; } = Contacts.NewOption(
-        $"The nodes to connect to; the rest are discovered. Default: ${Contacts.Variable}, or else "
-        + $"{Contacts.Default}.");
+        $"The nodes to connect to; the rest are discovered. Default: ${Contacts.Variable}, those of the profile, or "
+        + $"else {Contacts.Default}.");
 
     private Option<string> Zone { get; } = new("--zone")
     {

@@ -23,7 +23,7 @@ internal static class HelpTopics
     /// <summary>All top-level commands, in the order in which they are listed.</summary>
     public static IReadOnlyList<CommandGroup> Groups =>
     [
-        new("Run a cluster", "up", "node", "certs"),
+        new("Run a cluster", "up", "init", "node", "certs"),
         new("Read and write keys", "put", "get", "delete", "scan", "cas", "incr", "txn", "shell"),
         new("Coordinate", "watch", "lease", "lock", "elect"),
         new("Import and export", "load", "dump", "import"),
@@ -46,6 +46,7 @@ internal static class HelpTopics
     /// <summary>The environment variables that the program reads.</summary>
     public static IReadOnlyList<(string Name, string Meaning)> Variables =>
     [
+        ("RECOVERKV_PROFILE", "The default for --profile."),
         ("RECOVERKV_CONTACT", "The default for --contact."),
         ("RECOVERKV_CACERT", "The default for --cacert."),
         ("RECOVERKV_CERT", "The default for --cert."),
@@ -80,7 +81,7 @@ internal static class HelpTopics
             other commands find it without options, and the nodes serve a web console, metrics, etcd's API
             (docs/etcd.md) and the remote actor API (docs/actors.md) at the addresses that are printed.
 
-            Each node logs to node.log in its data directory. To deploy on several machines, use `node`. For tests,
+            Each node logs to node.log in its data directory. To deploy on several machines, use `init`. For tests,
             `--port 0 --json` starts a temporary cluster on free ports and prints its addresses (docs/embedding.md).
             """,
             "recoverkv up",
@@ -93,6 +94,19 @@ internal static class HelpTopics
             """,
             "recoverkv node --config node1.conf",
             "recoverkv node --config node1.conf --set recoverkv.data=/var/lib/recoverkv"),
+        "init" => new(
+            """
+            For a new DIR, writes a CA, a bundle for each node, the administrator's profile and a job for Prometheus.
+            A bundle has the node's configuration, its certificate, and install.sh, which installs and starts the node.
+            The cluster uses TLS, serves etcd's API and metrics, and starts with authentication enabled.
+
+            For an existing DIR, writes the bundles of further nodes, which join the running cluster. They get the
+            --set options of the first run too. A node that DIR has already gets a new certificate. Without any NODE,
+            all certificates are renewed. See docs/deploy.md.
+            """,
+            "recoverkv init cluster a@10.0.0.1 b@10.0.0.2 c@10.0.0.3 --make-default",
+            "recoverkv init cluster d@10.0.0.4 --spare",
+            "recoverkv init cluster e@10.1.0.1 --observer --zone west"),
         "certs" => new(
             """
             Writes NAME.pem and NAME.key for each node and client, for use with the recoverkv.tls settings and with

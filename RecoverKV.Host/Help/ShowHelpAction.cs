@@ -59,6 +59,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
             [
                 ("-c, --contact HOST[:PORT],...", "The nodes to connect to; --endpoints is an alias. The default "
                     + $"matches `up`: {Contacts.Default}."),
+                ($"{Profile.Option} PATH", "Take the nodes and certificates from this profile, or from `none`."),
                 ("--timeout DURATION", "The time limit for each request."),
                 ("--zone NAME", "Prefer the nodes of this zone for reads and watches."),
                 ("--cacert FILE", "Use TLS, with this CA certificate."),
@@ -95,8 +96,8 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
             .. command.Arguments.Where(a => !a.Hidden).Select(
                 a => (a.Name, Describe(a, a.HasDefaultValue ? a.GetDefaultValue() : null))),
         ]);
-        // The --zone of `node` is the node's own.
-        var forConnection = path == "node" ? [] : options.FindAll(IsForConnection);
+        // The --zone of these commands is the node's own.
+        var forConnection = path is "node" or "init" ? [] : options.FindAll(IsForConnection);
         page.Table("Options", OptionColumn, Rows(options.Except(forConnection)));
         page.Table("Connection options", OptionColumn, Rows(forConnection));
         if (options.Exists(o => o.HelpName == Arguments.Duration)) page.Paragraphs(HelpTopics.Durations);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Text.Json;
 using Grpc.Core;
 using RecoverKV.Client;
@@ -40,21 +41,21 @@ internal static class CheckCommand
         var user = new UserArguments(command, terminal);
         command.Validators.Add(result =>
         {
-            if (result.GetResult(contact) is { Implicit: false }
+            if ((result.GetResult(contact) ?? result.GetResult(Profile.Option)) is OptionResult { Implicit: false }
                 && (result.GetResult(grpc) is { Implicit: false } || result.GetResult(servers) is { Implicit: false }))
-                result.AddError("check: --contact cannot be used with --grpc or --servers");
+                result.AddError("check: --contact cannot be used with --grpc or --servers, nor can --profile");
         });
         command.SetAction(async (parsed, _) =>
         {
-            var isNative = parsed.GetResult(contact) is { Implicit: false };
+            var isNative = parsed.GetResult(contact) is { Implicit: false } || tls.NamesProfile(parsed);
             var login = isNative ? user.Read(parsed) : user.Refuse(parsed, "--contact");
             using var interrupt = new InterruptSource();
             var patience = TimeSpan.FromSeconds(parsed.GetValue(timeout));
             bool HasTls() => tls.Read(parsed, ofNodes: false) is not null;
             await using ICheckedStore store = isNative
                 ? await NativeStore.OpenAsync(
-                    Contacts.Given(parsed, contact, tls)!, login.ApplyTo(new() { Tls = tls.Read(parsed) }),
-                    interrupt.Token)
+                    Contacts.Given(parsed, contact, tls) ?? Contacts.Default.Split(','),
+                    login.ApplyTo(new() { Tls = tls.Read(parsed) }), interrupt.Token)
                 : await OpenAsync(
                     Contacts.Parse(parsed.GetRequiredValue(grpc), "--grpc", HasTls, GrpcOptions.DefaultPort)[0],
                     tls.Read(parsed, ofNodes: false),

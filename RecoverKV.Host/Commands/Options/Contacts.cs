@@ -23,14 +23,22 @@ internal static class Contacts
         HelpName = "HOST[:PORT],...",
     };
 
-    /// <summary>The nodes that the option, or else the environment, names; null if neither does.</summary>
+    /// <summary>The nodes that the option, or else the environment or a profile, names; null if none does.</summary>
+    /// <param name="parsed">The command line.</param>
+    /// <param name="option">The option.</param>
+    /// <param name="tls">The options for TLS and the profile.</param>
+    /// <param name="anyProfile">Whether a profile counts that the command line does not name.</param>
     /// <exception cref="UsageException">An address is invalid, or asks for TLS without a CA.</exception>
-    public static IReadOnlyList<string>? Given(ParseResult parsed, Option<string> option, TlsArguments tls)
+    public static IReadOnlyList<string>? Given(
+        ParseResult parsed, Option<string> option, TlsArguments tls, bool anyProfile = true)
     {
         if (parsed.GetResult(option) is { Implicit: false } given)
             return Parse(given.GetValueOrDefault<string>(), given.IdentifierToken?.Value ?? option.Name, HasTls);
-        return Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } text
-            ? Parse(text, $"the environment variable {Variable}", HasTls)
+        var isNamed = tls.NamesProfile(parsed);
+        if (!isNamed && Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } text)
+            return Parse(text, $"the environment variable {Variable}", HasTls);
+        return (isNamed || anyProfile) && tls.ReadProfile(parsed) is { Contact: { } contact } profile
+            ? Parse(contact, $"profile {profile.File}: contact", HasTls)
             : null;
 
         bool HasTls() => tls.Read(parsed) is not null;

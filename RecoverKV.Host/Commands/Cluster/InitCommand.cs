@@ -1,0 +1,178 @@
+using System.CommandLine;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
+using RecoverKV.Client.Network;
+using RecoverKV.Host.Deployment;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>init DIR [NAME@HOST[:PORT] ...]</c></summary>
+internal sealed class InitCommand
+{
+    private static readonly string[] ReservedNames = [ClusterDirectory.Admin, ClusterDirectory.Prometheus, "authority"];
+
+    private readonly Terminal _terminal;
+
+    private readonly Argument<string> _directory = Arguments.NeverEmpty(new Argument<string>("DIR")
+    {
+        Description = "The directory for the cluster's CA and files. Keep it, for further nodes and for renewals.",
+    });
+
+    private readonly Argument<string[]> _nodes = new("NODE")
+    {
+        Description = $"A node as NAME@HOST[:PORT], one for each machine. The default port is {Contacts.DefaultPort}.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<bool> _spare = Arguments.Flag("--spare", "The new nodes wait until they replace a member.");
+    private readonly Option<bool> _observer = Arguments.Flag("--observer", "The new nodes join as observers.");
+
+    private readonly Option<string[]> _zones = new("--zone")
+    {
+        Description = "The zone of one of the new nodes, or of all. Can be repeated.",
+        HelpName = "[NAME=]ZONE",
+    };
+
+    private readonly Option<string> _administrator = Arguments.NeverEmpty(new Option<string>("--admin")
+    {
+        Description = $"The user name of a new cluster's administrator. Default: {ClusterDirectory.Admin}.",
+        HelpName = "NAME",
+    });
+
+    private readonly Option<bool> _makeDefault = Arguments.Flag(
+        "--make-default", "Make the administrator's profile this user's default, so that commands need no options.");
+
+    private readonly Option<int> _days =
+        Arguments.Days("--days", 365, 3650, "The validity period of the certificates, in days.");
+
+    private readonly Option<string[]> _settings = SettingsOption.Create();
+
+    private InitCommand(Terminal terminal) => _terminal = terminal;
+
+    public static Command Create(Terminal terminal)
+    {
+        var init = new InitCommand(terminal);
+        var command = new Command("init", "Write the files for a secure cluster, or for a further node")
+        {
+            init._directory, init._nodes, init._spare, init._observer, init._zones, init._administrator,
+            init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
+        };
+        command.SetAction(init.Run);
+        return command;
+    }
+
+    private int Run(ParseResult parsed)
+    {
+        var path = parsed.GetRequiredValue(_directory);
+        if (path == "-" || Path.GetFileName(path).Contains('@', StringComparison.Ordinal) || File.Exists(path))
+            throw new UsageException($"init: expected a directory as the first argument, got \"{path}\"");
+        var administrator = parsed.GetValue(_administrator);
+        if (administrator is not (null or ClusterDirectory.Admin)
+            && (!Member.IsNodeId(administrator) || IsReserved(administrator)))
+        {
+            throw new UsageException(
+                $"--admin \"{administrator}\": use up to 32 letters, digits, - and _, but not prometheus or authority");
+        }
+
+        var nodes = ReadNodes(parsed);
+        var settings = string.Concat((parsed.GetValue(_settings) ?? []).Select(s => NodeConfig.LineOf(s) + "\n"));
+        var link = parsed.GetValue(_makeDefault) ? DefaultProfile.Check() : null;
+        var directory = new ClusterDirectory(Path.GetFullPath(path), parsed.GetValue(_days));
+        try
+        {
+            var plan = new InitPlan(directory, nodes, administrator, settings);
+            plan.Write();
+            if (link is not null) DefaultProfile.Set(link, directory.ProfileFile);
+            Report(parsed, path, plan, directory);
+            return ExitCode.Done;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandFailedException($"cannot write the cluster's files in {path}: {e.Message}");
+        }
+    }
+
+    private List<NodeFile> ReadNodes(ParseResult parsed)
+    {
+        var role = (parsed.GetValue(_spare), parsed.GetValue(_observer)) switch
+        {
+            (true, true) => throw new UsageException("--spare cannot be used with --observer"),
+            (true, _) => NodeRole.Spare,
+            (_, true) => NodeRole.Observer,
+            _ => NodeRole.Member,
+        };
+        List<NodeFile> nodes = [];
+        const StringSplitOptions tidy = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+        foreach (var node in (parsed.GetValue(_nodes) ?? []).SelectMany(text => text.Split(',', tidy)).Select(Parse))
+        {
+            if (nodes.Exists(other => InitPlan.SameName(other.Self, node)))
+                throw new UsageException($"the node name \"{node.Node}\" is given twice");
+            if (nodes.Find(other => other.Self.Host.Equals(node.Host, StringComparison.OrdinalIgnoreCase)) is { } other)
+                throw new UsageException(
+                    $"{other.Self.Node} and {node.Node} have the same host; each node needs a machine of its own, and "
+                    + "`recoverkv up` runs a cluster on one");
+            nodes.Add(new NodeFile(node, role, ""));
+        }
+
+        var zones = parsed.GetValue(_zones) ?? [];
+        if (nodes.Count == 0 && (role != NodeRole.Member || zones.Length > 0))
+            throw new UsageException("--spare, --observer and --zone need a new node, as NAME@HOST[:PORT]");
+        // The zone of a single node overrides that of all.
+        foreach (var text in zones.OrderBy(text => text.Contains('=', StringComparison.Ordinal)))
+        {
+            var (name, zone) = text.Split('=', 2) is [var before, var after] ? (before, after) : (null, text);
+            if (!RecoverKvClientOptions.IsZone(zone))
+                throw new UsageException($"--zone \"{text}\": expected 1 to 63 letters, digits, -, _ and dots");
+            if (name is not null && !nodes.Exists(node => node.Self.Node.Name == name))
+                throw new UsageException($"--zone \"{text}\": {name} is not among the given nodes");
+            nodes = nodes.ConvertAll(n => name is null || n.Self.Node.Name == name ? n with { Zone = zone } : n);
+        }
+
+        return nodes;
+    }
+
+    private static Member Parse(string text)
+    {
+        var node = Member.Parse(text) ?? Member.Parse($"{text}:{Contacts.DefaultPort}");
+        if (node is null || Hosts.Bare(node.Host) is "0.0.0.0" or "::")
+            throw new UsageException(
+                $"\"{text}\": expected NAME@HOST[:PORT]. NAME has up to 32 letters, digits, - and _. HOST is the name, "
+                + "the IPv4 address or the IPv6 address in brackets at which other machines reach the node");
+        return IsReserved(node.Node.Name)
+            ? throw new UsageException($"\"{text}\": a node cannot be named {string.Join(", ", ReservedNames)}")
+            : node;
+    }
+
+    private static bool IsReserved(string name) => ReservedNames.Contains(name, StringComparer.OrdinalIgnoreCase);
+
+    private void Report(ParseResult parsed, string path, InitPlan plan, ClusterDirectory directory)
+    {
+        foreach (var (node, file) in plan.Bundles)
+        {
+            var what = file is null ? "a renewed certificate for" : "the bundle of";
+            Print("node", node.Node.Name, directory.PathOf(node.Node.Name), $"{what} {node}");
+        }
+
+        Print("profile", ClusterDirectory.Admin, directory.ProfileFile, "the administrator's profile");
+        Print("prometheus", ClusterDirectory.Prometheus, directory.PrometheusFile, "the job for Prometheus");
+        if (plan.GrowsSingleNode is { } founder)
+            _terminal.Error.WriteLine(
+                $"{Failures.Prefix}warning: {founder.Node} would form a new cluster if it lost its disk; once the new "
+                + "nodes have joined, replace `members` in its node.conf with `address` and `join`");
+        if (JsonOutput.IsRequested(parsed)) return;
+        var profile = parsed.GetValue(_makeDefault) ? "" : $" --profile {Path.Combine(path, ClusterDirectory.Admin)}";
+        _terminal.Out.WriteLine();
+        if (plan.IsNewCluster)
+            _terminal.Out.WriteLine($"This is a new cluster. Keep {path} safe: it has the CA's key.");
+        _terminal.Out.WriteLine("Copy each bundle to its machine, and run its install.sh there as root.");
+        _terminal.Out.WriteLine($"Then check the cluster: recoverkv status{profile}");
+
+        void Print(string role, string name, string file, string what) => JsonOutput.Print(
+            _terminal, parsed, $"{Path.Combine(path, Path.GetRelativePath(path, file))}: {what}", json =>
+            {
+                json.WriteString("role", role);
+                json.WriteString("name", name);
+                json.WriteString("path", file);
+            });
+    }
+}
