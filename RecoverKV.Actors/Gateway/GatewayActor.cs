@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
@@ -21,12 +20,16 @@ internal sealed class GatewayActor : UntypedActor
     public const string Name = "gateway";
 
     private readonly NodeSettings _settings;
-    private readonly TimeSpan _startedAt = Stopwatch.GetElapsedTime(0);
+    private bool _isRestartPlanned;
+    private bool _hasFailed;
     private IActorRef? _replica;
     private IActorRef? _sequencer;
 
     /// <summary>From the replica: where writes go from now on; null if this node no longer has a sequencer.</summary>
     public sealed record UseSequencer(IActorRef? Sequencer);
+
+    /// <summary>From the replica: it is about to restart although nothing has failed, as when it joins.</summary>
+    public sealed record PlannedRestart;
 
     /// <summary>Made by <see cref="PropsFor"/>.</summary>
     public GatewayActor(NodeSettings settings) => _settings = settings;
@@ -59,11 +62,14 @@ internal sealed class GatewayActor : UntypedActor
                 _sequencer = next.Sequencer;
                 break;
             case ReplicaActor.Ready ready:
-                (_replica, _sequencer) = (ready.Replica, null);
+                (_replica, _sequencer, _isRestartPlanned) = (ready.Replica, null, false);
                 Context.Watch(_replica);
                 break;
+            case PlannedRestart:
+                _isRestartPlanned = true;
+                break;
             case Terminated terminated when terminated.ActorRef.Equals(_replica):
-                (_replica, _sequencer) = (null, null);
+                (_replica, _sequencer, _hasFailed) = (null, null, !_isRestartPlanned);
                 break;
             case UnknownMessage unknown:
                 sender.Tell(new Unsupported(unknown.Manifest));
@@ -129,9 +135,9 @@ internal sealed class GatewayActor : UntypedActor
         sender.Tell(new AdminReply(stop.Id, true));
     }
 
-    private string OutOfService => Stopwatch.GetElapsedTime(0) - _startedAt < TimeSpan.FromSeconds(2)
-        ? "the replica is starting"
-        : "the replica is out of service: it is replaying its journal, or its journal failed (see the node's log)";
+    private string OutOfService => _hasFailed
+        ? "the replica has stopped, and is out of service until it has restarted (see the node's log)"
+        : NodeStatus.Starting;
 
     private void AnswerWithoutReplica(object message, IActorRef sender)
     {

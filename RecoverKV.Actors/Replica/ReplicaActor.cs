@@ -254,6 +254,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _log.Write(LogEvents.ClusterLimitsAdopted, "Using the key and value limits of the existing cluster");
                 _folder.KeepSmallLimits();
                 // Its supervisor starts it again with those limits.
+                _gateway.Tell(new GatewayActor.PlannedRestart());
                 Context.Stop(Self);
                 return;
             case PeerEnvelope envelope:
@@ -354,6 +355,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
                         LogEvents.StateInstallFailed,
                         $"Cannot install the state received from a peer (will retry): {why.OneLine()}");
                 // Its supervisor starts it anew, from the checkpoint that there is now.
+                if (installed.Failure is null) _gateway.Tell(new GatewayActor.PlannedRestart());
                 Context.Stop(Self);
                 return;
             case CheckpointWriter.More:

@@ -51,6 +51,9 @@ public sealed record NodeStatus(
     long AppliedUid = 0, long Digest = 0, bool IsAlone = false, Guid Cluster = default, long Revision = 0)
     : IClientMessage
 {
+    /// <summary>The <see cref="Reason"/> of a node that is reading its data after its start.</summary>
+    internal const string Starting = "the replica is starting";
+
     private readonly Uncompared _figures;
 
     /// <summary>The node's measurements; null from a replica that is out of service, and from older releases.</summary>
