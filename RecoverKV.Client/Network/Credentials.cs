@@ -40,8 +40,6 @@ internal sealed class Credentials
     /// <summary>The versions of TLS that are spoken.</summary>
     internal const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
-    private const int MaxBytes = 1024 * 1024;
-
     // Every connection loads the files again, to follow a rotation. Unchanged ones are not parsed again.
     private static Loaded? s_last;
 
@@ -71,10 +69,10 @@ internal sealed class Credentials
     /// <inheritdoc cref="Load"/>
     internal static Credentials Parse(Texts texts)
     {
-        var authorities = Certificates(texts.Authority, CredentialsFile.Authority);
+        var authorities = texts.Authority.Certificates();
         if (texts.Certificate is null) return new Credentials(authorities, null, []);
-        var chain = Certificates(texts.Certificate, CredentialsFile.Certificate);
-        var own = WithKey(texts.Certificate, texts.Key!);
+        var chain = texts.Certificate.Certificates();
+        var own = PrivateKeys.Join(texts.Certificate, texts.Key!);
         chain.RemoveAt(0);
         try
         {
@@ -241,47 +239,10 @@ internal sealed class Credentials
             : null;
     }
 
-    private static X509Certificate2Collection Certificates(TextFile file, CredentialsFile kind)
-    {
-        var found = new X509Certificate2Collection();
-        try
-        {
-            found.ImportFromPem(file.Text);
-        }
-        catch (CryptographicException e)
-        {
-            throw new BadCredentialsException(
-                kind, file.Path, $"expected a certificate in PEM format ({e.Message.TrimEnd('.')})", e);
-        }
-
-        return found.Count > 0 ? found
-            : throw new BadCredentialsException(kind, file.Path, "expected a certificate in PEM format");
-    }
-
-    private static X509Certificate2 WithKey(TextFile certificate, TextFile key)
-    {
-        if (key.Text.Contains("ENCRYPTED", StringComparison.Ordinal))
-            throw new BadCredentialsException(
-                CredentialsFile.Key, key.Path, "expected an unencrypted private key");
-        try
-        {
-            return X509Certificate2.CreateFromPem(certificate.Text, key.Text);
-        }
-        catch (Exception e) when (e is CryptographicException or ArgumentException)
-        {
-            throw new BadCredentialsException(
-                CredentialsFile.Key, key.Path,
-                $"expected the private key, in PEM format, of the certificate in {certificate.Path}", e);
-        }
-    }
-
-    /// <summary>A file and what is in it.</summary>
-    internal sealed record TextFile(string Path, string Text);
-
     private sealed record Loaded(Texts Texts, Credentials Credentials);
 
     /// <summary>What the files have. Equal if nothing has changed.</summary>
-    internal sealed record Texts(TextFile Authority, TextFile? Certificate, TextFile? Key)
+    internal sealed record Texts(PemFile Authority, PemFile? Certificate, PemFile? Key)
     {
         /// <exception cref="BadCredentialsException">One of them cannot be read, or is missing.</exception>
         internal static Texts Read(string authority, string? certificate, string? key)
@@ -292,28 +253,12 @@ internal sealed class Credentials
                 throw new BadCredentialsException(missing, "", "expected both a certificate and its key, or neither");
             }
 
-            var trusted = Read(authority, CredentialsFile.Authority);
+            var trusted = PemFile.Read(authority, CredentialsFile.Authority);
             return string.IsNullOrEmpty(certificate)
                 ? new Texts(trusted, null, null)
-                : new Texts(trusted, Read(certificate, CredentialsFile.Certificate), Read(key!, CredentialsFile.Key));
-        }
-
-        [SuppressMessage("Design", "CA1031", Justification = "A path that is none may end in any exception.")]
-        private static TextFile Read(string path, CredentialsFile kind)
-        {
-            try
-            {
-                using var file = new FileStream(
-                    path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-                if (file.Length > MaxBytes) throw new IOException("the file is too large");
-                using var reader = new StreamReader(file);
-                return new TextFile(path, reader.ReadToEnd());
-            }
-            catch (Exception e)
-            {
-                throw new BadCredentialsException(
-                    kind, path, $"expected a readable PEM file ({e.Message.TrimEnd('.')})", e);
-            }
+                : new Texts(
+                    trusted, PemFile.Read(certificate, CredentialsFile.Certificate),
+                    PemFile.Read(key!, CredentialsFile.Key));
         }
     }
 }

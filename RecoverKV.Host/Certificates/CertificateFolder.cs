@@ -55,7 +55,10 @@ internal sealed class CertificateFolder
             Write(certificate, made.ExportCertificatePem(), CertificateMode);
         }
 
-        return new CertificateFolder(path, X509Certificate2.CreateFromPemFile(certificate, key));
+        return new CertificateFolder(
+            path,
+            PrivateKeys.Join(
+                PemFile.Read(certificate, CredentialsFile.Authority), PemFile.Read(key, CredentialsFile.Key)));
     });
 
     /// <summary>A subdirectory for certificates of the same CA. It gets a copy of the CA's certificate, but not its
@@ -65,7 +68,7 @@ internal sealed class CertificateFolder
     {
         var child = new CertificateFolder(Path.Combine(_path, name), _authority);
         DurableFiles.CreateFolder(child._path);
-        Write(child.Authority, File.ReadAllText(Authority).TrimEnd(), CertificateMode);
+        Write(child.Authority, PemFile.Read(Authority, CredentialsFile.Authority).Text.Trim(), CertificateMode);
         return child;
     });
 
@@ -103,7 +106,7 @@ internal sealed class CertificateFolder
     {
         if (File.Exists(Certificate(name)))
         {
-            using var there = X509CertificateLoader.LoadCertificateFromFile(Certificate(name));
+            using var there = PemFile.Read(Certificate(name), CredentialsFile.Certificate).Certificates()[0];
             if (NodeCertificate.NodesOf(there).Count > 0)
                 throw new IOException($"{Certificate(name)} is a node certificate; choose another client name");
         }
@@ -175,6 +178,10 @@ internal sealed class CertificateFolder
         try
         {
             return work();
+        }
+        catch (BadCredentialsException e)
+        {
+            throw new CommandFailedException($"cannot create certificates in {path}: {e.Path}: {e.Message}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
             or ArgumentException)
