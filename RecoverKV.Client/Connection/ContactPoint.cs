@@ -29,7 +29,15 @@ internal sealed record ContactPoint(string Host, int Port)
             : null;
     }
 
-    private static ContactPoint Parse(string text) => TryParse(text)
-        ?? throw new ArgumentException(
-            $"'{text}' is not a valid contact point; expected host:port, such as 127.0.0.1:4053 or [::1]:4053.");
+    private static ContactPoint Parse(string? text) =>
+        TryParse(StrayCharacters.Trim(text ??= "")) ?? throw new ArgumentException(
+            $"'{LogSanitizer.Clean(text, 300)}' is not a valid contact point{Cause(text)}; expected host:port, such as "
+            + "127.0.0.1:4053 or [::1]:4053.");
+
+    private static string Cause(string text) =>
+        text.Contains("://", StringComparison.Ordinal) ? ": it is a URL"
+        : text.AsSpan().ContainsAny(',', ';') ? ": it is a list"
+        : StrayCharacters.Trim(text).FirstOrDefault(c => c is <= ' ' or > '~' or '"' or '\'') is not '\0' and var c
+            ? $": it contains {StrayCharacters.Name(c)}"
+        : "";
 }

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Network;
+
 namespace RecoverKV.Client.Connection;
 
 /// <summary>Contact points written as one string, such as <c>kv1:4051, kv2, [::1]:4052</c>.</summary>
@@ -10,8 +12,16 @@ internal static class EndpointList
     internal static string[] Parse(string endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var texts = endpoints.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .Select(text => text.Contains(':') && !text.EndsWith(']') ? text : text + DefaultPort);
+        // A number alone is a port without its host.
+        var texts = Split(endpoints).Select(text =>
+            text.Contains(':') && !text.EndsWith(']') || text.All(char.IsAsciiDigit) ? text : text + DefaultPort);
         return [.. ContactPoint.ParseAll(texts).Select(point => point.ToString())];
     }
+
+    /// <summary>The entries of a list. Commas, semicolons, spaces and line breaks separate them.</summary>
+    internal static string[] Split(string list) =>
+    [
+        .. string.Concat(list.Select(c => c == ';' || char.IsWhiteSpace(c) ? ',' : c)).Split(',')
+            .Select(StrayCharacters.Trim).Where(entry => entry.Length > 0),
+    ];
 }

@@ -36,7 +36,7 @@ internal sealed class EtcdOptions
     {
         var tls = _tls.Read(parsed, ofNodes: false);
         return new EtcdConnection(
-            Endpoint(parsed.GetRequiredValue(_endpoint), tls is not null),
+            Endpoint(StrayCharacters.Trim(parsed.GetRequiredValue(_endpoint)), tls is not null),
             tls is null ? null : Credentials.Load(tls.Authority, tls.Certificate, tls.Key), Login(parsed),
             TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
     }

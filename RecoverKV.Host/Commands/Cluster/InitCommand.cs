@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
 using RecoverKV.Host.Deployment;
 
@@ -102,8 +103,7 @@ internal sealed class InitCommand
             _ => NodeRole.Member,
         };
         List<NodeFile> nodes = [];
-        const StringSplitOptions tidy = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
-        foreach (var node in (parsed.GetValue(_nodes) ?? []).SelectMany(text => text.Split(',', tidy)).Select(Parse))
+        foreach (var node in (parsed.GetValue(_nodes) ?? []).SelectMany(EndpointList.Split).Select(Parse))
         {
             if (nodes.Exists(other => InitPlan.SameName(other.Self, node)))
                 throw new UsageException($"the node name \"{node.Node}\" is given twice");

@@ -41,8 +41,8 @@ internal sealed class NodeOptions
         if (name is not null && !Member.IsNodeId(name))
             throw new UsageException($"--name \"{name}\": use up to 32 letters, digits, - and _");
         if (address is not null) CheckAddress(_address, address);
-        var join = (parsed.GetValue(_join) ?? []).SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries))
-            .ToList();
+        var join = (parsed.GetValue(_join) ?? [])
+            .SelectMany(list => EndpointList.Split(list).DefaultIfEmpty(list)).ToList();
         join.ForEach(contact => CheckAddress(_join, contact));
 
         List<string> settings = [.. parsed.GetValue(_settings) ?? []];

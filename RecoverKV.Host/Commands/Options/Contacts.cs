@@ -44,7 +44,7 @@ internal static class Contacts
         bool HasTls() => tls.Read(parsed) is not null;
     }
 
-    /// <summary>Parses comma-separated hosts, HOST:PORT pairs or URLs into HOST:PORT pairs.</summary>
+    /// <summary>Parses a list of hosts, HOST:PORT pairs or URLs into HOST:PORT pairs.</summary>
     /// <param name="text">The list.</param>
     /// <param name="origin">Where it comes from, for error messages.</param>
     /// <param name="hasTls">Whether the connection will use TLS, which an https URL requires.</param>
@@ -53,7 +53,7 @@ internal static class Contacts
     public static IReadOnlyList<string> Parse(
         string text, string origin, Func<bool> hasTls, int defaultPort = DefaultPort)
     {
-        var points = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var points = EndpointList.Split(text);
         if (points.Length == 0) throw new UsageException($"{origin}: expected HOST[:PORT][,HOST[:PORT]...]");
         for (var i = 0; i < points.Length; i++)
         {

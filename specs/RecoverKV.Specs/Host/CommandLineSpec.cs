@@ -48,6 +48,7 @@ public sealed class CommandLineSpec
 
     [Theory]
     [InlineData("db1, db2:7", "db1:4051,db2:7")]
+    [InlineData("\uFEFFdb1\r\ndb2:7;\u00A0db3\r\n", "db1:4051,db2:7,db3:4051")]
     [InlineData("10.0.0.1", "10.0.0.1:4051")]
     [InlineData("[::1],::1,[::1]:7", "[::1]:4051,[::1]:4051,[::1]:7")]
     [InlineData("http://db1:7/,HTTP://db2", "db1:7,db2:4051")]
