@@ -99,6 +99,7 @@ internal static class Cli
         {
             CommandTree.CheckOptions(parsed);
             DashArguments.Check(parsed);
+            PastedOptions.Check(parsed);
         }
 
         return parsed.Action is ParseErrorAction

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Network;
+
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>
@@ -105,6 +107,10 @@ internal sealed class HoconShape
                 if (char.IsControl(c) && c is not '\t' and not '\r')
                     throw Wrong(_line, $"unexpected control character U+{(int)c:X4}");
                 if (NeedQuotes.Contains(c, StringComparison.Ordinal)) throw Wrong(_line, $"'{c}' must be quoted");
+                // Akka would make it part of a path or a secret. It takes a byte order mark for white space.
+                if (StrayCharacters.IsQuoteAt(_text, _position - 1) || StrayCharacters.IsInvisible(c) && c != '\uFEFF')
+                    throw Wrong(
+                        _line, $"found {StrayCharacters.Name(c)}; use plain quotes (\"), and keep it only inside them");
                 break;
         }
     }

@@ -9,6 +9,7 @@ namespace RecoverKV.Host.Shell;
 /// Splits a line into words. Spaces separate; between single quotes everything is literal; between double quotes too,
 /// except the escapes of Go's strings, such as \" \\ \n \t \x41 \u00e9. A word may join quoted and unquoted parts.
 /// Outside quotes a backslash is an ordinary character. A # at the start of a word begins a comment.
+/// Typographic quotes and unusual spaces must be between quotes.
 /// </summary>
 internal static class WordSplitter
 {
@@ -37,8 +38,7 @@ internal static class WordSplitter
             else
             {
                 word ??= [];
-                if (quotes.Contains((char)c)) i = Quoted(bytes, i, word);
-                else word.Add(c);
+                i = quotes.Contains((char)c) ? Quoted(bytes, i, word) : Unquoted(bytes, i, word, quotes);
             }
         }
 
@@ -57,9 +57,9 @@ internal static class WordSplitter
         {
             if (IsSpace(bytes[i])) continue;
             var word = new List<byte>();
-            if (bytes[i] is (byte)'"' or (byte)'\'') i = Quoted(bytes, i, word);
-            else while (i < bytes.Length && !IsSpace(bytes[i])) word.Add(bytes[i++]);
+            i = bytes[i] is (byte)'"' or (byte)'\'' ? Quoted(bytes, i, word) : Unquoted(bytes, i, word, "");
             words.Add(TextOf(word));
+            if (i + 1 < bytes.Length && !IsSpace(bytes[i + 1])) PastedText.CheckRunOn(words[^1]);
         }
 
         return words;
@@ -73,6 +73,16 @@ internal static class WordSplitter
         return Utf8.IsValid(bytes)
             ? Encoding.UTF8.GetString(bytes)
             : throw new UsageException("an argument is not valid UTF-8; pass binary data with --hex or --base64");
+    }
+
+    /// <summary>Appends the bytes up to a space or a quote; returns the place of the last one.</summary>
+    private static int Unquoted(ReadOnlySpan<byte> line, int start, List<byte> word, string quotes)
+    {
+        var end = start;
+        while (end < line.Length && !IsSpace(line[end]) && !quotes.Contains((char)line[end])) end++;
+        PastedText.CheckUnquoted(Encoding.UTF8.GetString(line[start..end]));
+        word.AddRange(line[start..end]);
+        return end - 1;
     }
 
     /// <summary>Appends what stands between the quotes; returns the place of the closing one.</summary>

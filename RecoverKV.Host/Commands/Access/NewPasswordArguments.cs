@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Host.Commands;
 
@@ -42,13 +43,19 @@ internal sealed class NewPasswordArguments
     /// <exception cref="UsageException">It is empty or unreadable, or was typed differently twice.</exception>
     public string Read(ParseResult parsed, CommandContext context, string user)
     {
-        if (parsed.GetValue(_file) is { } file) return PasswordInput.FromFile(file, context.FreeInput);
+        if (parsed.GetValue(_file) is { } file) return Clean(PasswordInput.FromFile(file, context.FreeInput));
         var isPiped = parsed.GetResult(_interactive) is { Implicit: false } && !parsed.GetValue(_interactive);
-        if (!isPiped && PasswordInput.FromVariable(PasswordInput.NewVariable) is { } given) return given;
-        if (isPiped || !context.Terminal.InputIsTerminal) return PasswordInput.FromFile("-", context.FreeInput);
+        if (!isPiped && PasswordInput.FromVariable(PasswordInput.NewVariable) is { } given) return Clean(given);
+        if (isPiped || !context.Terminal.InputIsTerminal)
+            return Clean(PasswordInput.FromFile("-", context.FreeInput));
         var password = PasswordInput.Prompt(context.Terminal, $"New password of {user}");
         return password == PasswordInput.Prompt(context.Terminal, "Type it again")
             ? password
             : throw new UsageException("the passwords do not match");
     }
+
+    // Nobody would know to type such a character at a login.
+    private static string Clean(string password) => StrayCharacters.Find(password) is { } stray
+        ? throw new UsageException($"the new password {stray}; remove it, or type the password at the prompt")
+        : password;
 }

@@ -115,8 +115,10 @@ internal static class PasswordInput
         ReadOnlySpan<byte> bytes = line is [.., (byte)'\r'] ? [.. line[..^1]] : [.. line];
         if (bytes.StartsWith(Encoding.UTF8.Preamble)) bytes = bytes[Encoding.UTF8.Preamble.Length..];
         if (bytes.IsEmpty) throw new UsageException($"expected a password in {source}, but the line is empty");
+        if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] || bytes.Contains((byte)0))
+            throw new UsageException($"the password in {source} is UTF-16 or has a NUL byte; save it as UTF-8");
         return Utf8.IsValid(bytes)
             ? Checked(Encoding.UTF8.GetString(bytes))
-            : throw new UsageException($"the password in {source} is not valid UTF-8");
+            : throw new UsageException($"the password in {source} is not valid UTF-8; save it as UTF-8");
     }
 }

@@ -45,6 +45,19 @@ public sealed class FileEncodingSpec : IDisposable
         $"{_file}: Line {number} contains bytes that are not valid UTF-8 outside a comment. Save the file as UTF-8.",
         Refusal(Encoding.Latin1.GetBytes(WithFourthLine(line))));
 
+    [Theory]
+    [InlineData("data = \u201C/tmp/x\u201D", "a typographic quote (U+201C)")]
+    [InlineData("data = \u2018/tmp/x\u2019", "a typographic quote (U+2018)")]
+    [InlineData("data = \"/tmp/x\"\u200B", "an invisible character (U+200B)")]
+    public void Pasted_punctuation_is_refused_outside_quotes(string line, string name) => Assert.Contains(
+        $"Line 4 is not valid HOCON: found {name}", Refusal(Encoding.UTF8.GetBytes(WithFourthLine(line))),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Typographic_quotes_are_kept_in_quotes_and_ignored_in_comments() => Assert.Equal(
+        "/tmp/\u201Cx\u201D",
+        Load(Encoding.UTF8.GetBytes(WithFourthLine("data = \"/tmp/\u201Cx\u201D\" # \u201Cy\u201D"))).Data);
+
     [Fact]
     public void An_unpaired_surrogate_in_a_UTF_16_value_is_refused_with_its_line()
     {

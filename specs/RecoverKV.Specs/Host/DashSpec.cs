@@ -50,6 +50,8 @@ public sealed class DashSpec : IDisposable
     [InlineData("rescue x y -", "DIR needs a directory")]
     [InlineData("import --etcd 127.0.0.1:1 -", "DIR needs a directory")]
     [InlineData("certs - --client a", "DIR needs a directory")]
+    [InlineData("init - a@10.0.0.1", "DIR needs a directory")]
+    [InlineData("status --profile -", "--profile: expected a file or a directory")]
     [InlineData("up --data -", "--data needs a directory")]
     [InlineData("node --data=-", "--data needs a directory")]
     [InlineData("bench mixed --data -", "--data needs a directory")]

@@ -36,6 +36,45 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
         Assert.Equal(code, (await RunAsync($"{comparison}\n\n\n\n", "txn")).Code);
     }
 
+    [Theory]
+    [InlineData("create(\u201Ck\u201D) = \"0\"", "put k second", "line 1: found a typographic quote (U+201C)")]
+    [InlineData("create(\u2018k\u2019) = \"0\"", "put k second", "line 1: found a typographic quote (U+2018)")]
+    [InlineData("create(\u00ABk\u00BB)=0", "put k second", "line 1: found a typographic quote (U+00AB)")]
+    [InlineData("create(\"k\"\u200B) = \"0\"", "put k second", "line 1: found an invisible character (U+200B)")]
+    [InlineData("create(\u00A0\"k\") = \"0\"", "put k second", "line 1: found a no-break space (U+00A0)")]
+    [InlineData("ver(k) > 0", "put k \u201Csecond\u201D", "line 3: found a typographic quote (U+201C)")]
+    [InlineData("ver(k) > 0", "put \"k\u201D \"second\"", "line 3: a typographic quote (U+201D) does not close")]
+    [InlineData("ver(k) > 0", "del a \u2013prefix", "line 3: an option starts with a typographic dash (U+2013)")]
+    public async Task Pasted_punctuation_is_refused_by_name(string comparison, string request, string reason)
+    {
+        await RunAsync("", "put", "k", "first");
+        var (code, error) = await RunAsync($"{comparison}\n\n{request}\n\n\n", "txn");
+        Assert.Equal(2, code);
+        Assert.StartsWith($"recoverkv: {reason}", error, StringComparison.Ordinal);
+        Assert.Equal("first\n", (await CommandRun.OfAsync(_cluster, "get k")).Output);
+    }
+
+    [Theory]
+    [InlineData("\"\u201Ca\u00A0b\u201D\"", "\u201Ca\u00A0b\u201D")]
+    [InlineData("it\u2019s", "it\u2019s")]
+    [InlineData("\u2013dash", "\u2013dash")]
+    public async Task Punctuation_that_is_meant_is_kept(string written, string stored)
+    {
+        Assert.Equal((0, ""), await RunAsync($"\uFEFF\r\nput k {written}\r\n\r\n\r\n", "txn"));
+        Assert.Equal(stored + "\n", (await CommandRun.OfAsync(_cluster, "get k")).Output);
+    }
+
+    [Theory]
+    [InlineData("txn", "\uFEFF")]
+    [InlineData("txn", "")]
+    [InlineData("shell", "\uFEFF")]
+    public async Task UTF_16_is_refused_once_by_name(string command, string mark)
+    {
+        using var terminal = new TestTerminal(Encoding.Unicode.GetBytes(mark + "\nput a 1\n\n\n"));
+        Assert.Equal(2, await Cli.RunAsync([command, "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
+        Assert.Equal("recoverkv: the input is UTF-16 or UTF-32; save it as UTF-8", terminal.Error.Trim());
+    }
+
     [Fact]
     public async Task A_second_transaction_is_refused_and_neither_is_applied()
     {

@@ -1,0 +1,35 @@
+using System.Text;
+using RecoverKV.Host;
+using RecoverKV.Host.Commands;
+using RecoverKV.Specs.Client;
+
+namespace RecoverKV.Specs.Host;
+
+/// <summary>Passwords in files as editors save them.</summary>
+public sealed class SavedPasswordsSpec
+{
+    [Theory]
+    [InlineData("se cret")]
+    [InlineData("\uFEFFse cret\r\n\r\n")]
+    [InlineData("se cret\r")]
+    public void A_mark_and_a_line_ending_are_not_part_of_it(string text) =>
+        Assert.Equal("se cret", PasswordInput.FromFile("-", new MemoryStream(Encoding.UTF8.GetBytes(text))));
+
+    [Theory]
+    [InlineData("secret \n", "utf-8", "the new password ends with a space")]
+    [InlineData("\tsecret\n", "utf-8", "the new password starts with a tab")]
+    [InlineData("se\u00A0cret\n", "utf-8", "the new password contains a no-break space")]
+    [InlineData("secret\rnote\r", "utf-8", "the new password contains a carriage return")]
+    [InlineData("secret\n", "utf-16", "is UTF-16")]
+    [InlineData("\uFEFFsecret\n", "utf-16be", "is UTF-16")]
+    [InlineData("s\u00E9cret\n", "latin1", "is not valid UTF-8")]
+    public async Task A_new_password_that_nobody_could_type_is_refused(string text, string encoding, string reason)
+    {
+        await using var cluster = new FakeCluster();
+        using var terminal = new TestTerminal(Encoding.GetEncoding(encoding).GetBytes(text));
+        var code = await Cli.RunAsync(
+            ["user", "add", "app", "--new-password-file", "-", "-c", cluster.ContactPoints[0]], terminal.Terminal);
+        Assert.Contains(reason, terminal.Error, StringComparison.Ordinal);
+        Assert.Equal(2, code);
+    }
+}
