@@ -24,16 +24,16 @@ internal static class JsonDetector
     }
 
     /// <exception cref="UsageException">The input is ambiguous, or the sample is not valid JSON.</exception>
-    public static InputLayout Detect(Sample sample, string? format, Findings findings)
+    public static InputLayout Detect(Sample sample, string? format)
     {
         var first = new JsonOutline(sample.Span);
         var layout = format switch
         {
-            "ndjson" => Lines(sample),
+            "ndjson" => Lines(sample, JsonDialect.Plain),
             "etcd" => Etcd(sample, first),
             "consul" => Document("consul", sample, JsonShape.List, JsonDialect.Consul),
-            "json" => Plain(sample, first),
-            _ => Choose(sample, first, findings),
+            "json" => Plain(sample, first, JsonDialect.Plain),
+            _ => Choose(sample, first),
         };
 
         // Parsing cannot resume after a syntax error in a document, so it is best found before anything is stored.
@@ -41,20 +41,13 @@ internal static class JsonDetector
         return layout;
     }
 
-    private static InputLayout Choose(Sample sample, JsonOutline first, Findings findings)
+    private static InputLayout Choose(Sample sample, JsonOutline first)
     {
-        var origin = IsEtcdEntry(first) ? "etcd" : IsConsulEntry(first) ? "consul" : null;
         if (IsEtcdResponse(first)) return CheckEtcdValues(Etcd(sample, first));
-        if (IsLines(sample, first))
-        {
-            if (origin is not null)
-                findings.Notes.Add($"values are stored as they are; use --format {origin} to decode them from base64");
-            return Lines(sample);
-        }
-
-        if (origin == "etcd") return CheckEtcdValues(Etcd(sample, first));
-        if (origin == "consul") return CheckConsulValues(Document(origin, sample, JsonShape.List, JsonDialect.Consul));
-        if (!IsMap(first)) return Plain(sample, first);
+        if (IsEtcdEntry(first)) return EtcdEntries(sample, first);
+        if (IsConsulEntry(first)) return ConsulEntries(sample, first);
+        if (IsLines(sample, first)) return Lines(sample, JsonDialect.Detected);
+        if (!IsMap(first)) return Plain(sample, first, JsonDialect.Detected);
         if (first.HasKey && first.HasValue && first.Properties.Count <= MaxRecordProperties)
         {
             throw new UsageException(
@@ -64,7 +57,7 @@ internal static class JsonDetector
 
         var nested = first.Properties
             .FirstOrDefault(property => property.Value is JsonTokenType.StartObject or JsonTokenType.StartArray).Key;
-        return nested is null ? Plain(sample, first) : throw new UsageException(
+        return nested is null ? Plain(sample, first, JsonDialect.Detected) : throw new UsageException(
             $"the JSON object is nested: \"{Excerpt.Escape(nested, 60)}\" holds an object or an array; use --format "
             + "json to store such values as JSON text");
     }
@@ -74,7 +67,8 @@ internal static class JsonDetector
         if (first.Root == JsonTokenType.StartArray) return false;
         if (first.Root != JsonTokenType.StartObject) return true;
         // After a broken first line, the following lines decide.
-        if (first.IsMalformed && sample.Parse(new JsonLinesParser(sample.LineEnd)).Take(3).Any(r => r.Error is null))
+        if (first.IsMalformed
+            && sample.Parse(new JsonLinesParser(sample.LineEnd, JsonDialect.Plain)).Take(3).Any(r => r.Error is null))
             return true;
         if (first.SpansLines) return false;
         return first.HasSuccessor || first.HasKey && first.HasValue && sample.LineLength >= 0
@@ -85,16 +79,57 @@ internal static class JsonDetector
         first is { Root: JsonTokenType.StartObject, HasSuccessor: false }
         && !(first.HasKey && first.HasValue && first.Properties.Count == 2);
 
-    private static bool IsEtcdResponse(JsonOutline first) =>
-        first.Root == JsonTokenType.StartObject && first.Properties.Keys.All(EtcdProperties.Contains)
+    private static bool IsEtcdResponse(JsonOutline first) => first.Properties.Keys.All(EtcdProperties.Contains)
         && (first.Has("header", JsonTokenType.StartObject) || first.Has("kvs", JsonTokenType.StartArray));
 
-    private static bool IsEtcdEntry(JsonOutline first) =>
-        first.HasKey && first.Properties.ContainsKey("create_revision") && first.Properties.ContainsKey("mod_revision");
+    // Protocol Buffers' JSON has the names of `scan --json`, but writes the numbers as strings.
+    private static bool IsEtcdEntry(JsonOutline first) => first.HasKey
+        && (first.Properties.Keys.Any(Base64Text.IsEtcdField) || first.Has("modrevision", JsonTokenType.String));
 
-    private static bool IsConsulEntry(JsonOutline first) =>
-        first.HasKey && first.Has("flags", JsonTokenType.Number)
-        && first.Properties.Keys.All(ConsulProperties.Contains);
+    private static bool IsConsulEntry(JsonOutline first) => first.HasKey
+        && (first.Properties.Keys.Any(Base64Text.IsConsulField)
+            || first.Has("flags", JsonTokenType.Number) && first.Properties.Keys.All(ConsulProperties.Contains));
+
+    /// <summary>etcd's entries without the response around them. A filter such as jq may have decoded them.</summary>
+    private static InputLayout EtcdEntries(Sample sample, JsonOutline first)
+    {
+        var (plain, written) = AsWritten(sample, first);
+        if (Base64Text.AreMostlyPlain(written.Select(record => record.Key))
+            && Base64Text.AreMostlyPlain(written.Select(record => record.Value))) return plain;
+        var layout = Etcd(sample, first);
+        var records = sample.Parse(layout.NewParser()).ToList();
+        // A decoded key such as /foo is valid base64 too.
+        return records.TrueForAll(r => r.Error is null)
+            && (plain.Format != "ndjson" || Base64Text.HasText(records.Select(r => r.Record.Key)))
+            ? CheckEtcdValues(layout)
+            : throw new UsageException(
+                "the input has the properties of etcd's entries, but its keys and values are not clearly all base64; "
+                + $"use --format etcd to decode them or --format {plain.Format} to store them as they are");
+    }
+
+    private static InputLayout ConsulEntries(Sample sample, JsonOutline first)
+    {
+        var (plain, written) = AsWritten(sample, first);
+        if (plain.Format == "ndjson" && Base64Text.AreMostlyPlain(written.Select(record => record.Value))) return plain;
+        var layout = Document("consul", sample, JsonShape.List, JsonDialect.Consul);
+        var records = sample.Parse(layout.NewParser()).ToList();
+        // A decoded value such as true is valid base64 too.
+        return records.TrueForAll(r => r.Error is null)
+            && (plain.Format != "ndjson" || Base64Text.HasText(records.Select(r => r.Record.Value)))
+            ? layout
+            : throw new UsageException(
+                "the input has the properties of a Consul export, but its values are not clearly all base64; use "
+                + $"--format consul to decode them or --format {plain.Format} to store them as they are");
+    }
+
+    /// <summary>The layout that decodes nothing, and its records.</summary>
+    private static (InputLayout Layout, List<Record> Records) AsWritten(Sample sample, JsonOutline first)
+    {
+        var layout = IsLines(sample, first)
+            ? Lines(sample, JsonDialect.Plain)
+            : Document("json", sample, JsonShape.List, JsonDialect.Plain);
+        return (layout, [.. sample.Parse(layout.NewParser()).Where(r => r.Error is null).Select(r => r.Record)]);
+    }
 
     /// <summary>etcd omits empty values, so an export without values would overwrite every key with nothing.</summary>
     private static InputLayout CheckEtcdValues(InputLayout layout)
@@ -104,15 +139,11 @@ internal static class JsonDetector
             "the etcd export has no values, as with --keys-only; use --format etcd to store empty values");
     }
 
-    private static InputLayout CheckConsulValues(InputLayout layout) =>
-        layout.Records.Parse(layout.NewParser()).All(r => r.Error is null) ? layout : throw new UsageException(
-            "the input has the properties of a Consul export, but not every entry has a key and a base64 value; use "
-            + "--format consul to decode the values or --format json to store them as they are");
+    private static InputLayout Lines(Sample sample, JsonDialect dialect) =>
+        new("ndjson", sample, () => new JsonLinesParser(sample.LineEnd, dialect));
 
-    private static InputLayout Lines(Sample sample) => new("ndjson", sample, () => new JsonLinesParser(sample.LineEnd));
-
-    private static InputLayout Plain(Sample sample, JsonOutline first) =>
-        Document("json", sample, IsMap(first) ? JsonShape.Map : JsonShape.List, JsonDialect.Plain);
+    private static InputLayout Plain(Sample sample, JsonOutline first, JsonDialect dialect) =>
+        Document("json", sample, IsMap(first) ? JsonShape.Map : JsonShape.List, dialect);
 
     private static InputLayout Etcd(Sample sample, JsonOutline first) => Document(
         "etcd", sample, IsEtcdResponse(first) ? JsonShape.EtcdResponse : JsonShape.List, JsonDialect.Etcd);

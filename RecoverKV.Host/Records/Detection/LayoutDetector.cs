@@ -37,6 +37,12 @@ internal static class LayoutDetector
         var expected = options.Format ?? RecordFormat.Choose(null, options.FileName).Name;
         if (layout.Format != expected) findings.Detected.Add($"format {layout.Format}");
         if (options.Encoding is null) CheckEncoding(sample, layout, findings);
+        // Only a note, because a dump of such keys must load as it is.
+        if (options.Format is null && layout.Format is not ("etcd" or "consul")
+            && Base64Text.LookEncoded(layout.Records.Parse(layout.NewParser())))
+            findings.Notes.Add(
+                "warning: the keys and values look like base64, and are stored as they are; to decode them, load "
+                + "JSON with --format etcd");
         return layout;
     }
 
@@ -47,9 +53,9 @@ internal static class LayoutDetector
         if (options.Format is "tsv" or "csv" || options.Delimiter is not null)
             return TableDetector.Detect(sample, options, findings);
         if (options.Format is not null || suggested is NdjsonFormat)
-            return JsonDetector.Detect(sample, options.Format, findings);
+            return JsonDetector.Detect(sample, options.Format);
         if (JsonDetector.StartsLikeJson(sample) && sample.Parse(suggested).FirstOrDefault() is not { Record.Key: { } })
-            return JsonDetector.Detect(sample, null, findings);
+            return JsonDetector.Detect(sample, null);
         return suggested is TsvFormat && IsEnv(sample, options.FileName)
             ? Env(sample)
             : TableDetector.Detect(sample, options, findings);

@@ -22,6 +22,7 @@ internal static class TableDetector
         if (dialect.Syntax.SkipSpaces) findings.Detected.Add("spaces after the delimiter (--literal keeps them)");
 
         var (skipped, columns) = LeadingRows.Find(table, options.Header, findings);
+        if (skipped > 0 && options.Format is null) RefuseExport(table, skipped, columns);
         if (!dialect.Quoted && HasEmptyLastColumn(table, skipped))
         {
             findings.Detected.Add("an empty last column (--literal keeps its tabs)");
@@ -126,6 +127,20 @@ internal static class TableDetector
         throw new UsageException(
             $"the format is not recognized: most lines, such as {misfit.Description}, are not one key and one value "
             + "in TSV or CSV; use --format or --delimiter, or name the columns \"key\" and \"value\" in a header");
+    }
+
+    /// <summary>Refuses a table that was made of etcd's or Consul's JSON without decoding it.</summary>
+    private static void RefuseExport(TableSample table, int skipped, TableColumns columns)
+    {
+        var header = table.Rows[skipped - 1];
+        var names = Enumerable.Range(0, header.Width).Select(header.Cell).ToList();
+        var isExport = names.Exists(name => Base64Text.IsEtcdField(name) || Base64Text.IsConsulField(name))
+            || names.Count == 3 && names.Contains("flags", StringComparer.OrdinalIgnoreCase);
+        var values = table.Rows.Skip(skipped).Select(row => row.Cells.ElementAtOrDefault(columns.Value) ?? []).ToList();
+        if (isExport && values.Exists(value => value.Length > 0) && values.TrueForAll(Base64Text.IsValid))
+            throw new UsageException(
+                "the table has the columns of an etcd or Consul export, with values in base64; load the JSON export, "
+                + $"or use --format {(table.Dialect.Quoted ? "csv" : "tsv")} to store them as they are");
     }
 
     private static bool IsBinary(TableRow row) =>

@@ -11,7 +11,7 @@ internal enum JsonShape
     /// <summary>Each property of an object is a record.</summary>
     Map,
 
-    /// <summary>In the array <c>kvs</c> of an object.</summary>
+    /// <summary>In the array <c>kvs</c> of an object, or of each object of an array.</summary>
     EtcdResponse,
 }
 
@@ -50,6 +50,9 @@ internal sealed class JsonDocumentParser(JsonShape shape, JsonDialect dialect, l
         var container = shape == JsonShape.List ? JsonTokenType.StartArray : JsonTokenType.StartObject;
         if (reader.TokenType is JsonTokenType.EndArray or JsonTokenType.EndObject) return true;
         if (reader.CurrentDepth == 0 && reader.TokenType == container) return true;
+        if (shape == JsonShape.EtcdResponse
+            && (reader.CurrentDepth, reader.TokenType)
+            is (0, JsonTokenType.StartArray) or (1, JsonTokenType.StartObject)) return true;
         if (shape == JsonShape.EtcdResponse && reader.TokenType == JsonTokenType.PropertyName)
         {
             var isList = reader.ValueSpan.SequenceEqual("kvs"u8);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using RecoverKV.Host.Records.Detection;
 
 namespace RecoverKV.Host.Records.Parsers;
 
@@ -12,6 +13,10 @@ internal enum JsonDialect
 
     /// <summary>Property names in any letter case. A value that is not a string is stored as its JSON text.</summary>
     Plain,
+
+    /// <summary>As <see cref="Plain"/>, but chosen by detection, which saw only the first record. A later record in the
+    /// shape of etcd or Consul is bad.</summary>
+    Detected,
 
     /// <summary>Keys and values in base64. An empty value is omitted.</summary>
     Etcd,
@@ -80,7 +85,7 @@ internal static class JsonEntry
     private static InputRecord ParseObject(ref Utf8JsonReader reader, JsonDialect dialect)
     {
         Field key = new("key"), value = new("value");
-        var leased = false;
+        var (leased, foreign) = (false, false);
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             string? error = null;
@@ -93,11 +98,18 @@ internal static class JsonEntry
             else if (Matches(ref reader, "valueBase64"u8, dialect, out exact))
                 error = value.Read(ref reader, dialect, exact, base64: true);
             else
+            {
+                foreign |= dialect == JsonDialect.Detected && IsForeign(reader);
                 leased |= SkipProperty(ref reader, dialect);
+            }
+
             if (error is not null) return InputRecord.Bad(error);
         }
 
         if (key.Bytes is null) return InputRecord.Bad("missing \"key\" property");
+        if (foreign && value.Bytes is { Length: > 0 } text && Base64Text.IsValid(text))
+            return InputRecord.Bad(
+                "the record is from etcd or Consul, unlike the first; load it with --format etcd or --format consul");
         if (leased) return InputRecord.Skipped(InputKind.Leased);
         return value.Bytes is not null || dialect is JsonDialect.Etcd or JsonDialect.Consul
             ? InputRecord.Of(key.Bytes, value.Bytes ?? [])
@@ -122,6 +134,14 @@ internal static class JsonEntry
         return reader.TokenType is JsonTokenType.Null or JsonTokenType.EndArray
             ? InputRecord.Bad($"the value of {Excerpt.Of(key)} is null; write \"\" for an empty value")
             : InputRecord.Of(key, Text(ref reader));
+    }
+
+    private static bool IsForeign(Utf8JsonReader reader)
+    {
+        var name = Encoding.UTF8.GetString(reader.ValueSpan);
+        return Base64Text.IsEtcdField(name) || Base64Text.IsConsulField(name)
+            || name.Equals("flags", StringComparison.OrdinalIgnoreCase)
+            && reader.Read() && reader.TokenType == JsonTokenType.Number;
     }
 
     /// <summary>Skips a property, and returns whether it ties the key to an etcd lease or a Consul session.</summary>

@@ -1,7 +1,7 @@
 namespace RecoverKV.Host.Records.Parsers;
 
 /// <summary>Parses one JSON object per line, and skips blank lines and <c>//</c> comments.</summary>
-internal sealed class JsonLinesParser(byte lineEnd) : RecordParser
+internal sealed class JsonLinesParser(byte lineEnd, JsonDialect dialect) : RecordParser
 {
     /// <inheritdoc/>
     public override byte LineEnd => lineEnd;
@@ -15,7 +15,7 @@ internal sealed class JsonLinesParser(byte lineEnd) : RecordParser
         var line = data[..length].Trim(" \t\r\n"u8);
         item = line.IsEmpty ? InputRecord.Skipped(InputKind.Blank)
             : line.StartsWith("//"u8) ? InputRecord.Skipped(InputKind.Syntax)
-            : JsonEntry.ParseLine(line, JsonDialect.Plain);
+            : JsonEntry.ParseLine(line, dialect);
         return length;
     }
 }

@@ -62,6 +62,64 @@ public sealed class LoadFilesSpec
     }
 
     [Theory]
+    [InlineData("A\nB\n")]
+    [InlineData("\uFEFFA\r\n\r\nB")]
+    [InlineData("A B")]
+    [InlineData("[A,\nB]")]
+    [InlineData("[A]\n[B]\n")]
+    public async Task Entries_of_etcd_and_Consul_are_decoded_however_they_are_wrapped(string wrapping)
+    {
+        string[] shapes =
+        [
+            """{"key":"KEY64","create_revision":2,"mod_revision":2,"version":1,"value":"VALUE64"}""",
+            "{\n \"key\": \"KEY64\",\n \"mod_revision\": 2,\n \"value\": \"VALUE64\"\n}",
+            """{"key":"KEY64","modRevision":"2","value":"VALUE64","lease":"0"}""",
+            """{"header":{"revision":2},"kvs":[{"key":"KEY64","value":"VALUE64"}],"count":1}""",
+            """{"key":"KEY","flags":0,"value":"VALUE64"}""",
+            """{"LockIndex":0,"Key":"KEY","Flags":0,"Value":"VALUE64","CreateIndex":5,"ModifyIndex":5}""",
+        ];
+        foreach (var shape in shapes)
+        {
+            var text = string.Concat(wrapping.Select(c => c switch
+            {
+                'A' => Entry("a", "1"),
+                'B' => Entry("b", "2"),
+                _ => $"{c}",
+            }));
+            foreach (var name in new[] { "-", "x.json" })
+            {
+                var load = await LoadAsync(new InputOptions(name), Bytes(text));
+                Assert.Equal((text, 0, Both), (text, load.Code, load.Stored));
+            }
+
+            string Entry(string key, string value) => new StringBuilder(shape)
+                .Replace("KEY64", Convert.ToBase64String(Bytes(key))).Replace("KEY", key)
+                .Replace("VALUE64", Convert.ToBase64String(Bytes(value))).ToString();
+        }
+    }
+
+    [Fact]
+    public async Task An_entry_of_etcd_after_plain_records_is_a_bad_line()
+    {
+        var load = await LoadAsync(new InputOptions("-"), Bytes("""
+            {"key":"a","value":"1"}
+            {"key":"Yg==","mod_revision":2,"value":"Mg=="}
+            """));
+        Assert.Equal((2, "a=1"), (load.Code, load.Stored));
+        Assert.Contains("line 2: the record is from etcd or Consul", load.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"key":"YQ==","value":"MQ=="}""")]
+    [InlineData("YQ==\tMQ==")]
+    public async Task Base64_without_a_sign_of_its_origin_is_stored_with_a_warning(string line)
+    {
+        var load = await LoadAsync(new InputOptions("-"), Bytes(line + "\n"));
+        Assert.Equal((0, "YQ===MQ=="), (load.Code, load.Stored));
+        Assert.Contains("warning: the keys and values look like base64", load.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("utf-16", true)]
     [InlineData("utf-16", false)]
     [InlineData("utf-16BE", true)]
@@ -104,7 +162,9 @@ public sealed class LoadFilesSpec
     [InlineData("-", "a\tx\ry\n")]
     [InlineData("x.csv", "a,1;2\nb,3;4\n")]
     [InlineData("x.csv", "a, 1\nb,2\n")]
-    [InlineData("x.json", "{\"key\":\"a\",\"flags\":0,\"value\":\"MQ==\"}\n")]
+    [InlineData("x.json", """{"key":"a","flags":0,"value":"hello"}""")]
+    [InlineData("x.json", """{"key":"a","value":"hello","mod_revision":2}""")]
+    [InlineData("x.json", """{"key":"user","value":"MQ==","uid":3,"createRevision":2,"modRevision":2}""")]
     public async Task Clean_data_is_read_literally(string name, string content)
     {
         var literal = await LoadAsync(new InputOptions(name) { Literal = true }, Bytes(content));
@@ -126,6 +186,10 @@ public sealed class LoadFilesSpec
     [InlineData("x.json", "{\"kvs\":[{\"key\":\"YQ==\"},{\"key\":\"Yg==\"}]}", "--keys-only")]
     [InlineData("x.json", "[\n{\"key\":\"a\",\"value\":1},\n{\"key\" 2}]", "line 3: invalid JSON")]
     [InlineData("x.json", "[{\"key\":\"a\",\"value\":1}", "invalid JSON")]
+    [InlineData("-", """{"key":"YQ==","mod_revision":2,"value":"hello"}""", "--format etcd")]
+    [InlineData("-", """{"key":"/foo","mod_revision":2,"value":"true"}""", "--format ndjson")]
+    [InlineData("-", """{"key":"a","flags":0,"value":"true"}""", "--format ndjson")]
+    [InlineData("x.csv", "key,mod_revision,value\nYQ==,2,MQ==\n", "etcd or Consul export")]
     [InlineData("x.xlsx", "PK\u0003\u0004a\tb\n", "zip")]
     [InlineData("x.db", "SQLite format 3\0a\tb\n", "SQLite")]
     [InlineData("-", "a\tb\n\0\u0001\n\0\u0002\n", "binary")]
