@@ -534,6 +534,8 @@ internal static class HelpTopics
             Copies all keys at one revision, with their revisions, versions and leases, and compares the copy with etcd.
             The new cluster continues above etcd's revision. Stop etcd's writers first: later writes are not copied.
 
+            Roles and users are copied without passwords. Set those with `user passwd`, then run `auth enable`.
+
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. Existing data is
             never overwritten. To read a file into a running cluster, use `load`.
             """,

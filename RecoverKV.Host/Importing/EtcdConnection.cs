@@ -31,9 +31,6 @@ internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, Authenticat
     /// <summary>The endpoint, for messages.</summary>
     public string Name => $"{endpoint.Scheme}://{endpoint.Host}:{endpoint.Port}";
 
-    /// <summary>Whether etcd has accepted a login, and so has users.</summary>
-    public bool HasLoggedIn => _token is not null;
-
     private GrpcChannel Channel => LazyInitializer.EnsureInitialized(ref _channel, Connect);
 
     /// <summary>Calls a method, such as <c>KV/Range</c>.</summary>
@@ -53,7 +50,7 @@ internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, Authenticat
             {
                 cancellation.ThrowIfCancellationRequested();
                 // A token expires, and a change of the users invalidates it.
-                mustLogIn = HasLoggedIn && (e.StatusCode == StatusCode.Unauthenticated
+                mustLogIn = _token is not null && (e.StatusCode == StatusCode.Unauthenticated
                     || e.Status.Detail == "etcdserver: revision of auth store is old");
                 if (attempt == MaxAttempts || !(mustLogIn || _hasResponded && e.StatusCode == StatusCode.Unavailable))
                     throw new ImportException(Explain(e), e);
@@ -141,6 +138,8 @@ internal sealed class EtcdConnection(Uri endpoint, Credentials? tls, Authenticat
         {
             "etcdserver: user name is empty" => "; give a user with --user",
             "etcdserver: permission denied" => "; the user must be allowed to read all keys and leases",
+            _ when login is not null && detail.Contains("authentication failed", StringComparison.Ordinal) =>
+                StrayCharacters.LoginHint(login.Name, login.Password),
             _ => "",
         };
     }

@@ -8,12 +8,13 @@ using RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 
-/// <summary>Writes etcd's keys at one revision, and its leases, as a backup. A key keeps its revisions and its version,
-/// and its mod revision becomes its uid.</summary>
+/// <summary>Writes etcd's keys at one revision, its leases and its users as a backup. A key keeps its revisions and
+/// its version, and its mod revision becomes its uid.</summary>
 /// <param name="source">etcd.</param>
 /// <param name="revision">The revision to copy.</param>
 /// <param name="options">The limits of the new cluster.</param>
-internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions options)
+/// <param name="access">The users and roles.</param>
+internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions options, AccessState access)
 {
     /// <summary>The leases.</summary>
     public ImportedLeases Leases { get; } = new(source, revision);
@@ -38,9 +39,11 @@ internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions
             Keys += page.Count;
         }
 
-        file.Take(at, new StatePart { Leases = [.. Leases.All.Values] });
+        file.Take(at, new StatePart { Leases = [.. Leases.All.Values], Access = [.. access.Records.Values] });
         foreach (var lease in Leases.All.Values) digest += LeaseTable.DigestOf(lease);
-        var totals = new StateTotals(revision, Keys, digest, 0, 0, Compacted: revision, Leases: Leases.All.Count);
+        var totals = new StateTotals(
+            revision, Keys, digest + access.Digest, 0, 0, Compacted: revision, Leases: Leases.All.Count,
+            Access: access.Records.Count);
         return Backup.Finish(file, new BackupInfo(Guid.Empty, at, totals, options.FrameSize));
     }
 

@@ -7,4 +7,12 @@ internal sealed class ImportException(string message, Exception? inner = null) :
 {
     /// <summary>Whether a smaller response might succeed.</summary>
     public bool IsTooLarge => InnerException is RpcException { StatusCode: StatusCode.ResourceExhausted };
+
+    /// <summary>Whether the user may not make the call.</summary>
+    public bool IsDenied =>
+        InnerException is RpcException { Status: var status }
+        && (status.StatusCode == StatusCode.PermissionDenied || status.Detail == "etcdserver: permission denied");
+
+    /// <summary>Whether the server does not have the method.</summary>
+    public bool IsUnimplemented => InnerException is RpcException { StatusCode: StatusCode.Unimplemented };
 }

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Loading;
 
@@ -9,7 +10,8 @@ namespace RecoverKV.Host.Importing;
 /// <param name="Cluster">The id of the new cluster.</param>
 /// <param name="Revision">The revision at which the new cluster starts.</param>
 /// <param name="SourceChanged">Whether etcd went on to later revisions during the import.</param>
-internal sealed record Imported(BackupInfo Source, Guid Cluster, long Revision, bool SourceChanged);
+/// <param name="Access">The users and roles.</param>
+internal sealed record Imported(BackupInfo Source, Guid Cluster, long Revision, bool SourceChanged, AccessState Access);
 
 /// <summary>One import: it copies etcd into a temporary backup, compares that with etcd, and restores it.</summary>
 /// <param name="terminal">Where progress and warnings go.</param>
@@ -78,7 +80,9 @@ internal sealed class ImportRun(
     {
         var (revision, count) = await _source.HeadAsync(cancellation);
         Report($"copying {count} keys at revision {revision} from {etcd.Name}");
-        var copy = new EtcdCopy(_source, revision, options);
+        var users = new ImportedUsers(etcd);
+        await users.ReadAsync(cancellation);
+        var copy = new EtcdCopy(_source, revision, options, users.State);
         var info = await LoadProgress.ShowAsync(
             terminal, count, () => copy.Keys, () => copy.Keys, () => copy.WriteAsync(backup, cancellation));
 
@@ -102,9 +106,13 @@ internal sealed class ImportRun(
         });
         if (changed)
             Report($"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
-        if (etcd.HasLoggedIn) Report("warning: etcd's users and roles are not copied");
+        foreach (var warning in users.Warnings) Report($"warning: {warning}");
+        if (users.State.Users.Count > 0)
+            Report(
+                "warning: the new cluster has authentication disabled, so every client may do everything; set the "
+                + "passwords with `recoverkv user passwd USER`, then run `recoverkv auth enable`");
         WarnAbout(copy.Leases);
-        return new Imported(info, cluster, revision + step, changed);
+        return new Imported(info, cluster, revision + step, changed, users.State);
     }
 
     private void WarnAbout(ImportedLeases leases)

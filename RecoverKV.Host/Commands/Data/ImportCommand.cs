@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Importing;
 
@@ -45,6 +46,7 @@ internal static class ImportCommand
                 + $"{copied.Revision}, verified{terminal.Out.NewLine}imported as a new store, {imported.Cluster:D}, of "
                 + $"{string.Join(", ", names)}, which continues from revision {imported.Revision}",
                 json => Write(json, target, names, etcd.Name, imported));
+            if (!JsonOutput.IsRequested(parsed)) PrintUsers(terminal, imported.Access);
             return ExitCode.Done;
         });
         return command;
@@ -67,12 +69,23 @@ internal static class ImportCommand
         }
     }
 
+    private static void PrintUsers(Terminal terminal, AccessState access)
+    {
+        if (access.IsEmpty) return;
+        terminal.Out.WriteLine($"copied {access.Roles.Count} roles and {access.Users.Count} users");
+        if (access.Users.Count == 0) return;
+        terminal.Out.WriteLine("these users need a password, unless they log in with a client certificate:");
+        foreach (var name in access.Users.Keys) terminal.Out.WriteLine($"  {name}");
+    }
+
     private static void Write(Utf8JsonWriter json, string target, string[] nodes, string endpoint, Imported imported)
     {
         json.WriteString("directory", target);
         json.WriteString("store", imported.Cluster);
         json.WriteStrings("nodes", nodes);
         json.WriteNumber("revision", imported.Revision);
+        json.WriteStrings("roles", imported.Access.Roles.Keys);
+        json.WriteStrings("usersWithoutPassword", imported.Access.Users.Keys);
         json.WriteStartObject("source");
         json.WriteString("endpoint", endpoint);
         json.WriteNumber("keys", imported.Source.Totals.Keys);

@@ -183,7 +183,62 @@ public sealed class ImportSpec : IDisposable
         var run = await ImportAsync(etcd.Url, Login("root", "a:b"));
 
         Assert.True(run.Code == 0, run.Error);
-        Assert.Contains("users and roles are not copied", run.Error, StringComparison.Ordinal);
+    }
+
+    [ProgramFact("etcd", SourceEtcd.Remedy)]
+    public async Task Roles_and_users_keep_their_rights_and_need_new_passwords()
+    {
+        using var etcd = await SourceEtcd.StartAsync("--bcrypt-cost", "4");
+        string[] commands =
+        [
+            "role add shop", "role grant-permission shop readwrite shop/ --prefix",
+            "role grant-permission shop read a c", "role grant-permission shop write one",
+            "role add all", "role grant-permission all read \u0001 --from-key", "user add root:r", "user add app:old",
+            "user grant-role app shop", "user grant-role app all", "auth enable",
+        ];
+        foreach (var command in commands) await SourceEtcd.EtcdctlAsync(etcd.Url, command.Split(' '));
+
+        var run = await ImportAsync(etcd.Url, Login("root", "r"));
+
+        Assert.Matches("(?s)copied 3 roles and 2 users\n.*need a password.*:\n  app\n  root\n$", run.Output);
+        Assert.Contains("the new cluster has authentication disabled", run.Error, StringComparison.Ordinal);
+        await using var node = await DirectoryNode.StartAsync(Target);
+        await SourceEtcd.EtcdctlAsync(etcd.Url, "--user", "root:r", "auth", "disable");
+        foreach (var role in new[] { "shop", "all", "root" })
+            Assert.Equal(await PermissionsAsync(etcd.Client, role), await PermissionsAsync(node.Client, role));
+
+        Assert.Equal(0, (await RunAsync("new", "user passwd app")).Code);
+        Assert.Equal(0, (await RunAsync("rr", "user passwd root")).Code);
+        await SourceEtcd.EtcdctlAsync(node.Url, "auth", "enable");
+        Assert.Equal(0, (await RunAsync("new", "put shop/k v --user app --password-file -")).Code);
+        Assert.Equal(ExitCode.Denied, (await RunAsync("new", "put b v --user app --password-file -")).Code);
+        Assert.Equal(ExitCode.Denied, (await RunAsync("old", "get shop/k --user app --password-file -")).Code);
+
+        Task<CommandRun> RunAsync(string password, string line) =>
+            CommandRun.OfAsync([.. line.Split(' '), "--contact", $"127.0.0.1:{node.Settings.Self.Port}"], password);
+
+        static async Task<string> PermissionsAsync(EtcdClient client, string role) =>
+            $"{(await client.CallAsync<AuthRoleGetResponse>(
+                "etcdserverpb.Auth/RoleGet", new AuthRoleGetRequest { Role = role })).Perm}";
+    }
+
+    [ProgramFact("etcd", SourceEtcd.Remedy)]
+    public async Task A_user_who_is_not_root_imports_the_keys_and_is_told_that_users_are_missing()
+    {
+        using var etcd = await SourceEtcd.StartAsync("--bcrypt-cost", "4");
+        string[] commands =
+        [
+            "role add all", "role grant-permission all read  --prefix", "user add root:r", "user add reader:p",
+            "user grant-role reader all", "auth enable",
+        ];
+        foreach (var command in commands) await SourceEtcd.EtcdctlAsync(etcd.Url, command.Split(' '));
+        await AssertFailsAsync(3, "failed.*; the password ends with a space", etcd.Url, Login("reader", "p "));
+
+        var run = await ImportAsync(etcd.Url, [.. Login("reader", "p"), "--json"]);
+
+        Assert.True(run.Code == 0, run.Error);
+        Assert.Contains("not copied: only a user with the role root", run.Error, StringComparison.Ordinal);
+        Assert.Equal("[]", JsonElement.Parse(run.Output).GetProperty("usersWithoutPassword").GetRawText());
     }
 
     [ProgramFact("etcd", SourceEtcd.Remedy)]
