@@ -123,11 +123,11 @@ internal sealed record LocalClusterOptions
     /// <summary>The port of a node's actor API, or 0 if there is none.</summary>
     public int ActorPortOf(LocalNode node) => ActorPort == 0 ? 0 : ActorPort + node.Offset;
 
-    /// <summary>The port of a node's etcd API, or 0 if there is none. The default ports are those of etcd's own local
-    /// cluster.</summary>
+    /// <summary>The port of a node's etcd API, or 0 if there is none. The first three default ports are those of
+    /// etcd's own local cluster. Further ones follow the third, which keeps them below the ephemeral ports.</summary>
     public int EtcdPortOf(LocalNode node) => EtcdPort == 0 ? 0
         : IsEtcdPortRequired ? EtcdPort + node.Offset
-        : new[] { EtcdPort, 22379, 32379 }.ElementAtOrDefault(node.Offset);
+        : node.Offset switch { 0 => EtcdPort, 1 => 22379, var offset => 32379 + offset - 2 };
 
     /// <summary>The HTTP port of a node, or 0 if there is none. A default port yields to the ports that the user
     /// chose for other APIs, which the node might otherwise take first.</summary>

@@ -58,7 +58,7 @@ internal static class UpCommand
         var etcdPort = Arguments.Number(
             "--etcd-port", EtcdSettings.DefaultPort, 0, 65_000,
             "The loopback port of node1's etcd API; 0 disables it. The other nodes use the following ports. By "
-            + "default, the first three nodes use 2379, 22379 and 32379. With a non-default --port, the API is "
+            + "default, the nodes use 2379, 22379, 32379, 32380 and so on. With a non-default --port, the API is "
             + "disabled unless you set this option.");
         var noEtcd = new Option<bool>("--no-etcd") { Description = "Disable the etcd API." };
         var httpPort = Arguments.Number(

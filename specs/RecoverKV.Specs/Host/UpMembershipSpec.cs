@@ -60,6 +60,13 @@ public sealed class UpMembershipSpec : IDisposable
     }
 
     [Fact]
+    public void Every_node_has_a_default_port_for_the_etcd_API()
+    {
+        var options = Options with { Nodes = 5, EtcdPort = 2379 };
+        Assert.Equal([2379, 22379, 32379, 32380, 32381], options.Plan().Select(options.EtcdPortOf));
+    }
+
+    [Fact]
     public async Task A_changed_cluster_refuses_another_port()
     {
         Record("node1@127.0.0.1:4051");
