@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Storage;
+
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>
@@ -30,7 +32,7 @@ internal static class HomePath
     {
         try
         {
-            return File.Exists(path) || Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any();
+            return File.Exists(path) || DirectoryContents.Of(path).Any();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

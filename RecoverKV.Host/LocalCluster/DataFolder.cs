@@ -69,14 +69,13 @@ internal sealed class DataFolder : IDisposable
     {
         foreach (var node in plan)
         {
-            if (Directory.Exists(node.Folder) && !NodeConfigFile.Marks(node.Folder)
-                && Directory.EnumerateFileSystemEntries(node.Folder).Any())
+            if (!NodeConfigFile.Marks(node.Folder) && DirectoryContents.Of(node.Folder).Any())
                 throw new UsageException(
                     $"--fresh: refusing to delete {node.Folder}, which was not created by `recoverkv up`; move it "
                     + "elsewhere");
         }
 
-        foreach (var folder in NodeFolders(path)) Directory.Delete(folder, recursive: true);
+        foreach (var folder in NodeFolders(path)) DirectoryContents.Delete(folder);
     }
 
     private static void CheckSize(string path, int nodes)

@@ -53,9 +53,6 @@ internal static class Backup
     /// <summary>The name of what a restore makes a data folder in, until it is whole.</summary>
     internal const string Unfinished = "restoring";
 
-    // What new volumes have.
-    private const string LostAndFound = "lost+found";
-
     // Entries of the restored store begin in a view of their own.
     private static readonly Epoch First = new(1);
 
@@ -210,8 +207,7 @@ internal static class Backup
             var target = Path.Combine(folder, node);
             if (!Directory.Exists(target) && new FileInfo(target).LinkTarget is { } other)
                 throw new BadBackupException($"{target} is a symbolic link to {other}, which is not a directory");
-            if (File.Exists(target) || Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target)
-                .Any(e => Path.GetFileName(e) is not (Unfinished or LostAndFound)))
+            if (File.Exists(target) || DirectoryContents.Of(target).Any(entry => entry.Name != Unfinished))
                 throw new BadBackupException(
                     $"{target} already contains data; a new cluster needs new or empty data directories");
         }

@@ -105,8 +105,7 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     private (long All, long File, long Log) Used()
     {
         long all = 0, store = 0, log = 0;
-        var options = new EnumerationOptions { RecurseSubdirectories = true };
-        foreach (var file in new DirectoryInfo(folder).EnumerateFiles("*", options))
+        foreach (var file in DirectoryContents.AllFiles(folder))
         {
             if (file.FullName == _reserve) continue;
             // A file may go while one looks.

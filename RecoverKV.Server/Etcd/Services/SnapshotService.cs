@@ -92,7 +92,7 @@ internal sealed class SnapshotService(Backend backend)
     {
         CheckpointFile.Delete(_path);
         var settings = backend.Settings;
-        var files = new DirectoryInfo(settings.Data).GetFiles("*", SearchOption.AllDirectories);
+        var files = DirectoryContents.AllFiles(settings.Data);
         var left = Math.Min(
             new DriveInfo(settings.Data).AvailableFreeSpace,
             (settings.Quota.Disk ?? long.MaxValue) - files.Sum(f => f.Exists ? f.Length : 0));

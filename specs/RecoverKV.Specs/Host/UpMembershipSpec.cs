@@ -67,6 +67,19 @@ public sealed class UpMembershipSpec : IDisposable
     }
 
     [Fact]
+    public void A_fresh_start_accepts_and_keeps_the_lost_and_found_of_a_volume()
+    {
+        Record("node1@127.0.0.1:4051");
+        string[] volumes = [_folder.File("node1"), _folder.File("node2")];
+        foreach (var volume in volumes) Directory.CreateDirectory(Path.Combine(volume, "lost+found"));
+
+        DataFolder.Open(Options with { Fresh = true }).Dispose();
+
+        Assert.All(volumes, volume => Assert.Equal(
+            ["lost+found"], Directory.GetFileSystemEntries(volume).Select(Path.GetFileName)));
+    }
+
+    [Fact]
     public async Task A_changed_cluster_refuses_another_port()
     {
         Record("node1@127.0.0.1:4051");
