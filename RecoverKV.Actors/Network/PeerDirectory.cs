@@ -72,7 +72,8 @@ internal sealed class PeerDirectory
     {
         var listed = _listed;
         return listed.FirstOrDefault(matches)
-            ?? _announced.FirstOrDefault(m => matches(m) && listed.All(other => other.Node != m.Node));
+            ?? _announced.FirstOrDefault(
+                m => matches(m) && listed.All(other => other.Node != m.Node && !other.IsWhere(m)));
     }
 
     private void Remember(Member peer) => _announced =

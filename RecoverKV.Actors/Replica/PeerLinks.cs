@@ -27,9 +27,14 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
     /// <summary>Whether the link to a node is not cut.</summary>
     public bool IsOpen(NodeId peer) => Restricted.Reachable?.Contains(peer) != false;
 
-    /// <summary>R15: takes the addresses of the nodes from a roster.</summary>
-    public void Follow(Roster roster) => _directory.UseRecorded(
-        [.. roster.Nodes.Where(node => !node.IsUnnamed).Select(NodeReport.MemberOf).OfType<Member>()]);
+    /// <summary>R15: takes the addresses of the nodes from a roster. An address that a member shares with its
+    /// replacement leads to the replacement.</summary>
+    public void Follow(Roster roster)
+    {
+        var reached = roster.Nodes.Where(node => !node.IsUnnamed
+            && !roster.Nodes.Any(other => other.Replaces == node.Node && other.IsAt(node.Address)));
+        _directory.UseRecorded([.. reached.Select(NodeReport.MemberOf).OfType<Member>()]);
+    }
 
     /// <summary>The replica of a node; null if the link is cut or the address is not known.</summary>
     public IActorRef? To(NodeId peer)

@@ -32,15 +32,32 @@ internal sealed class ReplacementPolicy(TimeSpan after)
     {
         _absences.Observe(now, Suspects(view).Select(node => node.Node).Where(node => !running.Contains(node)));
         _started.RemoveWhere(s => !view.Learners.Any(learner => (learner.Node, learner.Replaces) == s));
-        var free = spares.Where(spare => !view.Nodes.Concat(view.Learners).Any(
-            node => node.Node == spare.Node || $"{node.Host}:{node.Port}" == spare.Address)).ToList();
-        return view.Learners.Select(learner => Cancel(view, learner, running, free.Count > 0))
-                .FirstOrDefault(s => s is not null)
-            ?? view.Nodes.Select(member => Replace(view, member, pool, free)).FirstOrDefault(s => s is not null);
+        var cancel = view.Learners
+            .Select(learner => Cancel(view, learner, running, SparesFor(view, learner.Replaces, spares).Any()))
+            .FirstOrDefault(s => s is not null);
+        if (cancel is not null) return cancel;
+        ReplacementStep? delay = null;
+        foreach (var member in view.Nodes)
+        {
+            var step = Replace(view, member, pool, SparesFor(view, member.Node, spares));
+            if (step?.Request is not null) return step;
+            delay ??= step;
+        }
+
+        return delay;
     }
 
     /// <summary>This node is not the sequencer, so it does not know which members are absent.</summary>
     public void Pause() => _absences.Observe(default, []);
+
+    // A spare at the address of a member can replace only that member.
+    private static IEnumerable<PoolMember> SparesFor(
+        ClusterView view, string? member, IEnumerable<PoolMember> spares) =>
+        spares.Where(spare =>
+            !view.AllNodes.Any(node => node.Node == spare.Node || (node.Node != member && IsAt(spare, node))));
+
+    private static bool IsAt(PoolMember spare, NodeAddress node) =>
+        node.Endpoint.Equals(spare.Address, StringComparison.OrdinalIgnoreCase);
 
     private ReplacementStep? Cancel(
         ClusterView view, NodeAddress learner, IReadOnlySet<string> running, bool hasOtherSpare)
@@ -58,14 +75,14 @@ internal sealed class ReplacementPolicy(TimeSpan after)
     }
 
     private ReplacementStep? Replace(
-        ClusterView view, NodeAddress member, IReadOnlyList<PoolMember> pool, List<PoolMember> spares)
+        ClusterView view, NodeAddress member, IReadOnlyList<PoolMember> pool, IEnumerable<PoolMember> spares)
     {
         if (!_absences.Lasts(member.Node, after) || view.Learners.Any(node => node.Replaces == member.Node))
             return null;
         var problem = $"{member.Node} has been unreachable for longer than recoverkv.auto-replace-after";
         var zone = pool.FirstOrDefault(node => node.Node == member.Node)?.Zone;
-        var spare = spares.OrderByDescending(s => s.Zone == zone).ThenBy(s => s.Node, StringComparer.Ordinal)
-            .FirstOrDefault();
+        var spare = spares.OrderByDescending(s => IsAt(s, member)).ThenByDescending(s => s.Zone == zone)
+            .ThenBy(s => s.Node, StringComparer.Ordinal).FirstOrDefault();
         if (spare is null) return new ReplacementStep(null, $"{problem}, but the pool has no spare");
         _started.Add((spare.Node, member.Node));
         var request = Request(MembershipAction.Replace, view) with

@@ -69,6 +69,8 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
         }
 
         var there = At(address);
+        // The successor of a lost machine may have its address. The two nodes share it until the replacement ends.
+        if (there is not null && there.Node == replaces && !view.InSync.Contains(there.Node)) there = null;
         if (there is { IsUnnamed: false }) return AddressInUse(there);
         return Grow(roster.With(new RosterNode(node, address, replaces, there?.ReservedId ?? 0, isObserver), there));
     }

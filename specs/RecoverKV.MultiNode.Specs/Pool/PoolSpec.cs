@@ -54,6 +54,24 @@ public sealed class PoolSpec : MultiNodeSpec
     }
 
     [Fact]
+    public async Task A_spare_at_the_address_of_a_lost_member_replaces_it()
+    {
+        var cluster = await StartClusterAsync(3, Settings, tls: false);
+        var lost = cluster["n3"];
+        await OnePoolAsync(cluster, [.. cluster.Nodes]);
+        await lost.CrashAsync();
+
+        await cluster.StartJoinerAsync("n4", $"recoverkv {{ spare = on, address = \"{lost.Endpoint}\" }}");
+
+        string[] members = ["n1", "n2", "n4"];
+        await cluster.WaitUntilAsync("the spare has taken its place", _ => cluster["n1"].Run!.View!.Nodes
+            .Where(node => node.InSync).Select(node => node.Node).Order().SequenceEqual(members));
+        await using var client = await RecoverKvClient.ConnectAsync(lost.Endpoint);
+        var view = await client.ReadViewAsync(ReadConsistency.Linearizable, default);
+        Assert.Equal(cluster.Endpoints[..3].Order(), view.AllNodes.Select(node => node.Endpoint).Order());
+    }
+
+    [Fact]
     public async Task A_spare_of_its_zone_replaces_a_killed_member_and_a_restarted_spare_returns_to_the_pool()
     {
         var cluster = await StartClusterAsync(3, Settings + "\nrecoverkv.zone = east", tls: true);

@@ -48,6 +48,16 @@ public sealed class ReplacementPolicySpec
     }
 
     [Fact]
+    public void A_spare_at_the_address_of_a_member_is_the_first_choice_for_it_and_replaces_no_other()
+    {
+        var successor = Far with { Address = "c:1" };
+        var expected = ReplaceBy("far") with { Address = "c:1" };
+        Decide(0, Of("a"));
+        Assert.Equal(expected, Decide(10, Of("a"), spares: [successor])?.Request);
+        Assert.Equal(expected, Decide(10, Of("ab"), spares: [Near, successor])?.Request);
+    }
+
+    [Fact]
     public void A_spare_whose_name_or_address_is_taken_does_not_count()
     {
         Decide(0, Of("ab"));

@@ -47,6 +47,23 @@ public class MembershipSpec
     }
 
     [Fact]
+    public void A_replacement_may_have_the_address_of_its_member_unless_that_is_in_sync()
+    {
+        var cluster = new LinkedCores(3, waiting: 1);
+        MembershipVerdict Replace() => cluster.Ask(
+            cluster.Request(MembershipAction.Replace, "n4", "n3:1") with { Replaces = "n3" });
+        Assert.Equal(new MembershipVerdict(InUse, "n3:1 is the address of n3"), Replace());
+
+        cluster.CutOff.Add(3);
+        cluster.Wait(3000);
+        Assert.Equal(InUse, cluster.Ask(Add, "n4", "n3:1").Status);
+        Assert.Equal(Done, Replace().Status);
+        cluster.Wait(3000);
+        Assert.Equal(
+            ["n1@n1:1", "n2@n2:1", "n4@n3:1"], cluster.View.Roster!.Nodes.Select(n => $"{n.Node}@{n.Address}"));
+    }
+
+    [Fact]
     public void A_learner_without_space_is_not_promoted()
     {
         var cluster = new LinkedCores(3, waiting: 1);
