@@ -38,6 +38,7 @@ internal static class LogEvents
     public static readonly LogEventType JoinDelayed = new(2200, nameof(JoinDelayed), Warning);
     public static readonly LogEventType JoinAccepted = new(2201, nameof(JoinAccepted), Information);
     public static readonly LogEventType DiscoveryFailed = new(2202, nameof(DiscoveryFailed), Warning);
+    public static readonly LogEventType ReservationDelayed = new(2203, nameof(ReservationDelayed), Warning);
     public static readonly LogEventType PoolJoined = new(2210, nameof(PoolJoined), Information);
     public static readonly LogEventType PoolMemberDowned = new(2211, nameof(PoolMemberDowned), Information);
     public static readonly LogEventType PoolFailed = new(2212, nameof(PoolFailed), Warning);

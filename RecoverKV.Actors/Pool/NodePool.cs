@@ -9,7 +9,8 @@ namespace RecoverKV.Actors.Pool;
 
 /// <summary>
 /// A node's part in the pool: it joins its cluster if it is new, and then once a second keeps its place in the pool,
-/// downs unreachable nodes and replaces members. It runs beside the replica, which never waits for it.
+/// downs unreachable nodes, fills reserved addresses and replaces members. It runs beside the replica, which never
+/// waits for it.
 /// </summary>
 internal sealed class NodePool : IAsyncDisposable
 {
@@ -22,6 +23,7 @@ internal sealed class NodePool : IAsyncDisposable
     private readonly Action<LoggedEvent> _log;
     private readonly Joiner? _joiner;
     private readonly ReplacementController? _controller;
+    private readonly ReservedAddresses _reserved;
     private readonly DowningPolicy _downing = new();
     private readonly PoolRoll _roll = new();
     private readonly Task _running;
@@ -45,6 +47,7 @@ internal sealed class NodePool : IAsyncDisposable
         if (settings.Pool.IsJoining) _joiner = new Joiner(settings, _context, view, cluster, contacts, _log);
         if (settings.Pool.AutoReplaceAfter is { } after)
             _controller = new ReplacementController(after, gateway, contacts, _log);
+        _reserved = new ReservedAddresses(gateway, contacts, _log);
         _context.Identity = Identify;
         _running = Task.Run(() => RunAsync(_stop.Token));
     }
@@ -108,8 +111,8 @@ internal sealed class NodePool : IAsyncDisposable
             _log(new LoggedEvent(LogEvents.PoolMemberDowned, $"Taking the unreachable {member.Node} out of the pool"));
         }
 
-        if (_controller is null) return;
-        await _controller.StepAsync(now, view.Sequencer == _context.Self ? view : null, _context.Pool, stop)
-            .ConfigureAwait(false);
+        var led = view.Sequencer == _context.Self ? view : null;
+        await _reserved.StepAsync(now, led, stop).ConfigureAwait(false);
+        if (_controller is not null) await _controller.StepAsync(now, led, _context.Pool, stop).ConfigureAwait(false);
     }
 }

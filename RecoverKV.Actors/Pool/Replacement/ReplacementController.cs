@@ -12,9 +12,6 @@ namespace RecoverKV.Actors.Pool;
 internal sealed class ReplacementController(
     TimeSpan after, OwnGateway gateway, Contacts contacts, Action<LoggedEvent> log)
 {
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
-    private const int MaxPolls = 250;
-
     private readonly ReplacementPolicy _policy = new(after);
     private readonly RepeatedProblem _problems = new(LogEvents.ReplacementDelayed, log);
 
@@ -33,7 +30,7 @@ internal sealed class ReplacementController(
 
         var (running, spares) = await SurveyAsync(view, pool, stop).ConfigureAwait(false);
         // The probes took their time, and only a sequencer that is in service answers this.
-        var list = await SendAsync(new MembershipRequest(0, MembershipAction.List), stop).ConfigureAwait(false);
+        var list = await gateway.SendAsync(new MembershipRequest(0, MembershipAction.List), stop).ConfigureAwait(false);
         if (list is not { Status: MembershipStatus.Done, View: { } current } || current.Epoch != view.Epoch) return;
         if (_policy.Decide(now, current, pool, running, spares) is not var (request, reason)) return;
         if (request is null)
@@ -42,7 +39,7 @@ internal sealed class ReplacementController(
             return;
         }
 
-        var reply = await SendAsync(request, stop).ConfigureAwait(false);
+        var reply = await gateway.SendAsync(request, stop).ConfigureAwait(false);
         var isStart = request.Action == MembershipAction.Replace;
         if (reply?.Status == MembershipStatus.Done)
             log(new LoggedEvent(isStart ? LogEvents.ReplacementStarted : LogEvents.ReplacementCancelled, reason));
@@ -66,15 +63,5 @@ internal sealed class ReplacementController(
         var ours = found.Nodes.Where(node => node.Cluster == view.Cluster).Select(node => node.Member);
         running.UnionWith(ours.Concat(waiting).Select(member => member.Node.Name));
         return (running, offered.FindAll(s => waiting.Exists(m => (m.Node.Name, m.Endpoint) == (s.Node, s.Address))));
-    }
-
-    private async Task<MembershipReply?> SendAsync(MembershipRequest request, CancellationToken stop)
-    {
-        for (var polls = 0; ; polls++)
-        {
-            var reply = await gateway.AskAsync<MembershipReply>(request, stop).ConfigureAwait(false);
-            if (reply?.Status != MembershipStatus.Pending || polls == MaxPolls) return reply;
-            await Task.Delay(Poll, stop).ConfigureAwait(false);
-        }
     }
 }

@@ -1,3 +1,4 @@
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.MultiNode.Specs.Harness;
 
@@ -16,6 +17,28 @@ public sealed class JoinSpec : MultiNodeSpec
 
         await cluster.WaitUntilAsync("all three are in-sync members", statuses => cluster.Nodes.All(
             node => statuses.IsAlive(node) && statuses[node]!.Figures!.Members.Count(m => m.IsInSync) == 3));
+    }
+
+    [Fact]
+    public async Task A_removed_node_and_a_spare_are_added_when_their_addresses_are_reserved()
+    {
+        var cluster = await StartClusterAsync(2, tls: false);
+        var spare = await cluster.StartJoinerAsync("spare", "recoverkv.spare = on");
+        await using var client = await RecoverKvClient.ConnectAsync(
+            cluster["n1"].Endpoint, new() { Deadline = TestCluster.Timeout });
+        await client.RemoveMemberAsync("n2");
+
+        foreach (var node in new[] { cluster["n2"], spare })
+        {
+            // What etcd's MemberAdd sends.
+            var version = (await client.ListMembersAsync()).Version;
+            var reserve = new MembershipRequest(0, MembershipAction.Add) { Address = node.Endpoint, Version = version };
+            Assert.Equal(MembershipStatus.Done, (await client.SendMembershipAsync(reserve, default)).Status);
+            await cluster.WaitUntilAsync($"{node.Name} is a member", statuses => statuses.IsAlive(node));
+        }
+
+        var view = await client.ReadViewAsync(ReadConsistency.Linearizable, default);
+        Assert.Equal(["n2", "spare"], view.Nodes.Where(node => node.ReservedId != 0).Select(node => node.Node));
     }
 
     [Fact]
