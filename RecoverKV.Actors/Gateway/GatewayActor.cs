@@ -25,6 +25,9 @@ internal sealed class GatewayActor : UntypedActor
     private IActorRef? _replica;
     private IActorRef? _sequencer;
 
+    // Null once the cluster is known to need no such set-up.
+    private InitialRoot? _initialRoot;
+
     /// <summary>From the replica: where writes go from now on; null if this node no longer has a sequencer.</summary>
     public sealed record UseSequencer(IActorRef? Sequencer);
 
@@ -32,7 +35,11 @@ internal sealed class GatewayActor : UntypedActor
     public sealed record PlannedRestart;
 
     /// <summary>Made by <see cref="PropsFor"/>.</summary>
-    public GatewayActor(NodeSettings settings) => _settings = settings;
+    public GatewayActor(NodeSettings settings)
+    {
+        _settings = settings;
+        _initialRoot = InitialRoot.Of(settings);
+    }
 
     /// <summary>The gateway of a node.</summary>
     public static Props PropsFor(NodeSettings settings) => Props.Create(() => new GatewayActor(settings));
@@ -47,7 +54,13 @@ internal sealed class GatewayActor : UntypedActor
             case Forwarded or ForwardedWrites when IConnection.PrincipalOf(sender) != Principal.Node:
                 sender.Tell(new Unsupported(ClientCodec.ManifestOf(message)));
                 break;
-            case WriteBatch or ForwardedWrites when _sequencer is not null:
+            case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest or MembershipRequest
+                or TransactionQuery or CheckpointNode or BackupRequest
+                when AwaitsInitialRoot && IConnection.PrincipalOf(sender) != Principal.Node:
+                AnswerWithoutReplica(message, sender);
+                break;
+            case ForwardedWrites when _sequencer is not null && !AwaitsInitialRoot:
+            case WriteBatch when _sequencer is not null:
                 _sequencer.Tell(message, sender);
                 break;
             case ForwardedWrites writes:
@@ -95,6 +108,16 @@ internal sealed class GatewayActor : UntypedActor
             default:
                 Unhandled(message);
                 break;
+        }
+    }
+
+    private bool AwaitsInitialRoot
+    {
+        get
+        {
+            if (_initialRoot is not null && _initialRoot.NextStep(NodeAccess.Of(Context.System).State) is null)
+                _initialRoot = null;
+            return _initialRoot is not null;
         }
     }
 
