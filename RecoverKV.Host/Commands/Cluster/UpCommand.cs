@@ -125,6 +125,10 @@ internal static class UpCommand
                     $"{Failures.Prefix}warning: ignoring --nodes {wanted}, because membership changes have left the "
                     + $"cluster with {string.Join(", ", current.Select(n => n.Id))}; use `recoverkv member` to add or "
                     + "remove nodes");
+            if (Profile.Select(null) is { } profile)
+                terminal.Error.WriteLine(
+                    $"{Failures.Prefix}warning: commands go to the cluster of the profile {profile}; to reach this "
+                    + $"one, set {Profile.Variable}={Profile.None}");
             return Runner.RunAsync(terminal, parsed.GetValue(tls) ? options.WithTls() : options);
         }
     }

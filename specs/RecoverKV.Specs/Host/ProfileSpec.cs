@@ -61,6 +61,16 @@ public sealed class ProfileSpec : IDisposable
         Assert.Contains("one/admin/profile.conf", Assert.Throws<UsageException>(() => Resolve()).Message);
     }
 
+    [LinuxFact]
+    public async Task Up_warns_that_commands_go_to_another_cluster()
+    {
+        // The invalid setting ends the command before it starts nodes.
+        string[] up = ["up", "--data", _folder.File("data"), "--set", "recoverkv.lease=never"];
+        Assert.DoesNotContain("profile", (await CommandRun.OfAsync(up)).Error);
+        await InitAsync("one", "a@10.0.0.1", "--make-default");
+        Assert.Contains("set RECOVERKV_PROFILE=none", (await CommandRun.OfAsync(up)).Error);
+    }
+
     [Fact]
     public void A_profile_may_be_saved_as_UTF_16_with_CRLF()
     {
