@@ -129,6 +129,12 @@ inline collectPromises() {
         members = view[base].members)
 }
 
+/* R2: after a failed campaign, the donor may be one with a shorter log (Campaign.SelectDonor). The model allows any. */
+inline passOverDonors() {
+    select(i : 0 .. NODES - 1);
+    when(Has(voters & view[base].inSync, i), donor = i; target = Contiguous(i))
+}
+
 /* R15: the sequencer of an active view that is not joint may promote the learner, remove another member, or do both.
    A majority of the new members must have promised, the learner among them. */
 inline changeMembers() {
@@ -277,7 +283,7 @@ end: do
         maybe(Own(_pid).isActive && (LEARNER || Bug(ShrinkWithoutMajority)), knowsActive = true);
         skip; d_step { collectPromises() }
         when(members && knowsActive && Has(view[base].sequencer, _pid) && !view[base].previous, changeMembers());
-        when(members, synchronize(); skip; d_step { createView() });
+        when(members, passOverDonors(); synchronize(); skip; d_step { createView() });
         skip; d_step { tidy() }
     }
     /* R1: a promise that is lost, comes too late, or goes to a rival that gets no further. */

@@ -20,7 +20,7 @@ internal sealed record ElectionPurpose(
 /// </summary>
 internal sealed class Campaign(
     ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose,
-    NodeId[] nodes)
+    NodeId[] nodes, CampaignFailures failures)
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;
@@ -62,8 +62,14 @@ internal sealed class Campaign(
     /// <summary>The newest view among the promises; null until they suffice.</summary>
     public View? Base => _synchronize?.Base;
 
+    /// <summary>Whether it waits for a majority to match the donor's log.</summary>
+    public bool IsSynchronizing => _synchronize is not null && _view is null;
+
     /// <summary>Why the campaign cannot succeed; null while it can.</summary>
     public string? Failure { get; private set; }
+
+    /// <summary>Whether it failed because it made no progress.</summary>
+    public bool HasTimedOut { get; private set; }
 
     /// <summary>Whether it failed because a newer view does not have the candidate as a member.</summary>
     public bool IsOfNonMember { get; private set; }
@@ -88,7 +94,7 @@ internal sealed class Campaign(
     {
         // A sequencer that continues holds up the waiting writes, and can retry without the members that are silent.
         if (context.Now - _progressAt > (ContinuesTenure ? _options.CampaignTimeout / 2 : _options.CampaignTimeout))
-            Failure = "no progress";
+            (Failure, HasTimedOut) = ("no progress", true);
         else if (Base is null) ChooseDonor();
         else if (_view is null) CreateView();
         if (Failure is null && context.Now - _sentAt >= _options.ResendInterval) SendRequests();
@@ -155,17 +161,29 @@ internal sealed class Campaign(
 
         FindLostData(newest);
         var voters = _promises.Keys.Where(member => CanVote(member) && context.Votes(newest, member)).ToArray();
-        if (!IsMajority(voters.Length, newest.Majority)) return;
         var wasActive = leadership.WasActive(newest, Purpose);
-        if (!wasActive && !context.HasPreviousMajority(newest, CanVote)) return;
+        bool HasQuorumWithout(params MemberId[] absent) =>
+            IsMajority(voters.Except(absent).Count(), newest.Majority)
+            && (wasActive || context.HasPreviousMajority(newest, voter => CanVote(voter) && !absent.Contains(voter)));
+        if (!HasQuorumWithout()) return;
         if (!newest.HasMember(context.Self)) (Failure, IsOfNonMember) = ($"it is not a member of {newest}", true);
         var donors = voters.Where(newest.IsInSync).ToArray();
         if (Failure is not null || ExpectsMorePromises(newest) || donors.Length == 0) return;
         // The others can repair these members, so they may start over.
         foreach (var member in _lostData) context.Send(member.Node, new TailLost(Epoch, member, Committed));
         ChooseMembers(newest, wasActive);
-        var donor = donors.MaxBy(member => _promises[member].Contiguous);
+        var donor = SelectDonor(donors, HasQuorumWithout);
         BeginSynchronizing(new Synchronize(Epoch, newest, _promises[donor].Contiguous, donor.Node));
+    }
+
+    // The longest log comes first, but its owner may be unable to serve it to a majority. Each failure therefore passes
+    // over one more donor, as long as the other promises suffice: the election could have had only those.
+    private MemberId SelectDonor(MemberId[] donors, Func<MemberId[], bool> hasQuorumWithout)
+    {
+        MemberId[] ranked = [.. donors.OrderByDescending(member => _promises[member].Contiguous)];
+        var choices = 1;
+        while (choices < ranked.Length && hasQuorumWithout(ranked[..choices])) choices++;
+        return ranked[failures.Synchronizations % choices];
     }
 
     // R15: the members change only on top of a view that has been active, so at most two sets of members can hold an
@@ -200,14 +218,17 @@ internal sealed class Campaign(
     }
 
     // A wanted member's promise may arrive a little later than those of the majority. After a handover, or if a
-    // member is being removed, the promise of each in-sync member saves waiting out its read lease (R8).
+    // member is being removed, the promise of each in-sync member saves waiting out its read lease (R8). After a
+    // failed synchronization, the members that can finish one may be those that promise last.
     private bool ExpectsMorePromises(View newest)
     {
         var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
-        var wait = Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
+        var isRetry = failures.Synchronizations > 0;
+        var wait = isRetry ? longest : Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
         var expected = Purpose.Handover > Epoch.Zero ? newest.InSync
             : Purpose is { Change: not null, Wanted: { } wanted } ? wanted.Union(newest.InSync)
-            : Purpose.Wanted ?? newest.Members.Select(member => member.Node).Where(node => node != newest.Sequencer);
+            : Purpose.Wanted
+                ?? newest.Members.Select(member => member.Node).Where(node => isRetry || node != newest.Sequencer);
         return context.Now - _startedAt < wait && !expected.All(HasPromised);
     }
 

@@ -15,6 +15,8 @@ internal sealed class Election(
     private Canvassing? _canvass;
     private Campaign? _campaign;
 
+    private CampaignFailures _failures;
+
     // The highest epoch that any replica is known to have promised.
     private Epoch _highestSeen;
 
@@ -91,6 +93,7 @@ internal sealed class Election(
     public void SequencerHeard()
     {
         if (_canvass?.Purpose.Handover == Epoch.Zero) _canvass = null;
+        _failures = default;
         timer.Reset();
     }
 
@@ -195,7 +198,7 @@ internal sealed class Election(
 
     private void BeginCampaign(Epoch epoch, ElectionPurpose purpose)
     {
-        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes);
+        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes, _failures);
         var request = new RequestPromise(epoch, purpose.Handover);
         // Its own promise comes first. The old view can then commit only what this replica has already acknowledged.
         voter.OnRequestPromise(context.Self, log.Cluster, request);
@@ -210,7 +213,7 @@ internal sealed class Election(
         if (campaign.Failure is { } failure) Abandon(campaign, failure);
         else if (campaign.HasSucceeded)
         {
-            _campaign = null;
+            (_campaign, _failures) = (null, default);
             if (!campaign.ContinuesTenure) ElectedAt = context.Now;
             leadership.Lead(campaign, ForeignLeasesEndAt(campaign));
         }
@@ -231,20 +234,26 @@ internal sealed class Election(
         context.Log(
             LogEvents.CampaignAbandoned, $"{context.Self} abandoned its campaign for epoch {campaign.Epoch}: {reason}");
         diagnostics.NoteFailedCampaign(campaign);
+        if (campaign.HasTimedOut) _failures = _failures.With(campaign);
         if (context.Now - leadership.LastView?.QuorumAt <= 2 * log.LeaseTime)
         {
             // One member's trouble does not end the tenure. Try again without those that did not respond, and without
-            // a change of the membership, which will be asked for again.
+            // a change of the membership, which will be asked for again. If the chosen members failed to synchronize,
+            // any member may take their place.
             var purpose = campaign.Purpose;
             var meant = purpose.Change is null ? purpose.Wanted : purpose.Wanted?.Union(log.View.InSync);
-            NodeId[] wanted = [.. (meant ?? context.Nodes).Intersect(campaign.Responsive)];
+            NodeId[]? wanted =
+                campaign.IsSynchronizing ? null : [.. (meant ?? context.Nodes).Intersect(campaign.Responsive)];
             BeginCampaign(NextEpoch, purpose with { Wanted = wanted, JoinDelay = 0, Change = null });
             return;
         }
 
         StepDown();
-        // R15: its campaign has restarted the timers of the members, which must now get their turn.
-        var pause = campaign.IsOfNonMember ? 4 * log.LeaseTime : TimeSpan.Zero;
+        // Each campaign restarts the timers of the members. They must get their turn if this candidate cannot win,
+        // because it is not a member (R15) or may not reach the right ones.
+        var yields = campaign.IsOfNonMember
+            || (campaign.HasTimedOut && _failures.EndsTurn && log.View.Members.Length > 1);
+        var pause = yields ? 4 * log.LeaseTime : TimeSpan.Zero;
         timer.RetryWithin(_options.CampaignTimeout / 2, after: pause);
     }
 }

@@ -88,6 +88,136 @@ public sealed class AnyMajoritySpec
         cluster.Until(() => cluster.InSync == "n2 n3", within: 5000);
     }
 
+    [Fact]
+    public void A_donor_that_only_the_candidate_reaches_is_passed_over()
+    {
+        var cluster = WithUncommittedWrites(new LinkedCores(5), holders: [1]);
+        // The promise of n1 arrives before the candidate's own, so n1 also wins the tie once n2 has fetched its log.
+        cluster.DiskDelay = node => node == 2 ? 20 : 0;
+        cluster.Tamper = Losing((from, to, _) => (from == 1 || to == 1) && from != 2 && to != 2);
+        AssertServe(cluster, [2, 3, 4, 5], within: 4000);
+        Assert.Equal(2, cluster.Sequencer);
+    }
+
+    [Theory]
+    [InlineData(3, new[] { 1 }, new[] { 2, 3 })]
+    [InlineData(5, new[] { 1, 3 }, new[] { 2, 4, 5 })]
+    public void Donors_that_promise_but_deliver_no_entries_are_passed_over(int members, int[] donors, int[] majority)
+    {
+        var cluster = WithUncommittedWrites(new LinkedCores(members), donors);
+        cluster.Tamper = Losing((from, _, message) => donors.Contains(from) && message is Entries);
+        AssertServe(cluster, majority, within: 6000);
+        Assert.Equal(2, cluster.Sequencer);
+    }
+
+    [Fact]
+    public void A_donor_whose_promise_the_majority_needs_is_not_passed_over()
+    {
+        var cluster = WithUncommittedWrites(new LinkedCores(3), holders: [1]);
+        cluster.CutOff.Add(3);
+        var requests = new HashSet<Synchronize>();
+        cluster.Tamper = Losing((_, _, message) =>
+        {
+            if (message is Synchronize request) requests.Add(request);
+            return message is Entries;
+        });
+        cluster.Until(() => requests.Count == 5, within: 15000);
+        Assert.All(requests, request => Assert.Equal(Node(1), request.Donor));
+
+        cluster.Tamper = (_, message) => message;
+        AssertServe(cluster, [1, 2], within: 4000);
+    }
+
+    [Theory]
+    [InlineData(new[] { 1, 4 }, 1)]
+    [InlineData(new[] { 1, 3, 4 }, 4)]
+    public void A_donor_of_a_joint_view_is_passed_over_only_if_both_majorities_remain(int[] voters, int secondDonor)
+    {
+        // n4 replaces n3. The longest log is that of n1, followed by that of n4.
+        var view = WithRoster(View(3, 1, 4, [1, 2, 4], (3, 1)), nodes: 4);
+        view = view with
+        {
+            Members = [Member(1), Member(2), Member(4)],
+            Roster = view.Roster! with { Previous = [Member(1), Member(2), Member(3)] },
+        };
+        var kit = CoreKit.Start(2, 3, Journal(view));
+
+        NodeId DonorOf(long epoch)
+        {
+            kit.WaitFor(Sends<Canvass>);
+            foreach (var node in voters) kit.Receive(node, new CanvassReply(E(epoch), true, E(epoch - 1)));
+            kit.DiskCatchesUp();
+            Effect[] effects = [.. voters.SelectMany(node => kit.Receive(node, Promise(epoch, view, 5 - node, 0)))];
+            return Assert.Single(effects.SentTo(4).OfType<Synchronize>()).Donor;
+        }
+
+        Assert.Equal(Node(1), DonorOf(epoch: 4));
+        Assert.Equal(Node(secondDonor), DonorOf(epoch: 5));
+    }
+
+    [Fact]
+    public void A_candidate_waits_for_a_late_promise_after_the_early_voters_failed_to_synchronize()
+    {
+        var cluster = WithUncommittedWrites(new LinkedCores(3, lease: 3000), holders: [1, 2]);
+        cluster.DiskDelay = node => node == 1 ? 250 : 0;
+        cluster.Tamper = Losing((_, to, message) => to == 3 && message is Entries);
+        AssertServe(cluster, [1, 2], within: 7000);
+        Assert.Equal(2, cluster.Sequencer);
+    }
+
+    [Fact]
+    public void A_sequencer_keeps_a_late_member_if_the_returning_one_fails_to_synchronize()
+    {
+        var cluster = new LinkedCores(3);
+        cluster.CutOff.Add(3);
+        cluster.Until(() => cluster.InSync == "n1 n2", within: 2000);
+        cluster.Put("k");
+        cluster.Tamper = Losing((_, to, message) => to == 3 && message is Entries or Append _);
+        cluster.DiskDelay = node => node == 2 ? 250 : 0;
+        cluster.CutOff.Clear();
+        cluster.Until(() => cluster[3].Core.PromisedEpoch > cluster.Views[^1].Epoch, within: 2000);
+
+        AssertServe(cluster, [1, 2], within: 2000);
+        Assert.Equal((1, "n1 n2"), (cluster.Sequencer, cluster.InSync));
+    }
+
+    [Fact]
+    public void A_candidate_that_cannot_win_lets_the_others_have_their_turn()
+    {
+        // Everyone hears n2, but n2 hears only n1 and n3, and these two cannot reach each other.
+        var cluster = WithUncommittedWrites(new LinkedCores(5, lease: 3000), holders: [1]);
+        cluster.DiskDelay = node => node == 2 ? 20 : 0;
+        cluster.Tamper = Losing((from, to, _) => to == 2 ? from > 3 : from != 2 && (from == 1 || to == 1));
+        AssertServe(cluster, [3, 4, 5], within: 15000);
+    }
+
+    // The last writes of n1 reach only the holders. Then n1 restarts, which leaves n2 as the first candidate.
+    private static LinkedCores WithUncommittedWrites(LinkedCores cluster, int[] holders)
+    {
+        cluster.Put("k");
+        cluster.KeepWriting();
+        cluster.Tamper = Losing((_, to, message) => message is Append && !holders.Contains(to));
+        cluster.Wait(200);
+        cluster.Restart(1);
+        return cluster;
+    }
+
+    private static Func<Header, PeerMessage, PeerMessage?> Losing(Func<int, int, PeerMessage, bool> isLost) =>
+        (header, message) => isLost(NumberOf(header.From.Node), NumberOf(header.To), message) ? null : message;
+
+    private static int NumberOf(NodeId node) => Enumerable.Range(1, 5).Single(number => Node(number) == node);
+
+    private static void AssertServe(LinkedCores cluster, int[] nodes, int within)
+    {
+        bool AreAlive() => nodes.All(node => cluster[node].Mode == NodeMode.Alive);
+        var before = cluster.Views.Count;
+        cluster.Until(() => cluster.Views.Count > before && AreAlive(), within);
+        cluster.Put("l");
+        // The write may have waited for another view, whose read leases are yet to be granted.
+        cluster.Until(AreAlive, within: 500);
+        Assert.All(nodes, node => Assert.True(cluster.Finds(node, "k") && cluster.Finds(node, "l")));
+    }
+
     private static View WithRoster(View view, int nodes) => view with
     {
         Roster = new Roster

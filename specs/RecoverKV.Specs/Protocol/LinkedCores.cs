@@ -20,7 +20,7 @@ internal sealed class LinkedCores
     private long _writes;
     private bool _keepsWriting;
 
-    public LinkedCores(int members, int waiting = 0, int? toleratedDelay = null)
+    public LinkedCores(int members, int waiting = 0, int? toleratedDelay = null, int lease = 1000)
     {
         _unsynced = [.. Enumerable.Range(1, members + waiting).Select(_ => new Queue<(int, long)>())];
         _kits =
@@ -34,6 +34,7 @@ internal sealed class LinkedCores
                     IsJoining = node > members,
                     Addresses = nodes.ToDictionary(n => n, n => $"{n}:1"),
                     NewCluster = Guid.NewGuid(),
+                    Lease = Ms(lease),
                     ToleratedDelay = toleratedDelay is { } delay ? Ms(delay) : options.ToleratedDelay,
                 };
             })),

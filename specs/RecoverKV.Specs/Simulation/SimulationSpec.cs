@@ -34,6 +34,7 @@ public class SimulationSpec
     [InlineData(3956)] // R4, R14: a watch of a future revision lost an earlier one to a compaction
     [InlineData(11118)] // of the simulator: the run ended while an observer was in the middle of a request
     [InlineData(1969)] // R8: a sequencer that kept pausing did not hand over
+    [InlineData(9290)] // R2: every campaign chose a donor that only the candidate could reach
     public void Seeds_that_found_something_hold(int seed)
     {
         var result = SeedRunner.RunOne(Scenario.Draw((ulong)seed));
