@@ -31,13 +31,10 @@ internal sealed class AuditLog(Action<LoggedEvent> log, NodeMetrics metrics, Fun
     public void LoggedIn() => metrics.Count(AuthEvent.Login);
 
     /// <summary>A login has failed. A name that is no user's is not logged, because it may be a password.</summary>
-    public void LoginFailed(string? user, string from, string reason)
-    {
-        metrics.Count(AuthEvent.Unauthenticated);
-        if (_logins.Take(clock()) is not { } skipped) return;
-        var name = user is null ? "" : $" as {Principal.Quote(user)}";
-        Write(LogEvents.LoginFailed, $"Refused a login{name} from {from}: {reason}", user ?? "", skipped);
-    }
+    public void LoginFailed(string? user, string from, string reason) => FailedLogin("Refused", user, from, reason);
+
+    /// <summary>The same, if the client was not refused: it needs no login, or is to ask another node.</summary>
+    public void LoginIgnored(string? user, string from, string reason) => FailedLogin("Ignored", user, from, reason);
 
     /// <summary>A principal has done something that needs the role root.</summary>
     /// <param name="principal">The principal.</param>
@@ -52,6 +49,14 @@ internal sealed class AuditLog(Action<LoggedEvent> log, NodeMetrics metrics, Fun
     /// <summary>A write that needs the role root has been applied.</summary>
     public void Applied(WriteRequest request) =>
         Administered(request.Principal ?? Principal.Anonymous, ActionText.Of(request.Command));
+
+    private void FailedLogin(string outcome, string? user, string from, string reason)
+    {
+        metrics.Count(AuthEvent.Unauthenticated);
+        if (_logins.Take(clock()) is not { } skipped) return;
+        var name = user is null ? "" : $" as {Principal.Quote(user)}";
+        Write(LogEvents.LoginFailed, $"{outcome} a login{name} from {from}: {reason}", user ?? "", skipped);
+    }
 
     private void Write(LogEventType type, string message, string user, long skipped) => log(new LoggedEvent(
         type, skipped == 0 ? message : $"{message} ({skipped} earlier events of this kind were not logged)",

@@ -61,6 +61,9 @@ internal sealed class NodeAccess : IExtension
     /// <summary>The node's audit log.</summary>
     public AuditLog Audit { get; }
 
+    /// <inheritdoc cref="Tokens.Heartbeats"/>
+    public HeartbeatTimeline Heartbeats => _tokens.Heartbeats;
+
     /// <summary>That of the node that an actor system belongs to.</summary>
     public static NodeAccess Of(ActorSystem system) => system.WithExtension<NodeAccess, Provider>();
 
@@ -91,16 +94,29 @@ internal sealed class NodeAccess : IExtension
         var reason = status == LoginStatus.Refused
             ? "the user name or the password is wrong"
             : $"too many logins have failed; try again in {Math.Max(1, _passwords.Wait(name, origin))} s";
-        Audit.LoginFailed(user?.Name, $"{origin}", reason);
-        if (status == LoginStatus.Refused && !isCurrent) return Unavailable;
-        return state.IsEnabled || !isCurrent ? Login.Failed(status, reason) : NotEnabled;
+        var login = status == LoginStatus.Refused && !isCurrent ? Unavailable
+            : state.IsEnabled || !isCurrent ? Login.Failed(status, reason)
+            : NotEnabled;
+        // A wrong password may be a guess, so it is logged even if the client can go on.
+        if (login.Status == status) Audit.LoginFailed(user?.Name, $"{origin}", reason);
+        else Audit.LoginIgnored(user?.Name, $"{origin}", $"{reason}, but {login.Reply.Text}");
+        return login;
     }
 
+    /// <summary>The login of a token that is valid as far as this node knows; null for any other. It logs
+    /// nothing.</summary>
+    public Login? TryResume(string token, Origin origin) =>
+        AcceptsPasswords(origin) ? _tokens.Verify(token, State) : null;
+
     /// <summary>Logs in with a token. That is quick, and completes at once, if the token is valid.</summary>
-    public ValueTask<Login> ResumeAsync(string token, Origin origin) =>
-        AcceptsPasswords(origin) && _tokens.Verify(token, State) is { } login
+    /// <param name="token">The token.</param>
+    /// <param name="origin">From where.</param>
+    /// <param name="passwordFollows">Whether the client sends its password if the token is not valid, as a native
+    /// client does. That login is then the one that is logged.</param>
+    public ValueTask<Login> ResumeAsync(string token, Origin origin, bool passwordFollows = false) =>
+        TryResume(token, origin) is { } login
             ? new(login)
-            : new(ResumeAfterRefreshAsync(token, origin));
+            : new(ResumeAfterRefreshAsync(token, origin, passwordFollows));
 
     /// <summary>Checks a request that a front answers without the gateway. Returns why it is refused, or
     /// null.</summary>
@@ -111,9 +127,10 @@ internal sealed class NodeAccess : IExtension
     public async Task<Denial?> RequireAsync(Principal principal, Requirement requirement, string action, Origin origin)
     {
         await RefreshAsync().ConfigureAwait(false);
-        var denial = _state is { } state
-            ? new AccessRules(state, principal).Check(requirement, action)
-            : new Denial(AccessError.Unauthenticated, "this node has not loaded its users yet");
+        // The front reports that the node is unavailable, so this is not logged as a refusal.
+        if (_state is not { } state)
+            return new Denial(AccessError.Unauthenticated, "this node has not loaded its users yet");
+        var denial = new AccessRules(state, principal).Check(requirement, action);
         if (denial is not null) Audit.Replied(principal, $"{origin}", denial.Error, denial.Text);
         return denial;
     }
@@ -135,16 +152,16 @@ internal sealed class NodeAccess : IExtension
     private static long Clock() => Environment.TickCount64;
 
     // The token may come from a node that has applied more than this one.
-    private async Task<Login> ResumeAfterRefreshAsync(string token, Origin origin)
+    private async Task<Login> ResumeAfterRefreshAsync(string token, Origin origin, bool passwordFollows)
     {
         var isCurrent = await RefreshAsync().ConfigureAwait(false);
         var state = State;
-        if (AcceptsPasswords(origin) && _tokens.Verify(token, state) is { } login) return login;
+        if (TryResume(token, origin) is { } login) return login;
         if (!isCurrent) return Unavailable;
         if (!state.IsEnabled) return NotEnabled;
         if (!AcceptsPasswords(origin)) return NeedsTls(null, origin);
         const string reason = "the token is invalid or has expired";
-        Audit.LoginFailed(null, $"{origin}", reason);
+        if (!passwordFollows) Audit.LoginFailed(Tokens.UserOf(token, state), $"{origin}", reason);
         return Login.Failed(LoginStatus.Refused, reason);
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
@@ -46,12 +47,15 @@ internal sealed class PasswordVerifier(Func<long> clock)
         if (Wait(name, origin) > 0) return LoginStatus.TooManyAttempts;
         var hash = user is { Hash.IsEmpty: false } ? user.Hash : PasswordHash.Decoy;
         var quick = HMACSHA256.HashData(_key, (byte[])[.. hash.Span, .. Encoding.UTF8.GetBytes(password)]);
-        if (user is not null && MatchesAtOnce(user, quick, origin)) return LoginStatus.Done;
+        var guess = new LoginAttempts.Guess(name, BinaryPrimitives.ReadUInt128LittleEndian(quick));
+        if (_attempts.IsRepeated(origin.Source, guess)) return LoginStatus.Refused;
+        if (user is not null && MatchesAtOnce(user, quick, guess, origin)) return LoginStatus.Done;
         if (!await TakeTurnAsync(cancellation).ConfigureAwait(false)) return LoginStatus.Unavailable;
         try
         {
             // Attempts that arrive together must not all pass the limit.
             if (Wait(name, origin) > 0) return LoginStatus.TooManyAttempts;
+            if (_attempts.IsRepeated(origin.Source, guess)) return LoginStatus.Refused;
             if (user is not null && IsRemembered(user, quick)) return LoginStatus.Done;
             var matches = await Task.Factory.StartNew(
                 () => PasswordHash.Matches(hash.Span, password), CancellationToken.None,
@@ -62,7 +66,7 @@ internal sealed class PasswordVerifier(Func<long> clock)
                 return LoginStatus.Done;
             }
 
-            _attempts.Failed(origin.Source, name);
+            _attempts.Failed(origin.Source, guess);
             return LoginStatus.Refused;
         }
         finally
@@ -77,13 +81,13 @@ internal sealed class PasswordVerifier(Func<long> clock)
     private bool IsRemembered(UserEntry user, byte[] quick) =>
         _verified.TryGetValue(user.Name, out var known) && CryptographicOperations.FixedTimeEquals(known, quick);
 
-    private bool MatchesAtOnce(UserEntry user, byte[] quick, Origin origin)
+    private bool MatchesAtOnce(UserEntry user, byte[] quick, LoginAttempts.Guess guess, Origin origin)
     {
         lock (_guessing)
         {
             if (!_verified.ContainsKey(user.Name) || _guesses.Wait(origin.Source, user.Name) > 0) return false;
             if (IsRemembered(user, quick)) return true;
-            _guesses.Failed(origin.Source, user.Name);
+            _guesses.Failed(origin.Source, guess);
             return false;
         }
     }

@@ -45,6 +45,9 @@ public sealed partial class ReplicaCore
     /// <summary>R8: why the sequencer keeps this member out of the in-sync set.</summary>
     internal Exclusion Exclusion => _parts.Log.IsInSync ? Exclusion.None : _parts.Follower.Exclusion;
 
+    /// <inheritdoc cref="Follower.LastHeartbeat"/>
+    internal (Epoch Epoch, long Round) LastHeartbeat => _parts.Follower.LastHeartbeat;
+
     /// <summary>R15: whether this node is an observer in the accepted view.</summary>
     internal bool IsObserver => View.HasObserver(_context.Self.Node);
 

@@ -14,9 +14,16 @@ namespace RecoverKV.Actors.Replica;
 internal sealed partial class ReplicaActor
 {
     private readonly List<Fact> _facts = [];
+    private (Epoch Epoch, long Round) _heartbeat;
 
     private void CarryOut()
     {
+        if (_core.LastHeartbeat != _heartbeat)
+        {
+            _heartbeat = _core.LastHeartbeat;
+            _access.Heartbeats.Record(_core.Cluster, _heartbeat.Epoch.Value, _heartbeat.Round);
+        }
+
         var effects = _core.Effects;
         IEnumerable<AppliedWrite>? results = null;
         foreach (var effect in effects)

@@ -13,6 +13,9 @@ internal sealed class Follower(
     /// <summary>Whether this process has acknowledged a heartbeat, which proves that a view has been active.</summary>
     public bool HasBeenLed { get; private set; }
 
+    /// <summary>The heartbeat that this process has acknowledged last.</summary>
+    public (Epoch Epoch, long Round) LastHeartbeat { get; private set; }
+
     /// <summary>R8: why the sequencer keeps this replica out of the in-sync set.</summary>
     public Exclusion Exclusion { get; private set; }
 
@@ -74,7 +77,7 @@ internal sealed class Follower(
     // With the acknowledgement, this replica undertakes to promise no other epoch for a lease time (R1).
     private HeartbeatAck Take(Heartbeat message)
     {
-        HasBeenLed = true;
+        (HasBeenLed, LastHeartbeat) = (true, (message.Epoch, message.Round));
         timer.HeartbeatAcknowledged();
         lease.TakeEcho(message);
         integrity.Request(message);

@@ -23,7 +23,7 @@ public sealed class LoginSpec(SecuredCluster secured) : MultiNodeSpec, IClassFix
 
         for (var attempt = 0; attempt < 4; attempt++)
         {
-            var options = Options(secured.Cluster, "typo", "not this");
+            var options = Options(secured.Cluster, "typo", $"not this {attempt}");
             var failure = await Assert.ThrowsAsync<AuthenticationFailedException>(
                 () => RecoverKvClient.ConnectAsync(node, options));
             Assert.StartsWith("The login as 'typo' failed: ", failure.Message);
@@ -76,7 +76,7 @@ public sealed class LoginSpec(SecuredCluster secured) : MultiNodeSpec, IClassFix
         // The other nodes take no password of this user for a minute.
         foreach (var node in cluster.Nodes.Where(node => node != sequencer))
         {
-            foreach (var password in Enumerable.Repeat("wrong", 5).Append(PasswordOf("app")))
+            foreach (var password in Enumerable.Range(0, 5).Select(i => $"wrong {i}").Append(PasswordOf("app")))
                 await Assert.ThrowsAsync<AuthenticationFailedException>(
                     () => RecoverKvClient.ConnectAsync(node.Endpoint, Options(cluster, "app", password)));
         }

@@ -21,6 +21,10 @@ public sealed class CredentialsSpec : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(_now);
 
+    public override long TimestampFrequency => 1000;
+
+    public override long GetTimestamp() => _now;
+
     [Fact]
     public void A_hash_is_salted_PBKDF2_with_600_000_iterations()
     {
@@ -120,11 +124,26 @@ public sealed class CredentialsSpec : TimeProvider
     }
 
     [Fact]
+    public async Task A_repeated_wrong_password_counts_once()
+    {
+        var verifier = new PasswordVerifier(() => _now);
+        var stale = await Task.WhenAll(Enumerable.Range(0, 2 * LoginAttempts.PerSource)
+            .Select(_ => verifier.VerifyAsync("ann", Ann, "old", Here)));
+        Assert.All(stale, status => Assert.Equal(LoginStatus.Refused, status));
+        Assert.Equal(LoginStatus.Done, await verifier.VerifyAsync("ann", Ann, "secret", Here));
+
+        // It is accepted as soon as it has become the password again.
+        Assert.Equal(LoginStatus.Done, await verifier.VerifyAsync("ann", User("ann", "old"), "old", Here));
+        for (var i = 1; i < LoginAttempts.PerName; i++) await verifier.VerifyAsync("ann", Ann, $"guess {i}", Here);
+        Assert.Equal(LoginStatus.TooManyAttempts, await verifier.VerifyAsync("ann", Ann, "secret", Here));
+    }
+
+    [Fact]
     public void One_network_cannot_try_ever_new_names_or_addresses()
     {
         var attempts = new LoginAttempts(() => _now);
         string Source(int host) => new Origin(IPAddress.Parse($"2001:db8::{host}"), true).Source;
-        for (var i = 0; i < LoginAttempts.PerSource; i++) attempts.Failed(Source(i), $"user{i}");
+        for (var i = 0; i < LoginAttempts.PerSource; i++) attempts.Failed(Source(i), new($"user{i}", 0));
         Assert.Equal(60, attempts.Wait(Source(99), "another"));
     }
 
