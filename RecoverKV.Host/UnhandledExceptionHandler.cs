@@ -41,7 +41,7 @@ internal static class UnhandledExceptionHandler
     {
         if (e.ExceptionObject is not Exception failure || !OperatingSystem.IsLinux()) return;
         var code = End(failure);
-        Exit(code == ExitCode.Done ? ExitCode.NotDone : code);
+        Exit(code is ExitCode.Done or ExitCode.Usage ? ExitCode.NotDone : code);
     }
 
     [DllImport("libc", EntryPoint = "_exit")]

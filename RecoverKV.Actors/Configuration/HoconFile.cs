@@ -30,7 +30,12 @@ internal static class HoconFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new InvalidSettingsException($"Cannot read the configuration file: {e.Message}", e);
+            throw new InvalidSettingsException($"Cannot read the configuration file: {e.Message}", e)
+            {
+                // An I/O error, as opposed to a wrong path.
+                IsTransient = e is IOException and not (FileNotFoundException or DirectoryNotFoundException
+                    or PathTooLongException),
+            };
         }
     }
 

@@ -7,6 +7,14 @@ public sealed class InvalidSettingsException : NodeFailedException
     /// <summary>With a message of one line.</summary>
     public InvalidSettingsException(string message, Exception? inner = null) : base(message, inner) { }
 
+    /// <summary>Whether the same settings may work later: a file is not there yet, is being replaced, or is not valid
+    /// at the time that the clock shows.</summary>
+    internal bool IsTransient
+    {
+        get => field || InnerException is InvalidSettingsException { IsTransient: true };
+        init;
+    }
+
     /// <summary>What is wrong with the value of a key.</summary>
     public static InvalidSettingsException Of(string path, string found, string right) =>
         new($"{path} is {(found.Length == 0 ? "empty" : found)}: {right}.");

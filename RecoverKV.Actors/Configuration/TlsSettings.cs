@@ -89,9 +89,10 @@ public sealed record TlsSettings
         try
         {
             var credentials = Credentials.Parse(texts);
-            return (NodeCertificate.WhyNot(node, credentials.Certificate!)
-                ?? credentials.WhyNotOwn(asServer: true)) is { } why
-                ? throw InvalidSettingsException.Of($"{Path}.certificate", SettingsReader.Quote(Certificate), why)
+            if (NodeCertificate.WhyNot(node, credentials.Certificate!) is { } wrong)
+                throw InvalidSettingsException.Of($"{Path}.certificate", SettingsReader.Quote(Certificate), wrong);
+            return credentials.WhyNotOwn(asServer: true) is { } why
+                ? throw new BadCredentialsException(CredentialsFile.Certificate, Certificate, why)
                 : credentials;
         }
         catch (BadCredentialsException e)
@@ -108,6 +109,10 @@ public sealed record TlsSettings
             CredentialsFile.Certificate => "certificate",
             _ => "key",
         };
-        return InvalidSettingsException.Of($"{Path}.{key}", SettingsReader.Quote(e.Path), e.Message);
+        // The clock may not be set yet, and the files may be mounted late or be in the middle of a rotation.
+        return new(InvalidSettingsException.Of($"{Path}.{key}", SettingsReader.Quote(e.Path), e.Message).Message)
+        {
+            IsTransient = e.Path.Length > 0,
+        };
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
@@ -77,6 +78,11 @@ internal sealed class Checkpointer(
     // The size of the checkpoint file.
     private long _fileBytes = new FileInfo(folder.Store) is { Exists: true } file ? file.Length : 0;
 
+    // The time of the checkpoint that this process found, and the monotonic time of the last one that it wrote. The
+    // wall clock may be set after the start.
+    private readonly DateTime? _foundAt = last > Uid.Zero ? File.GetLastWriteTimeUtc(folder.Store) : null;
+    private long? _savedAt;
+
     /// <summary>Why checkpoints cannot be written, in one line for the operator, or null.</summary>
     public string? Trouble { get; private set; }
 
@@ -84,7 +90,7 @@ internal sealed class Checkpointer(
     public bool IsSettled => _current is null && _stopAction is null && _asking.Count == 0;
 
     /// <summary>When the existing checkpoint was completed, by the wall clock; null if there is none.</summary>
-    public DateTime? SavedAt { get; private set; } = last > Uid.Zero ? File.GetLastWriteTimeUtc(folder.Store) : null;
+    public DateTime? SavedAt => _savedAt is { } at ? DateTime.UtcNow - Stopwatch.GetElapsedTime(at) : _foundAt;
 
     /// <summary>Starts a checkpoint if one is due, or resumes one that had to wait.</summary>
     public void Tick(TimeSpan now)
@@ -236,7 +242,7 @@ internal sealed class Checkpointer(
             $"Checkpoint of {done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes >> 20} MiB",
             ("keys", done.Head.Totals.Keys), ("uid", done.Head.Base.Applied.Value), ("bytes", done.Bytes));
         core.Checkpoints.Saved(_current!);
-        SavedAt = DateTime.UtcNow;
+        _savedAt = Stopwatch.GetTimestamp();
         _shrink.Done(done.Bytes);
         (_current, _isAnew) = (null, false);
         if (!_isDamaged) Trouble = null;

@@ -20,7 +20,17 @@ internal static class NodeCommand
         foreach (var option in options.All) command.Add(option);
         command.Add(stopWithInput);
         command.SetAction((parsed, _) =>
-            RunAsync(terminal, options.Load(parsed, terminal.Input), parsed.GetValue(stopWithInput)));
+        {
+            try
+            {
+                return RunAsync(terminal, options.Load(parsed, terminal.Input), parsed.GetValue(stopWithInput));
+            }
+            catch (InvalidSettingsException e) when (e.IsTransient)
+            {
+                // A service manager does not restart a node after a usage error.
+                throw new CommandFailedException(e.Message);
+            }
+        });
         return command;
     }
 
@@ -37,7 +47,8 @@ internal static class NodeCommand
         }
         catch (Exception failure)
         {
-            return UnhandledExceptionHandler.End(failure, TryLog);
+            var code = UnhandledExceptionHandler.End(failure, TryLog);
+            return failure is InvalidSettingsException { IsTransient: false } ? code : ExitCode.NotDone;
         }
 
         bool TryLog(Exception failure) => log.CloseWith(
