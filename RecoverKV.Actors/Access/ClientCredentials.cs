@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Access;
@@ -31,8 +32,10 @@ internal sealed class ClientCredentials(EndPoint? address, bool isEncrypted, X50
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if (request.ActsAs is not { } principal)
         {
+            if (request.Token == PasswordLogin.NoToken && !access.AcceptsPasswords(_origin))
+                return Login.Failed(LoginStatus.NeedsTls, NodeAccess.PasswordsNeedTls);
             return request.Token.Length > 0
-                ? await access.ResumeAsync(request.Token, _origin).ConfigureAwait(false)
+                ? await access.ResumeAsync(request.Token, _origin, passwordFollows: true).ConfigureAwait(false)
                 : await access.LoginAsync(request.Name, request.Password, _origin).ConfigureAwait(false);
         }
 

@@ -11,8 +11,9 @@ namespace RecoverKV.Client.Connection;
 /// </summary>
 internal sealed class PasswordLogin(RecoverKvClientOptions options, EventLoop loop) : ILogin
 {
-    // Any failed login makes a connection anonymous. Without one, it would have the user of the client's certificate.
-    private const string NoToken = "none";
+    /// <summary>A token that is never valid. Any failed login makes a connection anonymous. Without one, it would have
+    /// the user of the client's certificate.</summary>
+    internal const string NoToken = "none";
 
     private readonly Lock _gate = new();
     private string _password = options.Password!;
@@ -27,6 +28,15 @@ internal sealed class PasswordLogin(RecoverKvClientOptions options, EventLoop lo
     public string? Failure => _failure;
 
     public bool MayRetry => Uptime.Now >= Volatile.Read(ref _retryAt);
+
+    /// <summary>A login with the present password.</summary>
+    internal LoginRequest Request
+    {
+        get
+        {
+            lock (_gate) return new LoginRequest { Name = options.User!, Password = _password };
+        }
+    }
 
     /// <summary>Why a login failed, in words.</summary>
     internal static string ReasonOf(LoginReply reply) =>

@@ -13,21 +13,28 @@ internal static class AuthCommands
         "auth", "Enable or disable authentication, or reset root's password",
         Enable(context), Disable(context), Status(context), ResetRoot(context));
 
-    private static Command Enable(CommandContext context) => context.NewCommand(
-        "enable", "Require a user for every request", async (parsed, client, cancellation) =>
-        {
-            try
+    private static Command Enable(CommandContext context)
+    {
+        var force = new Option<bool>("--force") { Description = "Enable it even if that locks you out." };
+        var command = context.NewCommand(
+            "enable", "Require a user for every request", async (parsed, client, cancellation) =>
             {
-                await client.EnableAuthAsync(cancellation);
-            }
-            catch (UserManagementException e) when (e.Reason == UserManagementError.RootRoleMissing)
-            {
-                await client.GrantRoleAsync(Principal.Root, Principal.Root, cancellation);
-                await client.EnableAuthAsync(cancellation);
-            }
+                if (!parsed.GetValue(force)) await LockoutCheck.RunAsync(client, cancellation);
+                try
+                {
+                    await client.EnableAuthAsync(cancellation);
+                }
+                catch (UserManagementException e) when (e.Reason == UserManagementError.RootRoleMissing)
+                {
+                    await client.GrantRoleAsync(Principal.Root, Principal.Root, cancellation);
+                    await client.EnableAuthAsync(cancellation);
+                }
 
-            return PrintState(context.Terminal, parsed, isEnabled: true);
-        });
+                return PrintState(context.Terminal, parsed, isEnabled: true);
+            });
+        command.Add(force);
+        return command;
+    }
 
     private static Command Disable(CommandContext context) => context.NewCommand(
         "disable", "Let everybody do everything", async (parsed, client, cancellation) =>
