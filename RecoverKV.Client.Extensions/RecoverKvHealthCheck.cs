@@ -1,11 +1,17 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client.Extensions;
 
 /// <summary>Passes if a linearizable read succeeds in time. The key need not exist.</summary>
-internal sealed class RecoverKvHealthCheck(IRecoverKvClient client, TimeSpan timeout) : IHealthCheck
+/// <param name="client">The client.</param>
+/// <param name="timeout">The time limit.</param>
+/// <param name="isDenied">Whether an earlier check has found that the user may not read the key. The read is then not
+/// repeated, because each refusal is an event in the audit log.</param>
+internal sealed class RecoverKvHealthCheck(IRecoverKvClient client, TimeSpan timeout, StrongBox<bool> isDenied)
+    : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -34,12 +40,21 @@ internal sealed class RecoverKvHealthCheck(IRecoverKvClient client, TimeSpan tim
     {
         try
         {
-            await client.GetAsync("health", ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+            if (!isDenied.Value)
+            {
+                await client.GetAsync("health", ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+                return;
+            }
+
+            // Any user may look for a lease that does not exist, so this checks the login.
+            await client.GetLeaseAsync(long.MaxValue, cancellation).ConfigureAwait(false);
         }
         catch (PermissionDeniedException)
         {
-            // The login works. The member list shows a quorum too, and needs no permission.
-            await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+            isDenied.Value = true;
         }
+
+        // The login works. The member list shows a quorum too, and needs no permission.
+        await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RecoverKV.Client.Extensions;
 
@@ -24,9 +25,10 @@ public static class RecoverKvHealthChecksExtensions
         var limit = timeout ?? TimeSpan.FromSeconds(3);
         if (limit != Timeout.InfiniteTimeSpan)
             ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
+        var isDenied = new StrongBox<bool>();
         // The check applies the timeout itself, so that it can report the cause.
         return builder.Add(new HealthCheckRegistration(
             name ?? (clientName is null ? "recoverkv" : $"recoverkv-{clientName}"),
-            provider => new RecoverKvHealthCheck(provider.GetClient(clientName), limit), failureStatus, tags));
+            provider => new RecoverKvHealthCheck(provider.GetClient(clientName), limit, isDenied), failureStatus, tags));
     }
 }

@@ -66,7 +66,14 @@ public abstract record Effect
     internal sealed record Administered(WriteRequest Request) : Effect;
 
     /// <summary>Answer a write.</summary>
-    public sealed record AnswerWrite(ICaller Caller, WriteAnswer Answer) : Effect;
+    public sealed record AnswerWrite(ICaller Caller, WriteAnswer Answer) : Effect
+    {
+        /// <summary>R16: the write, for the audit log, if it lacks a permission.</summary>
+        internal WriteRequest? Denied { get; private init; }
+
+        internal static AnswerWrite To(ICaller caller, WriteRequest request, WriteAnswer answer) =>
+            new(caller, answer) { Denied = answer.Error == AccessError.PermissionDenied ? request : null };
+    }
 
     /// <summary>These writes have been applied here. Only if <see cref="ReplicaCore.ReportsResults"/>.</summary>
     internal sealed record Results(IReadOnlyList<State.AppliedWrite> Writes) : Effect;

@@ -61,6 +61,9 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     /// <summary><see cref="ForwardedWrites.AppliedBy"/> of a caller's latest message.</summary>
     public static string? AppliedBy(ICaller caller) => ((Caller)caller).AppliedBy;
 
+    /// <summary>Where a caller is, as the audit log shows it.</summary>
+    public static string OriginOf(ICaller caller) => IConnection.OriginOf(((Caller)caller).Client);
+
     /// <summary>Forgets, from time to time, the clients that have been silent for long.</summary>
     public void Tick(TimeSpan now)
     {
@@ -104,6 +107,9 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     /// <summary>Keeps an answer until <see cref="Flush"/>.</summary>
     public void Answer(ICaller to, WriteAnswer answer) =>
         Waiting(Audited(to, answer.Error, answer.Text)).Writes.Add(answer);
+
+    /// <summary>The same for one of the <see cref="HeldRefusals"/>.</summary>
+    public void AnswerWithoutAudit(ICaller to, WriteAnswer answer) => Waiting((Caller)to).Writes.Add(answer);
 
     /// <summary>Keeps an answer until <see cref="Flush"/>.</summary>
     public void Answer(ICaller to, ReadAnswer answer)
@@ -186,8 +192,7 @@ internal sealed class Callers(int maxMessageBytes, AuditLog? audit = null)
     private Caller Audited(ICaller to, AccessError error, string? text)
     {
         var caller = (Caller)to;
-        if (error != AccessError.None)
-            audit?.Replied(caller.Share.Principal, IConnection.OriginOf(caller.Client), error, text);
+        if (error != AccessError.None) audit?.Replied(caller.Share.Principal, OriginOf(caller), error, text);
         return caller;
     }
 

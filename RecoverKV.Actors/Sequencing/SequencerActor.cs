@@ -24,6 +24,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
 {
     private readonly Sequencer _sequencer;
     private readonly Callers _callers;
+    private readonly HeldRefusals _refusals = new(NodeAccess.Of(Context.System).Audit);
     private readonly PeerLinks _links;
     private readonly IActorRef _replica = Context.Parent;
     private readonly IActorRef _gateway;
@@ -62,6 +63,9 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     protected override void PreStart() => _ticker = new Ticker(Timers, _heartbeatInterval, Now);
 
     /// <inheritdoc/>
+    protected override void PostStop() => _refusals.Tick(TimeSpan.MaxValue);
+
+    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         var now = Now;
@@ -86,6 +90,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 _sequencer.Tick(now, isHeartbeatDue: _ticker.IsIdle);
                 _ticker.Review(now, _sequencer.IsSettled);
                 _callers.Tick(now);
+                _refusals.Tick(now);
                 if (_lags.Next(now, _sequencer) is { } lags) _replica.Tell(lags, Self);
                 break;
             case ClusterView view:
@@ -105,8 +110,14 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private void Submit(TimeSpan now, IActorRef sender, WriteBatch writes, string? appliedBy, bool isLast)
     {
         if (ClusterIdMismatch.Refusal(writes, _view.Cluster, _currentView) is { } refusal)
+        {
             sender.Tell(refusal, _gateway);
-        else _sequencer.Submit(now, _callers.Of(sender, now, appliedBy), writes.Requests, isLast);
+            return;
+        }
+
+        var caller = _callers.Of(sender, now, appliedBy);
+        _refusals.Submitted(caller.Share.Principal, writes.Requests);
+        _sequencer.Submit(now, caller, writes.Requests, isLast);
     }
 
     // What the sequencer of an idle cluster receives.
@@ -123,6 +134,10 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                     when areResults && ForwardedWrites.IsSameEverywhere(answer)
                     && Callers.AppliedBy(caller) is { } node && _sequencer.IsFollowedBy(new NodeId(node)):
                     // The caller is a forwarder, and gets the same result from the replica of its own node.
+                    break;
+                case Effect.AnswerWrite { Denied: { } request } write when _refusals.TryHold(
+                    Now, write.Caller.Share.Principal, Callers.OriginOf(write.Caller), request, write.Answer.Text):
+                    _callers.AnswerWithoutAudit(write.Caller, write.Answer);
                     break;
                 case Effect.AnswerWrite write:
                     _callers.Answer(write.Caller, write.Answer);

@@ -21,8 +21,8 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
 {
     private readonly Queue<(ICaller Caller, List<WriteRequest> Requests)> _lookups = new();
 
-    // R16: writes are stamped from the first change of users on, even before that is applied. Until then entries stay
-    // as older nodes know them.
+    // R16: writes are stamped from the first change of users on, that one included, even before it is applied. Until
+    // then entries stay as older nodes know them.
     private bool _expectsUsers;
 
     /// <summary>What admission depends on.</summary>
@@ -42,7 +42,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         List<WriteRequest>? unknown = null;
         var (access, principal) = (conditions.Status.Access, caller.Share.Principal);
         var rules = new AccessRules(access, principal);
-        var isStamped = (_expectsUsers || !access.IsEmpty) && principal.Kind != PrincipalKind.Anonymous;
+        var (hasUsers, isNamed) = (_expectsUsers || !access.IsEmpty, principal.Kind != PrincipalKind.Anonymous);
         foreach (var sent in requests.Items())
         {
             if (context.Limits.Check(sent) is { } invalid)
@@ -51,6 +51,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
                 continue;
             }
 
+            var isStamped = isNamed && (hasUsers || sent.Command is ChangeAccess);
             var request = isStamped ? WriteRequestCodec.Stamp(sent, principal) : sent;
             if (unknown is not null || rules.Check(request) is not null || !TryAdmit(caller, request, conditions))
                 (unknown ??= []).Add(request);
@@ -75,7 +76,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         for (var i = 0; i < results.Length; i++)
         {
             var (request, (answer, space)) = (requests[i], results[i]);
-            if (answer is not null) context.Emit(new Effect.AnswerWrite(caller, answer));
+            if (answer is not null) context.Emit(Effect.AnswerWrite.To(caller, request, answer));
             else if (queue.TryTakeOver(caller, request)) continue;
             else if (Refusal(caller, request, space, conditions) is not var (status, reason))
                 Admit(caller, request, space, conditions);

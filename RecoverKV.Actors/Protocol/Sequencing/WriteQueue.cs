@@ -119,7 +119,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     /// <summary>Sends the response to the client that waits for it, if any, and closes the write.</summary>
     public void Complete(WriteRequest request, WriteAnswer answer)
     {
-        if (Close(WriteId.Of(request)) is { } caller) context.Emit(new Effect.AnswerWrite(caller, answer));
+        if (Close(WriteId.Of(request)) is { } caller) context.Emit(Effect.AnswerWrite.To(caller, request, answer));
     }
 
     /// <summary>Closes a write without a result.</summary>

@@ -150,5 +150,5 @@ internal sealed class AuthService(Backend backend)
 
     private async Task<Api.ResponseHeader> ChangeAsync(
         Caller caller, ChangeAccess change, CancellationToken cancellation) =>
-        backend.Header((await caller.WriteAsync(change, cancellation)).Revision);
+        backend.Header((await caller.ChangeAccessAsync(change, cancellation)).Revision);
 }

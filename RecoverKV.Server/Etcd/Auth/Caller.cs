@@ -85,6 +85,16 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     public ValueTask<WriteResult> WriteAsync(Client.Contracts.Command command, CancellationToken cancellation) =>
         WriteAsync(client => client.ExecuteAsync(command, cancellation), cancellation);
 
+    /// <summary>Changes users or roles in the caller's name, even while authentication is disabled, because the audit
+    /// log records it.</summary>
+    public ValueTask<WriteResult> ChangeAccessAsync(ChangeAccess change, CancellationToken cancellation)
+    {
+        _principal ??= credentials.Token is { } token
+            ? backend.Node?.Access.TryResume(token, Origin)?.Principal
+            : credentials.Subject;
+        return WriteAsync(change, cancellation);
+    }
+
     /// <inheritdoc cref="Backend.WriteAsync"/>
     public ValueTask<WriteResult> WriteAsync(
         Func<RecoverKvClient, Task<WriteResult>> write, CancellationToken cancellation) => RunAsync(
