@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Builds the program and runs check.py. Helm and Kubernetes are installed with micromamba if they are missing.
+# Builds this program and release 0.2.0, and runs check.py. It installs Helm and Kubernetes if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-tools=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/recoverkv/helm-4-kubernetes-1.34
+cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/recoverkv
+tools=$cache/helm-4-kubernetes-1.34
 PATH=$PATH:$tools/bin
 skip() { echo "skipped the Helm chart: $1"; exit 0; }
 
@@ -11,6 +12,15 @@ if ! type -P helm kubectl kube-apiserver kube-controller-manager > /dev/null; th
   type -P micromamba > /dev/null || skip "helm or Kubernetes is missing, and so is micromamba, which would install them"
   micromamba create -y -q -p "$tools" -c conda-forge kubernetes-helm=4 kubernetes-client=1.34 kubernetes-server=1.34
 fi
-type -P etcd ip openssl > /dev/null || { apt-get update -qq && apt-get install -y -qq etcd-server iproute2 openssl; }
+type -P etcd ip openssl curl > /dev/null \
+  || { apt-get update -qq && apt-get install -y -qq etcd-server iproute2 openssl curl; }
+if [ ! -d "$cache/release-0.2.0" ]; then
+  mkdir -p "$cache"
+  source=$(mktemp -d)
+  git archive ea9dd90 | tar -xC "$source"
+  dotnet build "$source/RecoverKV.Host" -c Release -v quiet -p:RunAnalyzers=false -o "$cache/release-0.2.0.$$"
+  mv "$cache/release-0.2.0.$$" "$cache/release-0.2.0"
+  rm -rf "$source"
+fi
 dotnet build RecoverKV.Host -c Release -v quiet
 specs/helm/check.py RecoverKV.Host/bin/Release/net10.0/recoverkv "$@"

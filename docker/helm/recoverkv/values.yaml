@@ -1,6 +1,6 @@
 # See docs/kubernetes.md.
 
-# The number of nodes, 1 to 9. Change it with `helm upgrade`, which adds or removes the members. Do not use
+# The number of nodes, 1 to 9. An upgrade or a sync that changes it adds or removes the members. Do not use
 # `kubectl scale`.
 replicaCount: 3
 
@@ -20,13 +20,26 @@ clusterDomain: cluster.local
 # The address that all ports listen on. Use "::" if the pods have IPv6 addresses.
 listenHost: 0.0.0.0
 
+# The longest time for which the cluster's DNS serves an old answer. A new pod is not ready before it has passed.
+dnsCacheSeconds: 30
+
+# Without existingSecret or certManager there is no TLS: whoever can reach the pods can read and write all keys.
 tls:
   # A Secret with files from `recoverkv certs`: authority.pem, admin.pem, admin.key, and nodeN.pem and nodeN.key for
-  # each pod, from node0. Empty means no TLS, so that everybody who can reach the pods can read and write all keys.
-  # With authentication enabled, scaling needs a user "admin" with the role root.
+  # each pod, from node0.
   existingSecret: ""
+  certManager:
+    # Use one Secret in cert-manager's format for each certificate: NAME-admin-tls, and NAME-nodeN-tls from node0.
+    enabled: false
+    # The issuer of the chart's Certificates, such as {kind: Issuer, name: recoverkv}. Empty means your own.
+    issuerRef: {}
   # "optional" admits clients without a certificate.
   clientCertificates: required
+
+auth:
+  # Enable authentication, with the certificate "admin" as a user with the role root. It needs TLS, and has no effect on
+  # a cluster that has ever had users or roles.
+  enabled: false
 
 sharedSecret:
   # A Secret whose key "secret" has the text by which the nodes authenticate each other. Empty means a generated one.

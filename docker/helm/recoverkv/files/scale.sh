@@ -1,17 +1,30 @@
-#!/bin/sh
-# Makes the members match REPLICAS before Kubernetes creates or deletes pods. If it fails, Helm changes no pod.
+# Makes the members match REPLICAS. It runs before Kubernetes creates or deletes pods, and if it fails then, no pod
+# changes. It runs again afterwards, for a cluster that was down.
 set -eu
-host() { echo "$STATEFUL_SET-$1.$PEER_DOMAIN"; }
+fail() { echo "$*" >&2; exit 1; }
+
+# Argo CD runs this hook before its first sync too.
+if ! error=$(get_stateful_set 2>&1 > /dev/null); then
+  case $error in *"error: 404"*) exit 0 ;; *) fail "cannot read the StatefulSet through $server: $error" ;; esac
+fi
+
+# The Secret does not exist yet if the user has provided the shared secret until now.
+if ! error=$({ keep_shared_secret || keep_shared_secret; } 2>&1); then
+  case $error in *"error: 404"*) ;; *) fail "cannot update the Secret $SHARED_SECRET: $error" ;; esac
+fi
 
 if ! list=$(recoverkv member list --timeout 20); then
-  # An upgrade must be able to repair a cluster that is down, but not to delete the pods of its members.
-  # A rollback has the CURRENT_REPLICAS of its own revision, so the names of the pods are looked up as well.
-  for i in $(seq "$REPLICAS" 8); do
-    if [ "$i" -lt "$CURRENT_REPLICAS" ] || getent hosts "$(host "$i")" > /dev/null; then
-      echo "cannot scale down to $REPLICAS while the cluster does not respond" >&2
-      exit 1
-    fi
-  done
+  stateful_set=$(get_stateful_set)
+  pods=$(printf %s "$stateful_set" | grep -o '"replicas":[0-9]*' | head -n 1 | cut -d: -f2)
+  if is_any_pod_ready; then
+    [ "$REPLICAS" -ge "$pods" ] || fail "cannot scale down, because this job cannot reach the pods that are ready"
+  elif [ "$(field currentRevision "$stateful_set")" != "$(field updateRevision "$stateful_set")" ]; then
+    # The last change has not finished, and this one may undo it. Kubernetes begins with the last pod, and only if it
+    # is outdated then. That pod replaces the others (see prepare.sh).
+    replace_if_outdated $((REPLICAS - 1))
+  elif [ $((2 * REPLICAS)) -le "$pods" ]; then
+    fail "the cluster is down, and $REPLICAS of its $pods pods are no majority; repair it with replicaCount=$pods first"
+  fi
   echo "the cluster does not respond, so its members stay as they are"
   exit 0
 fi
@@ -24,7 +37,9 @@ for i in $(seq 8 -1 "$REPLICAS"); do
 done
 for i in $refused; do recoverkv member remove "node$i" --timeout 60; done
 
-# A pod with an empty volume would add itself, but one with the volume of a removed member does not.
+# A pod with an empty volume would add itself, but one with the volume of a removed member does not. The cluster refuses
+# the second of two concurrent changes, so a request that meets a pod's own is repeated.
+add() { recoverkv member add "node$1" "$STATEFUL_SET-$1.$PEER_DOMAIN:4051" --timeout 60; }
 for i in $(seq 0 $((REPLICAS - 1))); do
-  is_listed "$i" || recoverkv member add "node$i" "$(host "$i"):4051" --timeout 60
+  is_listed "$i" || add "$i" || add "$i"
 done

@@ -57,12 +57,25 @@ terminationMessagePolicy: FallbackToLogsOnError
 securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
 {{- end }}
 
-{{/* The variables by which `recoverkv` finds a certificate. Takes the certificate's name. */}}
-{{- define "recoverkv.tlsVariables" -}}
-- name: RECOVERKV_CACERT
-  value: /tls/authority.pem
-- name: RECOVERKV_CERT
-  value: /tls/{{ . }}.pem
-- name: RECOVERKV_KEY
-  value: /tls/{{ . }}.key
+{{/* The command that runs a script. Unlike a file of the ConfigMap, it does not change under a running pod. */}}
+{{- define "recoverkv.script" -}}
+- sh
+- -c
+- |
+  {{- trim . | nindent 2 }}
+{{- end }}
+
+{{- define "recoverkv.scriptResources" -}}
+requests: {cpu: 100m, memory: 256Mi}
+limits: {memory: 256Mi}
+{{- end }}
+
+{{/* The variables with a pod's ordinal and the id of its node. */}}
+{{- define "recoverkv.nodeVariables" -}}
+- name: POD_INDEX
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+- name: NODE
+  value: node$(POD_INDEX)
 {{- end }}

@@ -1,14 +1,25 @@
-{{/* A hook that runs a script as a client of the cluster. Takes a dict with root, name, hooks and script. */}}
+{{/* The annotations of a hook. Takes a dict with hooks and weight. */}}
+{{- define "recoverkv.hook" -}}
+annotations:
+  helm.sh/hook: {{ .hooks }}
+  helm.sh/hook-weight: {{ .weight | quote }}
+  # A job that has failed stays, for its log.
+  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end }}
+
+{{/*
+A hook that runs a script as a client of the cluster. Takes a dict with root, name, hooks, weight and script. With api,
+it has the account of its own name.
+*/}}
 {{- define "recoverkv.job" -}}
 {{- $values := .root.Values -}}
+{{- $name := include "recoverkv.name" .root -}}
+{{- $tls := include "recoverkv.tls" .root -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "recoverkv.metadata" (list .root (printf "-%s" .name)) | nindent 2 }}
-  annotations:
-    helm.sh/hook: {{ .hooks }}
-    # A job that has failed stays, for its log.
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- include "recoverkv.hook" . | nindent 2 }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 3600
@@ -20,6 +31,9 @@ spec:
     spec:
       restartPolicy: Never
       {{- include "recoverkv.pod" .root | nindent 6 }}
+      {{- if .api }}
+      serviceAccountName: {{ $name }}-{{ .name }}
+      {{- end }}
       {{- with $values.nodeAffinity }}
       affinity:
         nodeAffinity: {{- toYaml . | nindent 10 }}
@@ -27,45 +41,43 @@ spec:
       containers:
         - name: {{ .name }}
           {{- include "recoverkv.container" .root | nindent 10 }}
-          command:
-            - sh
-            - -c
-            - |
-              {{- .script | trim | nindent 14 }}
+          command: {{- include "recoverkv.script" .script | nindent 12 }}
           env:
             - name: REPLICAS
               value: {{ $values.replicaCount | quote }}
-            {{- $running := lookup "apps/v1" "StatefulSet" .root.Release.Namespace (include "recoverkv.name" .root) }}
-            - name: CURRENT_REPLICAS
-              value: {{ dig "spec" "replicas" 0 $running | quote }}
-            - name: STATEFUL_SET
-              value: {{ include "recoverkv.name" .root }}
+            {{- if .api }}
+            {{- include "recoverkv.apiVariables" .root | nindent 12 }}
+            {{- end }}
             - name: PEER_DOMAIN
               value: {{ include "recoverkv.peerDomain" .root }}
             - name: RECOVERKV_CONTACT
               value: {{ include "recoverkv.service" .root }}
-            {{- if $values.tls.existingSecret }}
+            {{- if $tls }}
             {{- include "recoverkv.tlsVariables" "admin" | nindent 12 }}
             {{- end }}
-          resources:
-            requests: {cpu: 100m, memory: 256Mi}
-            limits: {memory: 256Mi}
+          resources: {{- include "recoverkv.scriptResources" . | nindent 12 }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
-            {{- if $values.tls.existingSecret }}
+            {{- if .api }}
+            - {name: api, mountPath: /api, readOnly: true}
+            {{- end }}
+            {{- if $tls }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
-        {{- with $values.tls.existingSecret }}
+        {{- if .api }}
+        {{- include "recoverkv.apiVolume" .root | nindent 8 }}
+        {{- end }}
+        {{- if $tls }}
         - name: tls
-          secret:
-            secretName: {{ . | quote }}
+          projected:
             defaultMode: 0440
-            items:
-              {{- range list "authority.pem" "admin.pem" "admin.key" }}
-              - {key: {{ . }}, path: {{ . }}}
-              {{- end }}
+            sources:
+              - secret:
+                  {{- include "recoverkv.adminSecret" .root | nindent 18 }}
+                  # cert-manager creates it only after the first hook.
+                  optional: {{ empty $values.tls.existingSecret }}
         {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{/* The configuration of all nodes. It does not depend on replicaCount, so scaling restarts no pod. */}}
 {{- define "recoverkv.nodeConf" -}}
-{{- $tls := ternary "off" "on" (empty .Values.tls.existingSecret) -}}
+{{- $tls := include "recoverkv.tls" . | default "off" -}}
 recoverkv {
   node = ${NODE}
   data = "/data"
@@ -8,13 +8,16 @@ recoverkv {
   bind.host = {{ .Values.listenHost | quote }}
   tls {
     mode = {{ $tls }}
-    {{- if .Values.tls.existingSecret }}
+    {{- if eq $tls "on" }}
     authority = ${RECOVERKV_CACERT}
     certificate = ${RECOVERKV_CERT}
     key = ${RECOVERKV_KEY}
     client-certificates = {{ .Values.tls.clientCertificates }}
     {{- end }}
   }
+  {{- if (.Values.auth).enabled }}
+  auth.initial-root = admin
+  {{- end }}
   http {
     enabled = on
     host = {{ .Values.listenHost | quote }}

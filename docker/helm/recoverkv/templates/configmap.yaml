@@ -1,8 +1,14 @@
+{{- $members := list }}
+{{- range $i := until (int .Values.replicaCount) }}
+{{- $host := printf "%s-%d.%s" (include "recoverkv.name" $) $i (include "recoverkv.peerDomain" $) }}
+{{- $members = append $members (printf "node%d@%s:4051" $i $host) }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "recoverkv.metadata" (list . "") | nindent 2 }}
 data:
+  members: {{ toJson $members | quote }}
   node.conf: |
     {{- include "recoverkv.nodeConf" . | trim | nindent 4 }}
   start.sh: |

@@ -1,9 +1,15 @@
+# The pods fill these Secrets (see files/prepare.sh). An upgrade or a sync keeps the keys that they add.
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "recoverkv.metadata" (list . "-state") | nindent 2 }}
 {{- if not .Values.sharedSecret.existingSecret }}
-{{- $existing := lookup "v1" "Secret" .Release.Namespace (printf "%s-shared" (include "recoverkv.name" .)) }}
+---
 apiVersion: v1
 kind: Secret
 metadata:
   {{- include "recoverkv.metadata" (list . "-shared") | nindent 2 }}
+# Without any key here, an upgrade from the chart 0.2.0 would delete all keys.
 data:
-  secret: {{ dig "data" "secret" (randAlphaNum 32 | b64enc) $existing | quote }}
+  generated: {{ b64enc "true" }}
 {{- end }}

@@ -1,5 +1,8 @@
 {{- $name := include "recoverkv.name" . }}
-{{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.existingSecret) }}
+{{- $tls := include "recoverkv.tls" . }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty $tls) }}
+{{- $dnsCacheSeconds := ternary .Values.dnsCacheSeconds 30 (hasKey .Values "dnsCacheSeconds") }}
+{{- $prepare := print (.Files.Get "files/api.sh") "\n" (.Files.Get "files/prepare.sh") }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -15,12 +18,16 @@ spec:
     metadata:
       labels: {{- include "recoverkv.selector" . | nindent 8 }}
       annotations:
+        kubectl.kubernetes.io/default-container: recoverkv
         checksum/config: {{ print (include "recoverkv.nodeConf" .) (.Files.Get "files/start.sh") | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
       {{- include "recoverkv.pod" . | nindent 6 }}
+      serviceAccountName: {{ $name }}
+      # Kubernetes would fill in this alias itself, and keep it in a rollback to the chart 0.2.0, which has no account.
+      serviceAccount: {{ $name }}
       affinity:
         {{- with .Values.nodeAffinity }}
         nodeAffinity: {{- toYaml . | nindent 10 }}
@@ -43,33 +50,48 @@ spec:
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{- toYaml . | nindent 8 }}
       {{- end }}
+      initContainers:
+        - name: prepare
+          {{- include "recoverkv.container" . | nindent 10 }}
+          command: {{- include "recoverkv.script" $prepare | nindent 12 }}
+          env:
+            {{- include "recoverkv.nodeVariables" . | nindent 12 }}
+            - name: REVISION
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['controller-revision-hash']
+            {{- include "recoverkv.apiVariables" . | nindent 12 }}
+            - name: MEMBERS
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}, key: members}
+            - name: DNS_CACHE_SECONDS
+              value: {{ $dnsCacheSeconds | quote }}
+          resources: {{- include "recoverkv.scriptResources" . | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
+            - {name: api, mountPath: /api, readOnly: true}
       containers:
         - name: recoverkv
           {{- include "recoverkv.container" . | nindent 10 }}
           command: [sh, /etc/recoverkv/start.sh]
           env:
-            - name: POD_INDEX
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-            - name: NODE
-              value: node$(POD_INDEX)
+            {{- include "recoverkv.nodeVariables" . | nindent 12 }}
             - name: ADDRESS
               value: {{ $name }}-$(POD_INDEX).{{ include "recoverkv.peerDomain" . }}:4051
             - name: SERVICE
               value: {{ include "recoverkv.service" . }}
-            - name: INITIAL_MEMBERS
-              valueFrom:
-                configMapKeyRef: {name: {{ $name }}-bootstrap, key: members, optional: true}
+            - name: READY_URL
+              value: {{ lower $scheme }}://127.0.0.1:14061/readyz
             - name: RECOVERKV_SECRET
               valueFrom:
                 secretKeyRef:
-                  name: {{ .Values.sharedSecret.existingSecret | default (printf "%s-shared" $name) | quote }}
+                  name: {{ include "recoverkv.generatedSecret" . | default .Values.sharedSecret.existingSecret | quote }}
                   key: secret
             # For commands that run with `kubectl exec`.
             - name: RECOVERKV_CONTACT
               value: $(ADDRESS),$(SERVICE)
-            {{- if .Values.tls.existingSecret }}
+            {{- if $tls }}
             {{- include "recoverkv.tlsVariables" "$(NODE)" | nindent 12 }}
             {{- end }}
           ports:
@@ -86,7 +108,8 @@ spec:
             failureThreshold: 6
           # A node is ready while it serves, in-sync or not. An election is over before three probes have failed.
           readinessProbe:
-            httpGet: {path: /readyz, port: monitoring, scheme: {{ $scheme }}}
+            exec:
+              command: {{- include "recoverkv.script" (.Files.Get "files/ready.sh") | nindent 16 }}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
@@ -95,7 +118,7 @@ spec:
             - {name: data, mountPath: /data}
             - {name: config, mountPath: /etc/recoverkv, readOnly: true}
             - {name: tmp, mountPath: /tmp}
-            {{- if .Values.tls.existingSecret }}
+            {{- if $tls }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
       volumes:
@@ -104,11 +127,10 @@ spec:
             name: {{ $name }}
         - name: tmp
           emptyDir: {}
-        {{- with .Values.tls.existingSecret }}
+        {{- include "recoverkv.apiVolume" . | nindent 8 }}
+        {{- if $tls }}
         - name: tls
-          secret:
-            secretName: {{ . | quote }}
-            defaultMode: 0440
+          {{- include "recoverkv.tlsVolume" . | nindent 10 }}
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1

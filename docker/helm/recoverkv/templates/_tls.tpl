@@ -1,0 +1,62 @@
+{{/* Not empty if the nodes use TLS. `--reuse-values` lacks the values that are newer than the release. */}}
+{{- define "recoverkv.tls" -}}
+{{- $certManager := (.Values.tls.certManager).enabled -}}
+{{- if and $certManager .Values.tls.existingSecret -}}
+{{- fail "set either tls.existingSecret or tls.certManager.enabled, not both" -}}
+{{- else if and (.Values.tls.certManager).issuerRef (not $certManager) -}}
+{{- fail "tls.certManager.issuerRef needs tls.certManager.enabled" -}}
+{{- else if or $certManager .Values.tls.existingSecret -}}
+on
+{{- else if (.Values.auth).enabled -}}
+{{- fail "auth.enabled needs TLS: set tls.existingSecret or tls.certManager.enabled" -}}
+{{- end -}}
+{{- end }}
+
+{{/* The name and the items of the Secret with the CA and the certificate "admin". */}}
+{{- define "recoverkv.adminSecret" -}}
+{{- if .Values.tls.existingSecret -}}
+name: {{ .Values.tls.existingSecret | quote }}
+items:
+  {{- range list "authority.pem" "admin.pem" "admin.key" }}
+  - {key: {{ . }}, path: {{ . }}}
+  {{- end }}
+{{- else -}}
+name: {{ include "recoverkv.name" . }}-admin-tls
+items:
+  - {key: ca.crt, path: authority.pem}
+  - {key: tls.crt, path: admin.pem}
+  - {key: tls.key, path: admin.key}
+{{- end }}
+{{- end }}
+
+{{/* The source of /tls in the pods of nodes. It lists all nine nodes, so that scaling restarts no pod. */}}
+{{- define "recoverkv.tlsVolume" -}}
+{{- if .Values.tls.existingSecret -}}
+secret:
+  secretName: {{ .Values.tls.existingSecret | quote }}
+  defaultMode: 0440
+{{- else -}}
+projected:
+  defaultMode: 0440
+  sources:
+    - secret: {{- include "recoverkv.adminSecret" . | nindent 8 }}
+    {{- range $i := until 9 }}
+    - secret:
+        name: {{ include "recoverkv.name" $ }}-node{{ $i }}-tls
+        optional: true
+        items:
+          - {key: tls.crt, path: node{{ $i }}.pem}
+          - {key: tls.key, path: node{{ $i }}.key}
+    {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The variables by which `recoverkv` finds a certificate. Takes the certificate's name. */}}
+{{- define "recoverkv.tlsVariables" -}}
+- name: RECOVERKV_CACERT
+  value: /tls/authority.pem
+- name: RECOVERKV_CERT
+  value: /tls/{{ . }}.pem
+- name: RECOVERKV_KEY
+  value: /tls/{{ . }}.key
+{{- end }}
