@@ -58,6 +58,52 @@ tests:
           - { labels: '{alertname="RecoverKVNodeDown"}', value: 2 }
           - { labels: '{alertname="RecoverKVNoQuorum"}', value: 1 }
 
+  - name: a pod has no address for a minute, then for long, and then no pod has one
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x20 stale
+      - series: recoverkv_members{job="recoverkv", instance="a"}
+        values: 3x20 stale
+      - series: recoverkv_standing{job="recoverkv", instance="a", standing="member"}
+        values: 1x20 stale
+      - series: up{job="recoverkv", instance="b"}
+        values: 1x20 stale
+      - series: up{job="recoverkv", instance="c"}
+        values: 1 1 stale 1x6 stale
+      # It neither stands in for the missing member, nor does its view count.
+      - series: up{job="recoverkv", instance="removed"}
+        values: 1x20 stale
+      - series: recoverkv_members{job="recoverkv", instance="removed"}
+        values: 5x20 stale
+      - series: recoverkv_standing{job="recoverkv", instance="removed", standing="member"}
+        values: 0x20 stale
+      - series: up{job="another-recoverkv", instance="x"}
+        values: 1x30
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[9m])
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNodeMissing", job="recoverkv"}', value: 1 }
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 24m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNoTargets", job="recoverkv"}', value: 1 }
+
+  - name: no pod has ever had an address
+    interval: 1m
+    input_series:
+      - series: up{job="another-program", instance="x"}
+        values: 1x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVNoTargets"}', value: 1 }
+
   - name: learners, spares and removed nodes raise none of the alerts for members
     interval: 1m
     input_series:
@@ -94,6 +140,8 @@ tests:
   - name: an observer and a member that serves from outside the in-sync set raise nothing, until that member stops
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x85
       - series: recoverkv_is_sequencer{job="recoverkv", instance="a"}
         values: 1x90
       - series: recoverkv_learners{job="recoverkv", instance="a"}
@@ -121,6 +169,8 @@ tests:
   - name: a node that is left alone has no quorum
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x4
       - series: recoverkv_mode{job="recoverkv", instance="a", mode="alive"}
         values: 1 0x10
       - series: recoverkv_has_sequencer{job="recoverkv", instance="a"}
@@ -142,6 +192,8 @@ tests:
   - name: a node may catch up for ten minutes
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x11
       - series: recoverkv_mode{job="recoverkv", instance="a", mode="zombie"}
         values: 1x15
     promql_expr_test:
@@ -156,6 +208,8 @@ tests:
   - name: only a lag that is large and does not shrink counts
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x10
       - series: recoverkv_member_lag_writes{job="recoverkv", instance="a", member="growing"}
         values: 20000+100x15
       - series: recoverkv_member_lag_writes{job="recoverkv", instance="a", member="shrinking"}
@@ -171,6 +225,8 @@ tests:
   - name: a rolling restart is not frequent, a change every minute is
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x46
       - series: recoverkv_sequencer_changes_total{job="recoverkv", instance="a"}
         values: 0x10 1+1x4 5x20 6+1x10
     promql_expr_test:
@@ -185,6 +241,8 @@ tests:
   - name: failures count, and mistakes of clients do not
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x15
       - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="ok"}
         values: 0+90x30
       - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="unavailable"}
@@ -205,6 +263,8 @@ tests:
   - name: a short outage does not count as failing requests
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x12
       - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="ok"}
         values: 0+90x30
       - series: recoverkv_requests_total{job="recoverkv", front="etcd", kind="write", result="unavailable"}
@@ -220,6 +280,8 @@ tests:
   - name: slow writes count, and waiting for a lock does not
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x15
       - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="write", le="0.5"}
         values: 0+95x30
       - series: recoverkv_request_duration_seconds_bucket{job="recoverkv", instance="a", kind="write", le="1"}
@@ -247,6 +309,8 @@ tests:
   - name: a slow disk
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x15
       - series: recoverkv_journal_sync_duration_seconds_bucket{job="recoverkv", instance="a", le="0.25"}
         values: 0+95x30
       - series: recoverkv_journal_sync_duration_seconds_bucket{job="recoverkv", instance="a", le="0.5"}
@@ -265,6 +329,8 @@ tests:
   - name: the quotas fill up
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x40
       - series: recoverkv_memory_used_bytes{job="recoverkv", instance="a"}
         values: 70x10 90x30
       - series: recoverkv_memory_quota_bytes{job="recoverkv", instance="a"}
@@ -293,6 +359,8 @@ tests:
   - name: a certificate expires in 14 days and 5 minutes
     interval: 1m
     input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x6
       - series: recoverkv_certificate_expiry_timestamp_seconds{job="recoverkv", instance="a"}
         values: 1209900x10
     promql_expr_test:

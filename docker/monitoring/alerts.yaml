@@ -16,6 +16,32 @@ groups:
           action: Start the node, or fix the network. If `recoverkv status` shows it ALIVE, check its HTTP port.
           runbook: docs/recovery.md#symptoms-and-actions
 
+      # Service discovery has no target for a pod without an address, so its `up` is absent and not 0. A removed node
+      # may report an old number of members.
+      - alert: RecoverKVNodeMissing
+        expr: >-
+          max by (job) (recoverkv_members and on (job, instance) recoverkv_standing{standing="member"} == 1)
+          - count by (job) (up{job=~".*recoverkv.*"}
+            unless on (job, instance) last_over_time(recoverkv_standing{standing="member"}[7d]) == 0) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prometheus has no target for {{ $value }} of the members of {{ $labels.job }}."
+          action: Find the member with `recoverkv status`. Get its pod scheduled, or add it to the scrape targets.
+          runbook: docs/kubernetes.md#monitor
+
+      # The first part names a cluster that has vanished. The second covers one that has never had a target.
+      - alert: RecoverKVNoTargets
+        expr: >-
+          group by (job) (last_over_time(up{job=~".*recoverkv.*"}[7d])) unless on (job) up{job=~".*recoverkv.*"}
+          or absent_over_time(up{job=~".*recoverkv.*"}[7d])
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus has no target for any node of {{ or $labels.job "RecoverKV" }}.
+          action: Get the pods scheduled, or fix service discovery. Silence the alert if the cluster was uninstalled.
+          runbook: docs/kubernetes.md#monitor
+
       # A node is ALIVE only while a majority follows its sequencer. The second part covers a cluster that is all down.
       - alert: RecoverKVNoQuorum
         expr: >-

@@ -43,7 +43,7 @@ public sealed partial class PrometheusSpec
     }
 
     [ProgramFact("prometheus", Remedy)]
-    public async Task Prometheus_finds_every_series_of_a_cluster_and_alerts_when_nodes_are_killed()
+    public async Task Prometheus_finds_every_series_of_a_cluster_and_alerts_when_nodes_are_killed_or_missing()
     {
         using var certificates = new TestCertificates("a", "b", "c");
         var cluster = new MonitoredCluster { Certificates = certificates };
@@ -69,6 +69,13 @@ public sealed partial class PrometheusSpec
 
             await cluster.Nodes[1].KillAsync();
             await prometheus.UntilAsync("""ALERTS{alertname="RecoverKVNoQuorum", alertstate="firing"}""");
+
+            // Service discovery has no target for a pod without an address.
+            Assert.Equal(0, await prometheus.CountAsync("""ALERTS{alertname=~".*(NodeMissing|NoTargets)"}"""));
+            prometheus.Discover(cluster.Http.Take(2));
+            await prometheus.UntilAsync("""ALERTS{alertname="RecoverKVNodeMissing", alertstate="firing"}""");
+            prometheus.Discover([]);
+            await prometheus.UntilAsync("""ALERTS{alertname="RecoverKVNoTargets", alertstate="firing"}""");
         }
         finally
         {
@@ -115,11 +122,12 @@ public sealed partial class PrometheusSpec
     [GeneratedRegex(@"^label_values\((.*), (\w+)\)$")]
     private static partial Regex LabelValues();
 
-    [GeneratedRegex(@"(alert: RecoverKV(?:NodeDown|NoQuorum)\n.*?for: )\w+", RegexOptions.Singleline)]
+    [GeneratedRegex(
+        @"(alert: RecoverKV(?:NodeDown|NodeMissing|NoTargets|NoQuorum)\n.*?for: )\w+", RegexOptions.Singleline)]
     private static partial Regex AvailabilityDelay();
 
     /// <summary>A Prometheus that scrapes a cluster over TLS every second. Its rules are the shipped ones, except that
-    /// two of them fire sooner.</summary>
+    /// four of them fire sooner.</summary>
     private sealed class Prometheus : IAsyncDisposable
     {
         private readonly TemporaryFolder _folder = new();
@@ -128,6 +136,7 @@ public sealed partial class PrometheusSpec
 
         public Prometheus(MonitoredCluster cluster, TestCertificates certificates)
         {
+            Discover(cluster.Http);
             File.WriteAllText(_folder.File("alerts.yaml"), AvailabilityDelay().Replace(Rules, "${1}2s"));
             File.WriteAllText(_folder.File("prometheus.yaml"), $$"""
                 global: { scrape_interval: 1s, evaluation_interval: 1s }
@@ -139,8 +148,7 @@ public sealed partial class PrometheusSpec
                       ca_file: {{certificates.Own.Authority}}
                       cert_file: {{certificates.Own.Certificate("client")}}
                       key_file: {{certificates.Own.Key("client")}}
-                    static_configs:
-                      - targets: [{{string.Join(", ", cluster.Http.Select(http => $"'127.0.0.1:{http.Number}'"))}}]
+                    file_sd_configs: [{ files: [targets.yaml], refresh_interval: 1s }]
                 """);
             _process = Process.Start(
                 "prometheus",
@@ -148,6 +156,14 @@ public sealed partial class PrometheusSpec
                     $"--config.file={_folder.File("prometheus.yaml")}", $"--storage.tsdb.path={_folder.File("data")}",
                     $"--web.listen-address=127.0.0.1:{_api.Number}", "--log.level=error",
                 ]);
+        }
+
+        /// <summary>Replaces the targets.</summary>
+        public void Discover(IEnumerable<HttpPort> ports)
+        {
+            var targets = string.Join(", ", ports.Select(port => $"'127.0.0.1:{port.Number}'"));
+            File.WriteAllText(_folder.File("targets.new"), $"- targets: [{targets}]");
+            File.Move(_folder.File("targets.new"), _folder.File("targets.yaml"), overwrite: true);
         }
 
         /// <summary>How many series a query finds; 0 while Prometheus is starting.</summary>
