@@ -24,7 +24,7 @@ internal sealed class ClientSource : IAsyncDisposable
     {
         (_contactPoints, _followsNewCluster) = (contactPoints, followsNewCluster);
         _options = options with { DefersLoginFailure = true };
-        _connected = ConnectAsync();
+        _connected = ConnectAsync(contactPoints);
     }
 
     /// <summary>Provides a client that its owner has connected and will dispose.</summary>
@@ -92,8 +92,9 @@ internal sealed class ClientSource : IAsyncDisposable
     private async Task<RecoverKvClient> ReplaceAsync(Task<RecoverKvClient> previous)
     {
         _options.Listener?.ClusterReplaced();
+        var contactPoints = (await previous.ConfigureAwait(false)).NextContactPoints(_contactPoints!);
         await CloseAsync(previous).ConfigureAwait(false);
-        return await ConnectAsync().ConfigureAwait(false);
+        return await ConnectAsync(contactPoints).ConfigureAwait(false);
     }
 
     private void Failed(string reason)
@@ -102,14 +103,14 @@ internal sealed class ClientSource : IAsyncDisposable
         _options.Listener?.ConnectFailed(reason);
     }
 
-    private async Task<RecoverKvClient> ConnectAsync()
+    private async Task<RecoverKvClient> ConnectAsync(IReadOnlyList<string> contactPoints)
     {
         var end = _end.Token;
         while (true)
         {
             try
             {
-                var client = await RecoverKvClient.ConnectAsync(_contactPoints!, _options, end).ConfigureAwait(false);
+                var client = await RecoverKvClient.ConnectAsync(contactPoints, _options, end).ConfigureAwait(false);
                 if (client.LoginFailure is { } failure) _options.Listener?.ConnectFailed(failure);
                 else _options.Listener?.Connected();
                 return client;

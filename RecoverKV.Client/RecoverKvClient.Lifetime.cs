@@ -55,6 +55,11 @@ public sealed partial class RecoverKvClient
     /// <summary>Whether the nodes have another store now: this client is of no use any more.</summary>
     internal bool IsReplaced => Map.Replaced is not null;
 
+    /// <summary>The contact points for the client that follows a <see cref="IsReplaced">replaced</see> one: the
+    /// addresses at which this one has found the new cluster, and the original ones, which may be long gone.</summary>
+    internal IReadOnlyList<string> NextContactPoints(IEnumerable<string> original) =>
+        [.. Map.Table!.All.Where(node => node.IsStranger).Select(node => node.Where.ToString()).Union(original)];
+
     /// <summary>Whether it was disposed of.</summary>
     internal bool IsDisposed => Volatile.Read(ref _disposed.Value) != 0;
 

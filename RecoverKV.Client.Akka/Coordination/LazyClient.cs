@@ -8,6 +8,7 @@ internal sealed class LazyClient(IReadOnlyList<string> endpoints, RecoverKvClien
 {
     private readonly Lock _gate = new();
     private Task<RecoverKvClient>? _attempt;
+    private IReadOnlyList<string>? _nextEndpoints;
     private bool _closed;
 
     /// <param name="cancellation">Ends the wait, but not the attempt to connect, which other callers share.</param>
@@ -18,8 +19,10 @@ internal sealed class LazyClient(IReadOnlyList<string> endpoints, RecoverKvClien
             if (_closed) throw new InvalidOperationException("The actor system has terminated.");
             if (_attempt is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.IsReplaced: true })
             {
+                if (_attempt is { IsCompletedSuccessfully: true, Result: var replaced })
+                    _nextEndpoints = replaced.NextContactPoints(endpoints);
                 _ = CloseAsync(_attempt);
-                _attempt = RecoverKvClient.ConnectAsync(endpoints, options, CancellationToken.None);
+                _attempt = RecoverKvClient.ConnectAsync(_nextEndpoints ?? endpoints, options, CancellationToken.None);
             }
 
             return _attempt.WaitAsync(cancellation);
