@@ -130,6 +130,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         try
         {
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
+            if (folder.Cluster != Guid.Empty && !folder.IsSuccessor) settings = settings.WithExistingData();
             var context = new ListenerContext(settings, credentials) { Resolver = resolver };
             var system =
                 CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);

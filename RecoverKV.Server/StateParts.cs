@@ -16,6 +16,22 @@ internal static class StateParts
     private static readonly TimeSpan CatchUp = TimeSpan.FromMilliseconds(200);
     private const int MaxTries = 50;
 
+    /// <summary>The <see cref="PartsAsync">parts</see> of a backup, each with the description of the whole.</summary>
+    /// <exception cref="NotDoneException">The parts or the membership cannot be read.</exception>
+    public static async IAsyncEnumerable<(BackupInfo Info, StateChunk Chunk)> ReadAsync(
+        RecoverKvClient client, string? node, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        BackupInfo? info = null;
+        await foreach (var (part, chunk) in PartsAsync(client, node, cancellation))
+        {
+            // The view is read after the checkpoint was made, so its limits admit every key and value in it.
+            info ??= new BackupInfo(
+                part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize,
+                RestoredNodes.Record(await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation)));
+            yield return (info, chunk);
+        }
+    }
+
     /// <summary>All parts, in the order of the keys; the last one has no next.</summary>
     /// <param name="client">The store.</param>
     /// <param name="node">The node whose checkpoint it is to be; null for one that is ALIVE, best one that does not
@@ -24,7 +40,7 @@ internal static class StateParts
     /// <exception cref="NotDoneException">No node can give it, or it does not answer, or has made another checkpoint
     /// meanwhile.
     /// </exception>
-    public static async IAsyncEnumerable<(BackupPart Part, StateChunk Chunk)> ReadAsync(
+    public static async IAsyncEnumerable<(BackupPart Part, StateChunk Chunk)> PartsAsync(
         RecoverKvClient client, string? node, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var (from, first) = await BeginAsync(client, node, cancellation);
@@ -41,12 +57,10 @@ internal static class StateParts
 
     /// <summary>Writes a part into a backup. The last part completes the file; before it, the result is null.</summary>
     /// <exception cref="BadBackupException">The parts are not what the node announced.</exception>
-    public static BackupInfo? Save(CheckpointFile file, BackupPart part, StateChunk chunk)
+    public static BackupInfo? Save(CheckpointFile file, BackupInfo info, StateChunk chunk)
     {
-        file.Take(new Uid(part.At), chunk.Part);
-        return chunk.Next is null
-            ? Backup.Finish(file, new BackupInfo(part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize))
-            : null;
+        file.Take(info.At, chunk.Part);
+        return chunk.Next is null ? Backup.Finish(file, info) : null;
     }
 
     // Whatever was answered by now the sequencer has committed; the checkpoint must have it, too.
@@ -94,7 +108,7 @@ internal static class StateParts
     public static async IAsyncEnumerable<ScanItem> ItemsAsync(
         RecoverKvClient client, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var (_, chunk) in ReadAsync(client, null, cancellation))
+        await foreach (var (_, chunk) in PartsAsync(client, null, cancellation))
         {
             foreach (var record in chunk.Part.Keys)
             {

@@ -119,6 +119,9 @@ public sealed record NodeSettings
 
     private SizeLimits SmallLimits { get; init; } = null!;
 
+    /// <summary>The nodes of <c>recoverkv.members</c>, also for a node that joins.</summary>
+    private List<Member> Listed { get; init; } = [];
+
     /// <summary>Problems of the settings that do not prevent the start.</summary>
     internal IReadOnlyList<string> Warnings { get; private init; } = [];
 
@@ -183,7 +186,8 @@ public sealed record NodeSettings
         var listed = ReadMembers(read);
         var self = ReadSelf(read, listed);
         var pool = PoolSettings.Read(read, self, listed, config);
-        List<Member> members = pool.IsJoining ? [self] : [.. listed.Select(m => m.Node == self.Node ? self : m)];
+        listed = listed.ConvertAll(m => m.Node == self.Node ? self : m);
+        List<Member> members = pool.IsJoining ? [self] : listed;
         var bindHost = read.Host("bind.host", orEmpty: true);
         var bindPort = read.Int("bind.port", 0, 65535);
         if (bindHost.Length == 0) bindHost = self.Host;
@@ -200,6 +204,7 @@ public sealed record NodeSettings
         {
             Self = self,
             Members = members,
+            Listed = listed,
             Data = data,
             Durability = read.Choice("durability", new Dictionary<string, Durability>
             {
@@ -256,6 +261,22 @@ public sealed record NodeSettings
     /// limits</see>.</summary>
     internal NodeSettings WithLimits(bool areSmall) =>
         areSmall ? this with { Protocol = SmallLimits.ApplyTo(Protocol, Members) } : this;
+
+    /// <summary>These settings for a data directory that already belongs to a cluster. If <c>members</c> lists this
+    /// node among others, it applies in spite of <c>join</c>. A list of this node alone does not, because it would fit
+    /// the directory of any one-node cluster.</summary>
+    internal NodeSettings WithExistingData()
+    {
+        if (!Pool.IsJoining || Listed.Count < 2 || !Listed.Contains(Self)) return this;
+        var protocol = Protocol with
+        {
+            Nodes = [.. Listed.Select(m => m.Node)],
+            Addresses = Listed.ToDictionary(m => m.Node, m => m.Endpoint),
+            IsJoining = false,
+        };
+        var limits = new SizeLimits(protocol.MaxKeyBytes, protocol.MaxValueBytes);
+        return this with { Members = Listed, Protocol = limits.ApplyTo(protocol, Listed) };
+    }
 
     /// <summary>Creates the log that these settings describe.</summary>
     /// <param name="writeLine">Writes a line to standard error.</param>

@@ -28,9 +28,12 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
     public bool IsOpen(NodeId peer) => Restricted.Reachable?.Contains(peer) != false;
 
     /// <summary>R15: takes the addresses of the nodes from a roster. An address that a member shares with its
-    /// replacement leads to the replacement.</summary>
+    /// replacement leads to the replacement. The configured addresses stay while those of a restored cluster do not
+    /// apply.</summary>
     public void Follow(Roster roster)
     {
+        var options = settings.ProtocolOptions(Guid.Empty, 1, 0);
+        if (roster.YieldsTo(options) || roster.CompletedBy(options) is null) return;
         var reached = roster.Nodes.Where(node => !node.IsUnnamed
             && !roster.Nodes.Any(other => other.Replaces == node.Node && other.IsAt(node.Address)));
         _directory.UseRecorded([.. reached.Select(NodeReport.MemberOf).OfType<Member>()]);

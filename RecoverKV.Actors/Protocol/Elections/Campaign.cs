@@ -190,7 +190,7 @@ internal sealed class Campaign(
     // election at any time. A view that may not have been active passes on both of its sets.
     private void ChooseMembers(View newest, bool wasActive)
     {
-        (_members, _roster) = (newest.Members, newest.Roster);
+        (_members, _roster) = (newest.Members, newest.Roster?.CompletedBy(_options) ?? newest.Roster);
         if (_roster is not null && !wasActive) return;
         _roster = _roster?.Settled(_members);
         if (Purpose.Change is { } change && wasActive && change.BasedOn == newest.Epoch

@@ -19,7 +19,7 @@ internal static class MembershipText
     public static string? Reason(ProtocolOptions options, View view)
     {
         var self = options.Self.Node;
-        if (view.Roster is not { } roster) return null;
+        if (view.Roster?.CompletedBy(options) is not { } roster) return null;
         if (roster.Find(self) is not { } own) return Removed(view);
         return view.Members.Length > 1 && options.Addresses.TryGetValue(self, out var address) && !own.IsAt(address)
             ? $"the cluster expects this node at {own.Address}; run `recoverkv member update {self} {address}`"

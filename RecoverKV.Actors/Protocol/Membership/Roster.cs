@@ -25,7 +25,7 @@ internal sealed record RosterNode(
 internal sealed record Roster
 {
     /// <summary>Counts the requested changes and the completed replacements. A plain promotion does not count, so it
-    /// makes no request fail.</summary>
+    /// makes no request fail. It is 0 while the addresses are <see cref="IsProvisional">provisional</see>.</summary>
     public required long Version { get; init; }
 
     /// <summary>The epoch of the active view on which the latest change was based. Its in-sync members know all nodes
@@ -45,6 +45,13 @@ internal sealed record Roster
     /// <summary>The longest value, in bytes.</summary>
     public required int MaxValueBytes { get; init; }
 
+    /// <summary>Whether a restore took the addresses from a backup, so that the configuration may have better ones. The
+    /// address of a node that the backup does not list is empty.</summary>
+    public bool IsProvisional => Version == 0;
+
+    /// <summary>False if a restore found no limits in the backup, so that the configured ones apply.</summary>
+    public bool HasLimits => (MaxKeyBytes, MaxValueBytes) != (0, 0);
+
     /// <summary>The nodes, without the reserved addresses from which no node has joined.</summary>
     public IEnumerable<NodeId> Named => Nodes.Where(node => !node.IsUnnamed).Select(node => node.Node);
 
@@ -61,6 +68,32 @@ internal sealed record Roster
         MaxKeyBytes = options.MaxKeyBytes,
         MaxValueBytes = options.MaxValueBytes,
     };
+
+    /// <summary>Whether the addresses are provisional, and the configuration lists exactly the members. Its addresses
+    /// apply then, because the cluster may have been restored elsewhere.</summary>
+    public bool YieldsTo(ProtocolOptions options) => IsProvisional
+        && Nodes.Where(node => !node.IsObserver).Select(node => node.Node).ToHashSet().SetEquals(options.Nodes);
+
+    /// <summary>
+    /// This roster with what a restore has left open; the first election records the result. Provisional addresses that
+    /// do not <see cref="YieldsTo">yield</see> to the configuration hold if this node still has its recorded one. A
+    /// cluster that has moved leaves its observers behind.
+    /// </summary>
+    /// <returns>Null if the addresses are not known.</returns>
+    public Roster? CompletedBy(ProtocolOptions options)
+    {
+        var roster = HasLimits
+            ? this
+            : this with { MaxKeyBytes = options.MaxKeyBytes, MaxValueBytes = options.MaxValueBytes };
+        if (!IsProvisional) return roster;
+        var configured = Configured(options).Nodes;
+        if (YieldsTo(options)) return roster with { Version = 1, Nodes = configured.All(Has) ? Nodes : configured };
+        var isInPlace = configured.Any(node => node.Node == options.Self.Node && Has(node));
+        return isInPlace && Nodes.All(node => node.Address.Length > 0) ? roster with { Version = 1 } : null;
+    }
+
+    /// <summary>Whether it has a node of this name at this address.</summary>
+    public bool Has(RosterNode node) => Find(node.Node)?.IsAt(node.Address) == true;
 
     /// <summary>The node with this name; null if there is none.</summary>
     public RosterNode? Find(NodeId node) => Array.Find(Nodes, other => other.Node == node);
@@ -86,9 +119,11 @@ internal sealed record Roster
         Without(node => Previous.Any(m => m.Node == node) && !members.Any(m => m.Node == node)) with { Previous = [] };
 
     /// <summary>The limits of requests under this roster.</summary>
-    public RequestLimits Limits(ProtocolOptions options) => new(
-        RequestLimits.LongestWrite(options.FrameSize, MaxKeyBytes, MaxValueBytes), MaxKeyBytes, MaxValueBytes,
-        options.MaxTransactionOperations);
+    public RequestLimits Limits(ProtocolOptions options) => HasLimits
+        ? new(
+            RequestLimits.LongestWrite(options.FrameSize, MaxKeyBytes, MaxValueBytes), MaxKeyBytes, MaxValueBytes,
+            options.MaxTransactionOperations)
+        : options.RequestLimits;
 
     /// <inheritdoc/>
     public bool Equals(Roster? other) =>

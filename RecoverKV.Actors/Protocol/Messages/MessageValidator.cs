@@ -85,8 +85,8 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
     }
 
     private bool Is(Roster roster) =>
-        Is(roster.Version) && Is(roster.BasedOn) && roster.MaxKeyBytes is > 0 and <= RequestLimits.LongestKey
-        && roster.MaxValueBytes is > 0 and <= ClientLimits.FrameBytesMost;
+        Is(roster.Version) && Is(roster.BasedOn) && roster is { HasLimits: false } or
+        { MaxKeyBytes: > 0 and <= RequestLimits.LongestKey, MaxValueBytes: > 0 and <= ClientLimits.FrameBytesMost };
 
     // Who is where in it is for the rules to judge.
     private bool Is(View view)

@@ -69,20 +69,7 @@ internal sealed class PeerIdentity(ProtocolContext context, ServiceState service
     public void CheckOwnData()
     {
         if (!log.HasView) return;
-        var (view, cluster) = (log.View, Describe(log.Cluster));
-        var nodes = view.Members.Select(member => member.Node).ToArray();
-        if (view.Roster is null && !nodes.ToHashSet().SetEquals(_options.Nodes))
-        {
-            service.Mismatch = $"the data of {_self.Node} belongs to {cluster} with the nodes "
-                + $"{string.Join(", ", nodes)}, but recoverkv.members lists {string.Join(", ", _options.Nodes)}. "
-                + "Correct recoverkv.members. To change the nodes, use `recoverkv member`";
-        }
-        else if (view.FrameSize > _options.FrameSize)
-        {
-            service.Mismatch = $"recoverkv.frame-size is {_options.FrameSize} bytes, but {cluster} may hold writes "
-                + $"that need {view.FrameSize} bytes; the frame size can be raised but not lowered";
-        }
-
+        service.Mismatch = DataMismatch.Find(log.View, Describe(log.Cluster), _options);
         if (service.Mismatch is not null)
             context.Log(LogEvents.ClusterMismatch, $"{_self} cannot join the cluster: {service.Mismatch}");
     }

@@ -12,7 +12,8 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="At">The uid that it shows.</param>
 /// <param name="Totals">Revision, keys, sessions, digest.</param>
 /// <param name="FrameSize">The largest message of that store, in bytes: the nodes of a new one need as much.</param>
-internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize)
+/// <param name="Roster">Its members, observers and limits; null if they were those of its configuration.</param>
+internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize, Roster? Roster = null)
 {
     /// <summary>The same keys at a revision that is so much higher, with all earlier revisions compacted. The uid moves
     /// too: uids identify versions in conditional writes and are the ids of leases, so they must not repeat
@@ -66,7 +67,7 @@ internal static class Backup
         {
             Applied = info.At,
             Committed = info.At,
-            View = View.None with { FrameSize = info.FrameSize },
+            View = View.None with { FrameSize = info.FrameSize, Roster = info.Roster },
         }));
         file.MakeSingle();
         BackupSeal.Put(file.Path);
@@ -102,7 +103,8 @@ internal static class Backup
                 throw new BadBackupException($"{path} is damaged: its contents do not match its header ({wrong})");
             if (head.Replica != Unsealed && !BackupSeal.IsWhole(path))
                 throw new BadBackupException($"{path} is damaged: checksum mismatch");
-            return new BackupInfo(head.Cluster, head.Base.Applied, head.Totals, head.Base.View.FrameSize);
+            var view = head.Base.View;
+            return new BackupInfo(head.Cluster, head.Base.Applied, head.Totals, view.FrameSize, view.Roster);
         }
         catch (Exception e) when (e is SqliteException or FormatException or InvalidCastException
             or IOException or UnauthorizedAccessException)
@@ -127,7 +129,7 @@ internal static class Backup
     /// whole.</summary>
     /// <param name="path">The backup.</param>
     /// <param name="folder">Gets a folder for each node, of its name.</param>
-    /// <param name="nodes">The nodes, in the order of the configuration that they will have.</param>
+    /// <param name="nodes">The <see cref="RestoredNodes">nodes</see>, in the order that ranks them.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
     /// <param name="check">Gets the path of each node's checkpoint before any folder appears, and may throw.</param>
     /// <returns>The backup, and the id of the new store.</returns>
@@ -139,7 +141,7 @@ internal static class Backup
         var info = backup.Bumped(bump);
         CheckTargets(folder, nodes);
         var cluster = Guid.NewGuid();
-        MemberId[] members = [.. nodes.Select(n => new MemberId(new NodeId(n), Guid.NewGuid()))];
+        MemberId[] members = [.. nodes.Select(n => new MemberId(new NodeId(RestoredNodes.NameOf(n)), Guid.NewGuid()))];
         var view = new View
         {
             Epoch = First,
@@ -152,6 +154,7 @@ internal static class Backup
             Cluster = cluster,
             Lease = TimeSpan.FromSeconds(1),
             FrameSize = info.FrameSize,
+            Roster = RestoredNodes.RosterOf(nodes, info.Roster),
         };
         var made = new List<(string From, string To)>();
         var first = DurableFiles.FirstMissing(folder);
@@ -204,7 +207,7 @@ internal static class Backup
     {
         foreach (var node in nodes)
         {
-            var target = Path.Combine(folder, node);
+            var target = Path.Combine(folder, RestoredNodes.NameOf(node));
             if (!Directory.Exists(target) && new FileInfo(target).LinkTarget is { } other)
                 throw new BadBackupException($"{target} is a symbolic link to {other}, which is not a directory");
             if (File.Exists(target) || DirectoryContents.Of(target).Any(entry => entry.Name != Unfinished))

@@ -110,6 +110,7 @@ internal static class Rescue
         // one behind it.
         if (totals is { Changes: 0, Compacted: > 1 })
             totals = totals with { Revision = totals.Revision + 1, Compacted = totals.Revision + 1 };
-        Backup.Finish(file, new BackupInfo(view.Cluster, core.Applied, totals, view.FrameSize));
+        Backup.Finish(
+            file, new BackupInfo(view.Cluster, core.Applied, totals, view.FrameSize, RestoredNodes.Record(view)));
     }
 }

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Host.Loading;
@@ -121,23 +122,34 @@ internal static class BackupCommands
     /// <summary>The nodes of a new store.</summary>
     public static Option<string> NodesOption() => new("--nodes")
     {
-        Description =
-            "The comma-separated IDs of all nodes of the new cluster, as they will appear in recoverkv.members.",
+        Description = "The comma-separated IDs of all members of the new cluster. Given as ID@HOST:PORT, their "
+            + "addresses are recorded in the cluster, so that the nodes need no recoverkv.members.",
         HelpName = "NAMES",
         DefaultValueFactory = _ => LocalNodes,
     };
 
-    /// <summary>What the option says.</summary>
+    /// <summary>The <see cref="RestoredNodes">nodes</see> that the option lists.</summary>
     /// <exception cref="UsageException">They are no nodes.</exception>
     public static string[] NodesOf(ParseResult parsed, Option<string> option)
     {
-        var names = parsed.GetRequiredValue(option).Split(',');
-        if (names.FirstOrDefault(n => !Actors.Configuration.Member.IsNodeId(n)) is { } bad)
+        var nodes = parsed.GetRequiredValue(option).Split(',');
+        var names = Array.ConvertAll(nodes, RestoredNodes.NameOf);
+        if (names.FirstOrDefault(n => !Member.IsNodeId(n)) is { } bad)
             throw new UsageException(
                 $"--nodes: \"{bad}\" is not a valid node ID; use up to 32 letters, digits, - and _");
         if (names.Length > 9 || names.Distinct().Count() < names.Length)
             throw new UsageException("--nodes: expected 1 to 9 distinct node IDs");
-        return names;
+        if (nodes.SequenceEqual(names)) return names;
+        var members = Array.ConvertAll(nodes, WithAddress);
+        return members.DistinctBy(member => member.Endpoint.ToUpperInvariant()).Count() == members.Length
+            ? nodes
+            : throw new UsageException("--nodes: expected a different address for each node");
+
+        static Member WithAddress(string node) => Member.Parse(node) is { Host: not ("0.0.0.0" or "[::]") } member
+            ? member
+            : throw new UsageException(
+                $"--nodes: \"{node}\" is not ID@HOST:PORT with an address at which other nodes can reach it; give "
+                + "either all nodes with their addresses, or none");
     }
 
     // What is left of backups that were killed: nobody has it open. To another place one may be about to get its name,
@@ -188,7 +200,12 @@ internal static class BackupCommands
         $"{info.Totals.Keys} keys of store {info.Cluster:D} at uid {info.At}, "
         + $"revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}")
         // The first record is the auth switch.
-        + (info.Totals.Access > 1 ? ", with users and roles" : "");
+        + (info.Totals.Access > 1 ? ", with users and roles" : "")
+        + (info.Roster is null ? "" : $", of the members {string.Join(',', RecordedNodes(info, observers: false))}");
+
+    private static IEnumerable<string> RecordedNodes(BackupInfo info, bool observers) =>
+        (info.Roster?.Nodes ?? []).Where(node => node.IsObserver == observers)
+            .Select(node => node.Address.Length > 0 ? $"{node.Node}@{node.Address}" : node.Node.Name);
 
     /// <summary>Writes the JSON fields of a cluster that was created from a backup.</summary>
     public static void WriteNewCluster(
@@ -196,7 +213,7 @@ internal static class BackupCommands
     {
         json.WriteString("directory", directory);
         json.WriteString("store", cluster);
-        json.WriteStrings("nodes", nodes);
+        json.WriteStrings("nodes", nodes.Select(RestoredNodes.NameOf));
         json.WriteStartObject("source");
         WriteContents(json, source);
         json.WriteEndObject();
@@ -215,6 +232,9 @@ internal static class BackupCommands
         json.WriteNumber("keys", info.Totals.Keys);
         json.WritePosition(info.At.Value, info.Totals.Revision);
         json.WriteString("digest", info.Totals.Digest.ToString("x16", CultureInfo.InvariantCulture));
+        if (info.Roster is null) return;
+        json.WriteStrings("members", RecordedNodes(info, observers: false));
+        json.WriteStrings("observers", RecordedNodes(info, observers: true));
     }
 
     private static async Task ToFileAsync(

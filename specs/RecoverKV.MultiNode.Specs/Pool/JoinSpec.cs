@@ -41,6 +41,24 @@ public sealed class JoinSpec : MultiNodeSpec
         Assert.Equal(["n2", "spare"], view.Nodes.Where(node => node.ReservedId != 0).Select(node => node.Node));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("members = [], ")]
+    public async Task A_node_with_join_does_not_serve_the_directory_of_a_one_node_cluster(string members)
+    {
+        var cluster = await StartClusterAsync(1, tls: false);
+        var node = cluster["n1"];
+        await node.CrashAsync();
+
+        await node.StartAsync(
+            $"recoverkv {{ {members}address = \"{node.Endpoint}\", join = [\"127.0.0.1:{Ports.Next()}\"] }}");
+
+        await cluster.WaitUntilAsync("it names the setting", statuses =>
+            statuses[node]?.Reason?.Contains("this node is set to join a cluster (recoverkv.join") == true);
+        Assert.Equal(NodeMode.Zombie, (await cluster.StatusesAsync())[node]!.Mode);
+        Assert.Null(await cluster.DumpAsync(node));
+    }
+
     [Fact]
     public async Task A_node_that_could_not_catch_up_says_why_and_does_not_add_itself()
     {

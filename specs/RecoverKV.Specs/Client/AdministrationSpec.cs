@@ -135,7 +135,7 @@ public sealed class AdministrationSpec
         };
 
         var read = new List<long>();
-        await foreach (var (part, _) in StateParts.ReadAsync(client, null, CancellationToken.None)) read.Add(part.At);
+        await foreach (var (part, _) in StateParts.PartsAsync(client, null, default)) read.Add(part.At);
 
         Assert.Equal((5, 2), (Assert.Single(read), parts));
     }
