@@ -58,6 +58,13 @@ internal sealed class ConnectionAcceptor(
             if (refusal.Length > 0) await RefuseAsync(socket, stream, request, refusal, limit).ConfigureAwait(false);
             return null;
         }
+        catch (InvalidDataException)
+        {
+            var message = WrongPort.MessageForHttp("the native port", context.Settings);
+            await WrongPort.TellHttpAsync(stream, stream, incoming.Unread.ToArray(), message, limit)
+                .ConfigureAwait(false);
+            return null;
+        }
         finally
         {
             secured?.Certificate?.Dispose();

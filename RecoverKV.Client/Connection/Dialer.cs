@@ -8,7 +8,7 @@ namespace RecoverKV.Client.Connection;
 /// <summary>Makes connections to nodes as a client. Stateless.</summary>
 internal static class Dialer
 {
-    private const string NotANode = "the server is not a RecoverKV node";
+    private const string NotANode = "the server does not speak RecoverKV's native protocol; check the port";
 
     /// <summary>A connection that the node has accepted, after the login if there is one.</summary>
     /// <exception cref="IOException">The node refused, with its words; or it could not be reached, as
@@ -82,7 +82,8 @@ internal static class Dialer
         try
         {
             response = await Handshake.ReceiveAsync(stream, incoming, limit).ConfigureAwait(false)
-                ?? throw new IOException("the server closed the connection during the handshake");
+                ?? throw new IOException(
+                    "the server closed the connection during the handshake; check that this is a node's native port");
         }
         catch (InvalidDataException e)
         {
@@ -119,7 +120,9 @@ internal static class Dialer
         }
         catch (IOException e)
         {
-            throw new IOException($"{e.Message.TrimEnd('.')}; check that the node has recoverkv.tls.mode = on", e);
+            throw new IOException(
+                $"{e.Message.TrimEnd('.')}; check that this is the native port of a node with recoverkv.tls.mode = on",
+                e);
         }
 
         using var shown = secured.Certificate;

@@ -46,6 +46,9 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     /// and the rest of it counts toward the budget.</summary>
     internal bool NeedsMemory => _budget is not null && _end - _start == _buffer.Length && _buffer.Length >= Kept;
 
+    /// <summary>The bytes that have come and are not part of a frame that was read.</summary>
+    internal ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
+
     private int Announced => Frame.Header + BinaryPrimitives.ReadInt32LittleEndian(_buffer.AsSpan(_start));
 
     /// <summary>Waits until the budget has memory for the whole frame, or the time has run out.</summary>

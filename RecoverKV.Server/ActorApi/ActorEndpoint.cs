@@ -176,34 +176,69 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         socket.NoDelay = true;
         var from = (IPEndPoint)socket.RemoteEndPoint!;
         Stream stream = new NetworkStream(socket, ownsSocket: true);
+        var incoming = new FrameReader(RemoteFrames.MaxHandshakeLength, _partialFrames);
         AcceptedClient? client = null;
         try
         {
-            if (_credentials is not null)
+            string? objection = null;
+            if (_credentials is not null && await IsPlainClientAsync(socket, timeout))
+            {
+                objection = "it does not use TLS";
+            }
+            else if (_credentials is not null)
             {
                 var secured = await _credentials.Current.AcceptAsync(stream, timeout);
                 secured.Certificate?.Dispose();
-                stream = secured.Stream;
-                if (secured.Objection is { } objection) throw new InvalidDataException(objection);
+                (stream, objection) = (secured.Stream, secured.Objection);
             }
 
-            var incoming = new FrameReader(RemoteFrames.MaxHandshakeLength, _partialFrames);
+            if (objection is not null) Reject(objection);
+            incoming.Received(await stream.ReadAsync(incoming.Room(), timeout));
+            if (IsOtherClient(incoming.Unread))
+            {
+                if (objection is null) Reject("it is a client of another port");
+                await TellOtherClientAsync(stream, incoming.Unread.ToArray(), timeout);
+                return null;
+            }
+
+            if (objection is not null) return null;
             if (await Handshake.ReceiveAsync(stream, incoming, timeout) is not { } handshake) return null;
             return client = new AcceptedClient(
                 socket, stream, incoming, from, handshake, RemoteFrames.OriginOf(handshake));
         }
         catch (Exception e) when (e is InvalidDataException or FormatException or IOException { InnerException: null })
         {
-            var expected = _credentials is null ? "Akka.Remote without TLS" : "Akka.Remote with mutual TLS";
-            _warnings.Add(
-                LogEvents.ConnectionRejected,
-                $"Rejected {from}: {e.Message.TrimEnd('.')}. This port expects {expected}.");
+            Reject(e.Message);
             return null;
         }
         finally
         {
             if (client is null) await stream.DisposeAsync();
         }
+
+        void Reject(string reason) => _warnings.Add(
+            LogEvents.ConnectionRejected,
+            $"Rejected {from}: {reason.TrimEnd('.')}. This port expects Akka.Remote "
+            + (_credentials is null ? "without TLS." : "with mutual TLS."));
+    }
+
+    /// <summary>Whether a client of another port has connected without TLS.</summary>
+    private static async Task<bool> IsPlainClientAsync(Socket socket, CancellationToken timeout)
+    {
+        var buffer = new byte[64];
+        var length = await socket.ReceiveAsync(buffer, SocketFlags.Peek, timeout);
+        return IsOtherClient(buffer.AsSpan(0, length));
+    }
+
+    private static bool IsOtherClient(ReadOnlySpan<byte> first) =>
+        WrongPort.IsNative(first) || WrongPort.IsHttp1(first) || WrongPort.IsHttp2(first);
+
+    private Task TellOtherClientAsync(Stream stream, byte[] first, CancellationToken timeout)
+    {
+        const string port = "the actor port";
+        return WrongPort.IsNative(first)
+            ? WrongPort.TellNativeAsync(stream, port, _node.Settings.Self.Endpoint, timeout)
+            : WrongPort.TellHttpAsync(stream, stream, first, WrongPort.MessageForHttp(port, _node.Settings), timeout);
     }
 }
 

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Store;
 using RecoverKV.Server.Web;
@@ -21,8 +22,8 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     // etcd's Go client puts all its calls and watches on one connection.
     private const int MaxStreamsPerConnection = 16 * 1024;
 
-    private readonly GrpcRoutes _grpc = new();
-    private readonly Routes _routes = new();
+    private readonly GrpcRoutes _grpc;
+    private readonly Routes _routes;
     private readonly Backend _backend;
     private readonly WebServer _server;
 
@@ -30,9 +31,13 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     {
         var settings = node.Settings.Etcd;
         _backend = new Backend(node);
+        const string name = "the etcd port";
+        var wrongPort = WrongPort.MessageForHttp(name, node.Settings);
+        (_grpc, _routes) = (new GrpcRoutes(wrongPort), new Routes(wrongPort));
         _server = new WebServer(
-            new WebPort("etcd's API", settings.Host, settings.Port, "port for etcd's API with recoverkv.etcd.port", log)
+            new WebPort(name, settings.Host, settings.Port, "port for etcd's API with recoverkv.etcd.port", log)
             {
+                NativeAddress = node.Settings.Self.Endpoint,
                 Protocols = HttpProtocols.Http1AndHttp2,
                 MaxConnections = Math.Min(MaxConnections, _backend.Settings.Memory.Connections),
                 Credentials = settings.Tls ? node.Credentials : null,

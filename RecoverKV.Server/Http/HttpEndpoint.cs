@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
 using RecoverKV.Server.Http.WebConsole;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Store;
@@ -24,9 +25,14 @@ internal sealed class HttpEndpoint : IAsyncDisposable
     {
         var settings = node.Settings.Http;
         _needsCertificate = settings.Tls && node.Settings.Tls.ClientsNeedCertificates;
+        const string name = "the HTTP port";
+        var wrongPort = WrongPort.MessageForHttp(name, node.Settings);
+        Routes = new Routes(wrongPort);
         _server = new WebServer(
-            new WebPort("the HTTP port", settings.Host, settings.Port, "HTTP port with recoverkv.http.port", log)
+            new WebPort(name, settings.Host, settings.Port, "HTTP port with recoverkv.http.port", log)
             {
+                NativeAddress = node.Settings.Self.Endpoint,
+                WrongPortMessage = wrongPort,
                 Protocols = HttpProtocols.Http1,
                 MaxConnections = MaxConnections,
                 Credentials = settings.Tls ? node.Credentials : null,
@@ -38,7 +44,7 @@ internal sealed class HttpEndpoint : IAsyncDisposable
     }
 
     /// <summary>What it serves.</summary>
-    public Routes Routes { get; } = new();
+    public Routes Routes { get; }
 
     /// <summary>Starts to listen, which it does while the node itself is still starting.</summary>
     /// <exception cref="NodeFailedException">It cannot listen on its address.</exception>

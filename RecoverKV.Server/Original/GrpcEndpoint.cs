@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Server.Web;
 
@@ -18,7 +19,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
 
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly GrpcRoutes _methods = new();
+    private readonly GrpcRoutes _methods;
     private readonly GrpcOptions _options;
     private readonly ClientSource _nodes;
     private readonly WebServer _server;
@@ -28,10 +29,17 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     private GrpcEndpoint(GrpcOptions options)
     {
         (_options, _nodes) = (options, options.ConnectToNodes());
+        const string name = "the gRPC port";
+        var wrongPort = options.LocalNode is { } node
+            ? WrongPort.MessageForHttp(name, node.Settings)
+            : "this port serves only the gRPC clients of the original RecoverKV";
+        _methods = new GrpcRoutes(wrongPort);
         _server = new WebServer(
-            new WebPort("gRPC", options.Host, options.Port, $"gRPC port with {options.PortSetting}", options.Notice)
+            new WebPort(name, options.Host, options.Port, $"gRPC port with {options.PortSetting}", options.Notice)
             {
                 Resolver = options.Resolver,
+                NativeAddress = options.Contact is [var first, ..] ? first : null,
+                WrongPortMessage = wrongPort,
                 Protocols = HttpProtocols.Http2,
                 MaxConnections = MaxConnections,
                 Credentials = options.Credentials,

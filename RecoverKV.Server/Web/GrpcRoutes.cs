@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace RecoverKV.Server.Web;
 
 /// <summary>The gRPC methods of a port. All others answer UNIMPLEMENTED. Thread-safe once all are added.</summary>
-internal sealed class GrpcRoutes
+/// <param name="otherService">What the caller of an unknown service is told, as it may have chosen the wrong
+/// port.</param>
+internal sealed class GrpcRoutes(string otherService)
 {
     private readonly Dictionary<string, Func<GrpcCall, Task>> _methods = [];
 
@@ -22,5 +24,14 @@ internal sealed class GrpcRoutes
     /// <summary>Serves a call to its end.</summary>
     public Task ServeAsync(GrpcCall call) => _methods.TryGetValue(call.Http.Request.Path.Value ?? "", out var run)
         ? run(call)
-        : call.RunAsync(_ => throw RpcCall.Error(StatusCode.Unimplemented, "this method is not implemented"));
+        : call.RunAsync(_ => throw RpcCall.Error(StatusCode.Unimplemented, Unknown(call.Http.Request.Path)));
+
+    private string Unknown(PathString called)
+    {
+        var path = called.Value ?? "";
+        var service = path[..(path.LastIndexOf('/') + 1)];
+        return _methods.Keys.Any(method => method.StartsWith(service, StringComparison.Ordinal))
+            ? "this method is not implemented"
+            : $"unknown service; {otherService}";
+    }
 }

@@ -3,7 +3,8 @@ using Microsoft.AspNetCore.Http;
 namespace RecoverKV.Server.Web;
 
 /// <summary>The paths of a port. Case and a trailing slash are ignored. Thread-safe once all are added.</summary>
-internal sealed class Routes
+/// <param name="notFound">The text of a 404, for a client that has chosen the wrong port.</param>
+internal sealed class Routes(string notFound)
 {
     private readonly Dictionary<string, (string[] Methods, RequestDelegate Serve)> _routes =
         new(StringComparer.OrdinalIgnoreCase);
@@ -25,9 +26,10 @@ internal sealed class Routes
         var isFound = _routes.TryGetValue(path, out var route);
         if (!isFound && _routes.Keys.FirstOrDefault(key => IsBelow(path, key)) is { } parent)
             (isFound, route) = (true, _routes[parent]);
-        if (isFound && (route.Methods is [] || route.Methods.Contains(http.Request.Method))) return route.Serve(http);
-        http.Response.StatusCode = isFound ? StatusCodes.Status405MethodNotAllowed : StatusCodes.Status404NotFound;
-        if (isFound) http.Response.Headers.Allow = string.Join(", ", route.Methods);
+        if (!isFound) return http.WriteTextAsync(StatusCodes.Status404NotFound, $"not found; {notFound}");
+        if (route.Methods is [] || route.Methods.Contains(http.Request.Method)) return route.Serve(http);
+        http.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
+        http.Response.Headers.Allow = string.Join(", ", route.Methods);
         return Task.CompletedTask;
     }
 

@@ -17,6 +17,12 @@ internal sealed record WebPort(string Name, string Host, int Port, string Remedy
     /// <summary>Resolves <see cref="Host"/>.</summary>
     public NameResolver Resolver { get; init; } = NameResolver.System;
 
+    /// <summary>Where a native client that connects to this port is sent.</summary>
+    public string? NativeAddress { get; init; }
+
+    /// <summary>What a client is told that uses a version of HTTP that this port lacks.</summary>
+    public string? WrongPortMessage { get; init; }
+
     /// <summary>The versions of HTTP.</summary>
     public required HttpProtocols Protocols { get; init; }
 

@@ -68,9 +68,17 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
     {
         listen.Protocols = port.Protocols;
         listen.Use(next => connection => _connections.RunAsync(connection, next));
-        if (port.Credentials is { } credentials) ServerTls.Use(listen, port, credentials);
+        listen.Use(next => connection => OtherProtocols.RunAsync(connection, next, port));
+        if (port.Credentials is { } credentials)
+        {
+            ServerTls.Use(listen, port, credentials);
+            listen.Use(next => connection => OtherProtocols.RunAsync(connection, next, port));
+        }
         else if (port.Protocols == HttpProtocols.Http1AndHttp2)
+        {
             listen.Use(next => connection => PlainHttp2.RunAsync(connection, next, Stopping));
+        }
+
         listen.Use(next => connection => port.OnConnection(connection, next));
     }
 

@@ -96,11 +96,13 @@ public sealed class ConnectSpec
     [InlineData("\0\0\0\0")] // An empty frame.
     [InlineData("\u0004\0\0\0\u0012\u0002\u0001\u0007")] // A refusal that consists of control characters.
     public async Task A_server_of_another_protocol_is_reported_without_its_bytes(string response) => Assert.Equal(
-        "the server is not a RecoverKV node.", await ReasonAsync(Encoding.Latin1.GetBytes(response), Short));
+        "the server does not speak RecoverKV's native protocol; check the port.",
+        await ReasonAsync(Encoding.Latin1.GetBytes(response), Short));
 
     [Fact]
-    public async Task A_server_that_closes_the_connection_is_reported() =>
-        Assert.Equal("the server closed the connection during the handshake.", await ReasonAsync([], Short));
+    public async Task A_server_that_closes_the_connection_is_reported() => Assert.Equal(
+        "the server closed the connection during the handshake; check that this is a node's native port.",
+        await ReasonAsync([], Short));
 
     [Fact]
     public async Task The_reason_of_a_refusal_is_passed_on()
@@ -128,7 +130,9 @@ public sealed class ConnectSpec
             Encoding.Latin1.GetBytes(response), Short with { Tls = new() { Authority = file } });
 
         Assert.Matches(
-            @"^the TLS handshake failed: [ -~]+; check that the node has recoverkv\.tls\.mode = on\.$", reason);
+            @"^the TLS handshake failed: [ -~]+; check that this is the native port of a node with "
+            + @"recoverkv\.tls\.mode = on\.$",
+            reason);
     }
 
     [Fact]

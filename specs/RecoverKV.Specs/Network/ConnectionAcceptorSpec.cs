@@ -205,7 +205,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("GET / HTTP/1.1\r\nHost: a\r\n\r\n")]
+    [InlineData("SSH-2.0-client\r\n")]
     [InlineData("\u0016\u0003\u0001")]
     [InlineData("\0\0\u0001\0")]
     public async Task What_sends_no_frames_is_closed_without_a_word(string text)
