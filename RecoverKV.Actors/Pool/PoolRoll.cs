@@ -11,7 +11,8 @@ internal sealed class PoolRoll
     /// <summary>Returns the list, ordered by name.</summary>
     public IReadOnlyList<PoolMember> Update(ClusterView view, IReadOnlyList<PoolMember> pool)
     {
-        var nodes = view.Nodes.Concat(view.Learners).ToList();
+        // A spare has no epoch, and lists itself although it is not a member.
+        var nodes = view.Epoch == 0 ? [] : view.Nodes.Concat(view.Learners).ToList();
         foreach (var member in pool) _seen[member.Node] = member;
         foreach (var name in _seen.Keys.Where(name => !nodes.Exists(n => n.Node == name)).ToList()) _seen.Remove(name);
         if (pool.Count == 0) return [];

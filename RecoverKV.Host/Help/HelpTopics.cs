@@ -278,16 +278,25 @@ internal static class HelpTopics
             """
             Prints one line per node. The mode is one of:
 
-              ALIVE   In sync and serving requests.
-              READY   In sync, but currently without a sequencer (leader) or read lease.
-              ZOMBIE  Running, but not in sync. Healthy if marked as "serving".
-              DEAD    Not running or not reachable.
+              ALIVE     In sync and serving requests.
+              READY     In sync, but without a sequencer (leader) or read lease.
+              SERVING   Healthy, and serving from outside the in-sync set.
+              STARTING  Reading its data, or without data yet.
+              JOINING   Added to the cluster, and catching up.
+              SPARE     Healthy, and waiting to replace a member.
+              WAITING   Waiting to be added to a cluster.
+              REMOVED   Removed from the cluster.
+              ZOMBIE    Running, but neither in sync nor serving.
+              PENDING   Expected by the cluster, but not heard from yet.
+              DEAD      Not running or not reachable.
+
+            With --json, the modes from SERVING to REMOVED are ZOMBIE, and PENDING is DEAD.
 
             The epoch is the sequencer's term. A uid is a position in the log of writes: "uid" shows how far the node's
-            log reaches, "committed" how far it is committed, and "gap" how many writes the node is missing.
+            log reaches, and "gap" how many writes the node is missing.
 
-            The last column marks a learner or an observer, with its progress, and says why a node serves from outside
-            the in-sync set. A second table shows the pool, with any spares.
+            Notes below the table show a node's progress or problem. A second table shows the pool, with any spares. The
+            output leaves out columns to fit a width of 80; --json has all fields.
             """,
             "recoverkv status",
             "recoverkv status --json",

@@ -32,11 +32,12 @@ internal sealed class ChangeLog
 
     private static string Describe(NodeSnapshot node)
     {
-        var line = $"{node.Id} {StatusText.Name(node.Mode)}";
+        var line = $"{node.Id} {StatusText.Name(node.State)}";
         if (node.Status is { } status)
         {
             line = string.Create(CultureInfo.InvariantCulture, $"{line} epoch {status.Epoch}");
             if (status.IsSequencer) line += " sequencer";
+            if (status.Outside == OutsideReason.Observer) line += " observer";
             if (node.Outside is { } outside) line += $", {outside}";
         }
 

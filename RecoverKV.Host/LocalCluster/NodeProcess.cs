@@ -35,11 +35,16 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
     private (int Pid, long Since) _silent;
     private volatile bool _watched;
     private volatile int _served;
+    private volatile int _answered;
     private int _starts;
     private (int ExitCode, string? Error)? _told;
 
     /// <summary>The running child, 0 between two.</summary>
     public int Pid => _pid;
+
+    /// <summary>Whether the child is about to be started for the first time, or runs and has not answered yet. One
+    /// that keeps failing at its start does not count.</summary>
+    public bool IsStarting => _told is null && (_pid == 0 ? Volatile.Read(ref _starts) == 0 : _pid != _answered);
 
     /// <summary>The timestamp (of <see cref="Stopwatch"/>) at which the last child was about to be started.</summary>
     public long StartedAt => Interlocked.Read(ref _startedAt);
@@ -83,6 +88,7 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
         _watched = true;
         if (pid == 0 || pid != _pid) return;
         if (inService) _served = pid;
+        if (answers) _answered = pid;
         // Who stopped it knows why.
         if (answers || _silent.Pid != pid || IsStopped(pid)) _silent = (pid, Stopwatch.GetTimestamp());
         if (Stopwatch.GetElapsedTime(_silent.Since) < SilenceLimit) return;

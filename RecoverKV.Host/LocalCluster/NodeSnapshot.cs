@@ -25,11 +25,21 @@ internal sealed record NodeSnapshot
     /// <summary>What it says of its troubles or its progress, else its last error unless it is well.</summary>
     public string? Error { get; init; }
 
+    /// <inheritdoc cref="NodeProcess.IsStarting"/>
+    public bool IsStarting { get; init; }
+
+    /// <summary>Its mode as people read it.</summary>
+    public NodeState State => Status is { } status ? new StatusOverview([status]).StateOf(status)
+        : IsStarting ? NodeState.Starting
+        : NodeState.Dead;
+
     /// <inheritdoc cref="NodeStatus.IsSettled"/>
     public bool IsSettled => Mode == NodeMode.Alive || Status is { IsSettled: true };
 
     /// <summary>Why it stays outside the in-sync set although it serves; null if it does not.</summary>
-    public string? Outside => Status is { IsSettled: true } status ? StatusText.Serving(status) : null;
+    public string? Outside => Status is { IsSettled: true, Outside: not OutsideReason.Observer } status
+        ? StatusText.Serving(status)
+        : null;
 
     /// <summary>Puts together what the process and the node say.</summary>
     public static NodeSnapshot Of(LocalNode node, NodeProcess process, NodeStatus? status)
@@ -44,6 +54,7 @@ internal sealed record NodeSnapshot
             Pid = process.Pid,
             Mode = mode,
             Status = live,
+            IsStarting = process.IsStarting,
             Error = live?.Reason
                 ?? (live is { IsServing: true } or { Mode: NodeMode.Ready } ? null : process.LastError),
         };

@@ -18,7 +18,7 @@ internal sealed class Probes(NodeStore node)
 
     /// <summary>Why a node should get no requests; null if it should.</summary>
     public static string? WhyNotReady(NodeStatus status) => status.IsServing ? null
-        : $"{StatusText.Name(status.Mode)}: " + (status.Reason ?? status switch
+        : $"{StatusText.Name(new StatusOverview([status]).StateOf(status))}: " + (status.Reason ?? status switch
         {
             { Figures.Standing: NodeStanding.Learner } when !IsObserver(status) =>
                 "the node is a learner, and is not promoted yet",

@@ -44,13 +44,56 @@ internal sealed class StatusOverview
     /// <summary>The standing of a node as people read it, which tells an observer from a learner.</summary>
     public string RoleOf(NodeStatus node) => IsObserver(node) ? "observer" : StatusText.Name(StandingOf(node));
 
-    /// <summary>What a node of the pool is for: member, learner, observer, spare or none.</summary>
+    /// <summary>What a node of the pool is for: member, learner, observer, spare or none. A dash if that is not known,
+    /// because no node with a view was asked.</summary>
     public string RoleOf(PoolMember member) => Nodes.FirstOrDefault(node => node.Node == member.Node) is { } node
         && StandingOf(node) is NodeStanding.Member or NodeStanding.Learner
             ? RoleOf(node)
-            : member.IsSpare ? "spare" : "none";
+            : member.IsSpare ? "spare" : View.Standing == NodeStanding.Waiting ? "-" : "none";
+
+    /// <summary>Whether a node is the sequencer. One that is cut off may not know yet that it has been
+    /// replaced.</summary>
+    public bool IsSequencer(NodeStatus node) => node.IsSequencer
+        && !Nodes.Any(other => other.IsSequencer && other.Cluster == node.Cluster && other.Epoch > node.Epoch);
+
+    /// <summary>The mode of a node as people read it.</summary>
+    public NodeState StateOf(NodeStatus node) => node switch
+    {
+        { Mode: NodeMode.Dead } => IsExpected(node) ? NodeState.Pending : NodeState.Dead,
+        { Mode: NodeMode.Alive } => NodeState.Alive,
+        { Mode: NodeMode.Ready } => IsLeftBehind(node) ? NodeState.Zombie : NodeState.Ready,
+        { IsServing: true } => NodeState.Serving,
+        { Figures: null, Reason: NodeStatus.Starting } => NodeState.Starting,
+        { Figures: null } => NodeState.Zombie,
+        _ => StandingOf(node) switch
+        {
+            NodeStanding.Removed => NodeState.Removed,
+            NodeStanding.Waiting => IsSpare(node) ? NodeState.Spare : NodeState.Waiting,
+            NodeStanding.Learner when node.Epoch == 0 || !IsObserver(node) => NodeState.Joining,
+            _ => node.Epoch == 0 ? NodeState.Starting : NodeState.Zombie,
+        },
+    };
+
+    /// <summary>What a node reports, or why it does not respond; null if there is nothing to say.</summary>
+    public string? ReasonOf(NodeStatus node) => StateOf(node) switch
+    {
+        NodeState.Pending => $"has not started yet, or is {node.Reason ?? "unreachable"}",
+        _ => node.Reason is { Length: > 0 } reason ? reason : null,
+    };
 
     /// <summary>The committed writes that a node has not acknowledged; null unless the sequencer reports it.</summary>
     public long? LagOf(NodeStatus node) =>
         View.Members.Concat(View.Learners).FirstOrDefault(other => other.Node == node.Node).Lag;
+
+    // A learner that the sequencer has not heard from, or a member of a cluster that has not formed yet.
+    private bool IsExpected(NodeStatus node) => StandingOf(node) == NodeStanding.Learner
+        ? _newest is { IsSequencer: true } && LagOf(node) is null
+        : _newest is { Epoch: 0 } && View.Standing == NodeStanding.Member && Nodes.All(other => other.Epoch == 0);
+
+    // A node that was down or is cut off calls itself READY until it learns that a later view has dropped it.
+    private bool IsLeftBehind(NodeStatus node) => _newest is { IsSequencer: true } && _newest.Epoch > node.Epoch
+        && View.Members.Any(member => member.Node == node.Node && !member.IsInSync);
+
+    private bool IsSpare(NodeStatus node) =>
+        Pool.Concat(node.Figures?.Pool ?? []).Any(member => member.Node == node.Node && member.IsSpare);
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Monitoring;
@@ -7,11 +5,6 @@ namespace RecoverKV.Server.Monitoring;
 /// <summary>The state of the nodes as tables for people.</summary>
 internal static class StatusText
 {
-    private static readonly string[] Heading =
-        ["node", "address", "pid", "mode", "epoch", "uid", "committed", "gap", "keys", "revision", ""];
-
-    private static readonly string[] PoolHeading = ["pool", "address", "zone", "version", "reachable", "role"];
-
     /// <summary>The name of a mode, as everywhere in the documentation.</summary>
     public static string Name(NodeMode mode) => mode switch
     {
@@ -20,6 +13,9 @@ internal static class StatusText
         NodeMode.Zombie => "ZOMBIE",
         _ => "DEAD",
     };
+
+    /// <summary>The name of a state, as everywhere in the documentation.</summary>
+    public static string Name(NodeState state) => state.ToString().ToUpperInvariant();
 
     /// <summary>The name of a standing, as in JSON and metrics.</summary>
     public static string Name(NodeStanding standing) => standing.ToString().ToLowerInvariant();
@@ -34,77 +30,79 @@ internal static class StatusText
         _ => null,
     };
 
-    /// <summary>A table with a line per node, and one with the pool if that is known.</summary>
-    public static string OfCluster(StatusOverview overview) => Table([.. overview.Nodes, .. overview.Others], overview)
-        + (overview.Pool.Count == 0 ? "" : "\n" + Align([PoolHeading, .. overview.Pool.Select(m => Row(m, overview))]));
+    /// <summary>A table with a row per node, their notes, and a table of the pool if that is known.</summary>
+    public static string OfCluster(StatusOverview overview) =>
+        Of([.. overview.Nodes, .. overview.Others], overview) + (overview.Pool.Count == 0 ? "" : "\n" + Pool(overview));
 
-    /// <summary>A table with the line of one node.</summary>
-    public static string OfNode(NodeStatus node, StatusOverview overview) => Table([node], overview);
+    /// <summary>A table with the row of one node, and its note.</summary>
+    public static string OfNode(NodeStatus node, StatusOverview overview) => Of([node], overview);
 
-    private static string Table(IEnumerable<NodeStatus> nodes, StatusOverview overview) => Align(
-        [Heading, .. nodes.Select(n => Row(n, overview))], isNumber: column => column is 2 or (>= 4 and <= 9));
-
-    private static string Align(List<string[]> table, Func<int, bool>? isNumber = null)
+    private static string Of(NodeStatus[] nodes, StatusOverview overview)
     {
-        var rows = table.ConvertAll(row => Array.ConvertAll(row, FailureText.OneLine));
-        var text = new StringBuilder();
-        foreach (var row in rows)
-        {
-            var line = new StringBuilder();
-            for (var i = 0; i < row.Length; i++)
-            {
-                var width = rows.Max(r => r[i].Length);
-                line.Append(isNumber?.Invoke(i) is true ? row[i].PadLeft(width) : row[i].PadRight(width)).Append("  ");
-            }
-
-            text.Append(line.ToString().TrimEnd()).Append('\n');
-        }
-
-        return text.ToString();
+        var notes = string.Concat(
+            from node in nodes
+            let note = Note(node, overview)
+            where note.Length > 0
+            select TextTable.Wrap(FailureText.OneLine($"{node.Node}: {note}")));
+        return Table(nodes, overview) + (notes.Length == 0 ? "" : "\n" + notes);
     }
 
-    private static string Remark(NodeStatus n, StatusOverview overview)
+    private static string Table(NodeStatus[] nodes, StatusOverview overview)
+    {
+        var address = TextColumn.Words("address", nodes, n => $"{n.Host}:{n.Port}");
+        List<TextColumn> columns =
+        [
+            TextColumn.Words("node", nodes, n => n.Node), address, Numbers("pid", n => n.ProcessId),
+            TextColumn.Words("mode", nodes, n => Name(overview.StateOf(n))), Data("epoch", n => n.Epoch),
+            Data("uid", n => n.Uid), Data("gap", n => n.Gap), Data("keys", n => n.Keys),
+            Data("revision", n => n.Revision), TextColumn.Words("role", nodes, n => Role(n, overview)),
+        ];
+        var withAddress = TextTable.Fit(columns, "revision", "keys");
+        return TextTable.Fits(withAddress)
+            ? TextTable.Format(withAddress)
+            : TextTable.Format(
+                TextTable.Fit(columns.Except([address]), "revision", "keys", "pid", "epoch", "gap"), below: [address]);
+
+        TextColumn Numbers(string heading, Func<NodeStatus, long?> cell) =>
+            TextColumn.Numbers(heading, nodes, n => n.Mode == NodeMode.Dead ? null : cell(n));
+
+        // A node without a view has no data yet, or has not read it.
+        TextColumn Data(string heading, Func<NodeStatus, long> cell) =>
+            Numbers(heading, n => n.Epoch == 0 ? null : cell(n));
+    }
+
+    private static string Pool(StatusOverview overview) => TextTable.Format(
+        [
+            TextColumn.Words("pool", overview.Pool, m => m.Node),
+            TextColumn.Words("address", overview.Pool, m => m.Address),
+            TextColumn.Words("zone", overview.Pool, m => m.Zone.Length > 0 ? m.Zone : "-"),
+            TextColumn.Words("version", overview.Pool, m => m.Version),
+            TextColumn.Words("reachable", overview.Pool, m => m.IsReachable ? "yes" : "no"),
+            TextColumn.Words("role", overview.Pool, overview.RoleOf),
+        ],
+        "address", "zone", "version");
+
+    private static string Role(NodeStatus node, StatusOverview overview) =>
+        overview.IsSequencer(node) ? "sequencer"
+        : overview.StandingOf(node) == NodeStanding.Learner ? overview.RoleOf(node)
+        : "";
+
+    private static string Note(NodeStatus n, StatusOverview overview)
     {
         var isForeign = n.Cluster != overview.Cluster && n.Cluster != Guid.Empty;
         string?[] parts =
         [
             isForeign ? $"belongs to a different cluster, {n.Cluster}" : null,
-            n.IsSequencer ? "sequencer" : n.IsAlone ? "isolated, may serve stale reads" : null,
-            overview.StandingOf(n) switch
-            {
-                NodeStanding.Member => null,
-                NodeStanding.Learner => overview.RoleOf(n) + Progress(n, overview),
-                var standing => Name(standing),
-            },
-            Serving(n),
-            n.Reason,
+            n.IsAlone && !n.IsSequencer ? "isolated, may serve stale reads" : null,
+            overview.StandingOf(n) == NodeStanding.Learner ? Progress(n, overview) : null,
+            n.Outside == OutsideReason.Observer ? null : Serving(n),
+            overview.ReasonOf(n),
         ];
         return string.Join("; ", parts.Where(part => !string.IsNullOrEmpty(part)));
     }
 
-    private static string Progress(NodeStatus n, StatusOverview overview) =>
-        n.Figures?.TransferProgress is { } share ? $", {Text((long)(100 * share))}% of the state copied"
-        : overview.LagOf(n) is { } lag ? $", lag {Text(lag)}"
-        : "";
-
-    private static string[] Row(NodeStatus n, StatusOverview overview)
-    {
-        var remark = Remark(n, overview);
-        var address = $"{n.Host}:{n.Port}";
-        return n.Mode == NodeMode.Dead
-            ? [n.Node, address, "-", Name(n.Mode), "-", "-", "-", "-", "-", "-", remark]
-            :
-            [
-                n.Node, address, Text(n.ProcessId), Name(n.Mode), Text(n.Epoch), Text(n.Uid), Text(n.CommittedUid),
-                Text(n.Gap), Text(n.Keys), Text(n.Revision), remark,
-            ];
-    }
-
-    private static string[] Row(PoolMember m, StatusOverview overview) =>
-    [
-        m.Node, m.Address, m.Zone.Length > 0 ? m.Zone : "-", m.Version, m.IsReachable ? "yes" : "no",
-        overview.RoleOf(m),
-    ];
-
-    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string? Progress(NodeStatus n, StatusOverview overview) =>
+        n.Figures?.TransferProgress is { } share
+            ? FormattableString.Invariant($"{(long)(100 * share)}% of the state copied")
+            : overview.LagOf(n) is > 0 and var lag ? FormattableString.Invariant($"lag {lag}") : null;
 }

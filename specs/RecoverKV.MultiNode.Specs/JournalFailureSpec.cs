@@ -24,7 +24,7 @@ public sealed class JournalFailureSpec : MultiNodeSpec
             failing, "CREATE TRIGGER full BEFORE INSERT ON journal BEGIN SELECT RAISE(ABORT, 'the disk is full'); END");
         await cluster.WaitUntilAsync(
             "the node is out of service and says so, the others go on",
-            s => s[failing] is { Mode: NodeMode.Zombie, Reason: not null }
+            s => s[failing] is { Mode: NodeMode.Zombie, Reason: not (null or NodeStatus.Starting) }
                 && cluster.Nodes.All(n => n == failing || s.IsAlive(n)));
         await load.ProceedAsync(200);
         var read = await cluster.Client.ReadAsync(failing, ReadConsistency.Linearizable, "any");

@@ -1,21 +1,23 @@
 using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Server;
+using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Host.Commands;
 
 /// <summary>The output of the <c>member</c> commands.</summary>
 internal static class MemberText
 {
-    private static readonly string[] Heading = ["node", "address", "role", "in-sync", ""];
-
-    /// <summary>A table with one line per node.</summary>
-    public static string Table(IEnumerable<ClusterMember> members)
-    {
-        List<string[]> rows = [Heading, .. members.Select(member => Array.ConvertAll(Row(member), FailureText.OneLine))];
-        return string.Concat(rows.Select(row =>
-            string.Join("  ", row.Select((cell, i) => cell.PadRight(rows.Max(r => r[i].Length)))).TrimEnd() + "\n"));
-    }
+    /// <summary>A table with a row per node.</summary>
+    public static string Table(IReadOnlyList<ClusterMember> members) => TextTable.Format(
+        [
+            TextColumn.Words("node", members, m => m.Name), TextColumn.Words("address", members, m => m.Address),
+            TextColumn.Words("role", members, Role),
+            TextColumn.Words("in-sync", members, m => m.IsInSync ? "yes" : "no"),
+            TextColumn.Words(
+                "", members, m => m.IsSequencer ? "sequencer" : m.Replaces is { } old ? $"replaces {old}" : ""),
+        ],
+        "address", "");
 
     /// <summary>Writes the fields of a node.</summary>
     public static void WriteMember(this Utf8JsonWriter json, ClusterMember member)
@@ -64,12 +66,6 @@ internal static class MemberText
 
     private static string Role(ClusterMember member) =>
         member.IsObserver ? "observer" : member.IsLearner ? "learner" : "member";
-
-    private static string[] Row(ClusterMember member) =>
-    [
-        member.Name, member.Address, Role(member), member.IsInSync ? "yes" : "no",
-        member.IsSequencer ? "sequencer" : member.Replaces is { } old ? $"replaces {old}" : "",
-    ];
 
     // For a POSIX shell, to which the brackets of an IPv6 address are a pattern.
     private static string Quote(string text) => text.All(c => char.IsAsciiLetterOrDigit(c) || "-_.,:".Contains(c))

@@ -40,8 +40,8 @@ public sealed class OutsideSetSpec : ActorApiKit, IAsyncLifetime
     private RecoverKvClient Writer => _writer!;
 
     [Theory]
-    [InlineData("slow", "member", "serving outside the in-sync set, because it would delay writes")]
-    [InlineData("observer", "learner", @"observer(, lag \d+)?; serving")]
+    [InlineData("slow", "member", @"(?s).*: serving outside the in-sync set, because it would delay writes")]
+    [InlineData("observer", "learner", ".* observer")]
     public async Task It_serves_on_every_front_until_it_is_cut_off(string reason, string standing, string remark)
     {
         await StartAsync(reason);
@@ -52,7 +52,7 @@ public sealed class OutsideSetSpec : ActorApiKit, IAsyncLifetime
         Assert.Equal(
             $"0 ZOMBIE {standing} true {reason} ",
             $"{code} {node["mode"]} {node["standing"]} {node["isServing"]} {node["outsideReason"]} {node["reason"]}");
-        Assert.Matches($"\n{Distant} .* ZOMBIE .* {remark}\n", (await RunAsync("status")).Output);
+        Assert.Matches($"\n{Distant} .* SERVING {remark}\n", (await RunAsync("status")).Output);
         await AssertServesNativeClientsAsync();
         await AssertServesEtcdClientsAsync(isLearner: standing == "learner");
         await AssertServesActorsAsync();

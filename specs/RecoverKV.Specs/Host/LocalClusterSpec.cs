@@ -163,6 +163,9 @@ public sealed class LocalClusterSpec : IDisposable
         Assert.Equal(
             ["node1 DEAD: killed"],
             log.Changes([Node("node1", NodeMode.Dead, error: "killed"), Node("node2", NodeMode.Alive)]));
+        Assert.Equal(
+            ["node1 STARTING"],
+            log.Changes([Node("node1", NodeMode.Dead) with { IsStarting = true }, Node("node2", NodeMode.Alive)]));
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class ProbesSpec
         Assert.Equal((1, 0, null), (starting["mode", "zombie"], starting["has_sequencer"], starting["keys"]));
 
         await node.StartAsync();
-        await NotReadyAsync("^ZOMBIE: .*waiting for b");
+        await NotReadyAsync("^STARTING: .*waiting for b");
 
         await using (await node.StartPeerAsync()) await http.UntilReadyAsync();
 

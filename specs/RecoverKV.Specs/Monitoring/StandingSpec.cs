@@ -35,13 +35,16 @@ public sealed class StandingSpec : IDisposable
         Assert.Equal(1, pool["pool_reachable", "s", "west", "true"]);
         Assert.Matches(@$"\ns +{Spare} +west +[\d.]+ +yes +spare\n", (await RunAsync("status")).Output);
         await AssertLiveButNotReadyAsync(spare, "waiting");
+        await spare.ScrapeUntilAsync(scrape => scrape["pool_spares"] == 1);
+        foreach (var contacts in (string[])[Spare, $"{Member},{Spare}"])
+            Assert.Matches(@"\ns .* SPARE ", (await RunAsync("status", contacts)).Output);
 
         await ChangeAsync($"member add typo {Nowhere}");
         var learning = await member.ScrapeUntilAsync(scrape => scrape["learners"] == 1);
         Assert.Equal((1, 1, 1), (learning["members"], learning["members_in_sync"], learning["standing", "member"]));
         Assert.Equal("typo", (string?)JsonNode.Parse((await member.GetAsync("/status")).Body)!["learners"]![0]!["id"]);
         Assert.Equal(0, (await RunAsync("status a")).Code);
-        Assert.Matches(@"\ntypo .* DEAD .* learner", (await RunAsync("status")).Output);
+        Assert.Matches(@"\ntypo .* PENDING .* learner", (await RunAsync("status")).Output);
         await ChangeAsync("member remove typo");
 
         await ChangeAsync($"member add s {Spare}");

@@ -36,6 +36,12 @@ public sealed class TransferMetricsSpec : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/livez")).Status);
         var later = await http.ScrapeUntilAsync(s => s["transfer_progress_ratio"] > first["transfer_progress_ratio"]);
         Assert.InRange(later["transfer_progress_ratio"]!.Value, 0, 1);
+        // The replica restarts with the copied state, which is not a failure.
+        await Poll.UntilAsync(() => http.GetAsync("/readyz"), response =>
+        {
+            Assert.DoesNotMatch("stopped|failed|out of service", response.Body);
+            return response.Status == HttpStatusCode.OK;
+        });
         var done = await http.ScrapeUntilAsync(scrape => scrape["mode", "alive"] == 1);
         Assert.Equal((0, 0, 1500), (done["transfer_active"], done["transfer_progress_ratio"], done["keys"]));
     }

@@ -73,4 +73,13 @@ public sealed class PoolPoliciesSpec
 
         Assert.Equal([Node("a"), Node("c", "east", isReachable: false)], roll.Update(Of("ab"), [Node("a")]));
     }
+
+    [Fact]
+    public void A_spare_lists_itself_as_one_until_it_has_a_view()
+    {
+        PoolMember[] pool = [Node("a", isSpare: true)];
+
+        Assert.True(new PoolRoll().Update(Of("a") with { Epoch = 0 }, pool)[0].IsSpare);
+        Assert.False(new PoolRoll().Update(Of("a"), pool)[0].IsSpare);
+    }
 }
