@@ -14,6 +14,9 @@ internal sealed class NodeHost : Setup
     /// <summary>Whether etcd's API is served, so that the node may advertise it.</summary>
     public bool ServesEtcd { get; init; }
 
+    /// <summary>The URL of the web console that the node advertises; null if there is none.</summary>
+    public string? ConsoleUrl { get; init; }
+
     /// <summary>Carries out an injected crash. It is called on the node's strand, and must not block.</summary>
     public Action Crash { get; init; } = UncleanExit.Now;
 

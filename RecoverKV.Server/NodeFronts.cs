@@ -4,6 +4,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
+using RecoverKV.Client.Network;
 using RecoverKV.Server.ActorApi;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Http;
@@ -44,6 +45,11 @@ internal sealed class NodeFronts : IAsyncDisposable
     public string? EtcdUrl { get; private set; }
 
     public string? HttpUrl { get; private set; }
+
+    /// <summary>The console's URL for the pages of other nodes. A loopback address would lead them astray, unless the
+    /// whole cluster is on one machine.</summary>
+    public string? ConsoleUrl => HttpUrl is null || _settings.Http.Console == ConsoleAccess.Off
+        || Hosts.IsLoopback(_settings.Http.Host) && !Hosts.IsLoopback(_settings.Self.Host) ? null : $"{HttpUrl}/";
 
     /// <summary>Starts to listen. The caller disposes this instance even if that fails.</summary>
     /// <exception cref="NodeFailedException">A front that is not optional cannot listen.</exception>

@@ -162,7 +162,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
     // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
     private Task<RecoverKvNode> StartNodeAsync() => RecoverKvNode.StartAsync(
         Settings, NameResolver.System, notice: static _ => { }, _stopping.Token, _log, _fronts.Store.Metrics,
-        new NodeHost { ServesEtcd = EtcdUrl is not null, Crash = _crash }, _fronts.Store.Credentials);
+        new NodeHost { ServesEtcd = EtcdUrl is not null, ConsoleUrl = _fronts.ConsoleUrl, Crash = _crash },
+        _fronts.Store.Credentials);
 
     private async Task<NodeExit> RunNodeAsync()
     {

@@ -97,6 +97,7 @@ internal sealed class NodeReport(
         Reads = metrics.Totals(RequestKind.Read, RequestKind.Scan),
         Writes = metrics.Totals(RequestKind.Write),
         EtcdUrls = host.ServesEtcd ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
+        ConsoleUrl = host.ConsoleUrl,
     };
 
     private OutsideReason Outside(TimeSpan now) =>

@@ -46,6 +46,10 @@ internal sealed record NodeFigures
     /// <summary>The URLs at which the node serves etcd's API.</summary>
     public IReadOnlyList<string> EtcdUrls { get; init; } = [];
 
+    /// <summary>The URL of the node's web console; null if it has none that other machines of the cluster can
+    /// reach.</summary>
+    public string? ConsoleUrl { get; init; }
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 

@@ -27,6 +27,7 @@ internal static class FiguresCodec
         writer.Int(16, (long)figures.Standing);
         foreach (var member in figures.Pool) Write(writer, 17, member);
         writer.Int(18, (long)figures.Outside);
+        if (figures.ConsoleUrl is { } console) writer.String(21, console);
         writer.End(mark);
     }
 
@@ -60,6 +61,7 @@ internal static class FiguresCodec
                 case 16: figures = figures with { Standing = reader.NodeStanding() }; break;
                 case 17: ClientLimits.Add(pool, DecodePoolMember(reader.Bytes()), ClientLimits.Nodes); break;
                 case 18: figures = figures with { Outside = reader.OutsideReason() }; break;
+                case 21: figures = figures with { ConsoleUrl = reader.String() }; break;
                 default: reader.Skip(); break;
             }
         }

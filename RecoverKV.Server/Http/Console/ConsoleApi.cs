@@ -2,7 +2,6 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
@@ -111,10 +110,18 @@ internal sealed class ConsoleApi : IAsyncDisposable
         ConsoleOperation.Cluster => ClusterAsync(http, ended),
         ConsoleOperation.Session => SessionAsync(http, ended),
         ConsoleOperation.Login => LoginAsync(http, ended),
-        ConsoleOperation.Keys => CallAsync<KeyList.Request, KeyList.Page>(http, KeyList.ReadAsync, ended),
+        ConsoleOperation.Keys => CallAsync<KeyList.Request, KeyList.Page>(
+            http, (client, list, who, end) => KeyList.ReadAsync(client, list, _logins.Readable(who), end), ended),
         ConsoleOperation.Get => CallAsync<SingleKey.Get, SingleKey.Found>(
             http, (client, get, _, end) => SingleKey.GetAsync(client, get, end), ended),
-        ConsoleOperation.Leases => CallAsync<LeaseList.Request, LeaseList.Page>(http, LeaseList.ReadAsync, ended),
+        ConsoleOperation.Leases => CallAsync<LeaseList.Request, LeaseList.Page>(
+            http, (client, list, who, end) => LeaseList.ReadAsync(client, list, _logins.Readable(who), end), ended),
+        ConsoleOperation.Users => CallAsync<AccessList.Request, AccessList.Page<AccessList.UserRow>>(
+            http, (client, list, who, end) => AccessList.UsersAsync(client, list, _logins.LimitedUser(who), end),
+            ended),
+        ConsoleOperation.Roles => CallAsync<AccessList.Request, AccessList.Page<AccessList.RoleRow>>(
+            http, (client, list, who, end) => AccessList.RolesAsync(client, list, _logins.LimitedUser(who), end),
+            ended),
         ConsoleOperation.Watch => WatchAsync(http, ended),
         ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable => throw new BadHttpRequestException(
             "the console is read-only: set recoverkv.http.console = read-write to allow edits", Status403Forbidden),
@@ -148,7 +155,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
     }
 
     private async Task CallAsync<TRequest, TResult>(
-        HttpContext http, Func<RecoverKvClient, TRequest, RangeSet?, CancellationToken, Task<TResult>> call,
+        HttpContext http, Func<RecoverKvClient, TRequest, Principal, CancellationToken, Task<TResult>> call,
         CancellationToken ended, long maxBytes = MaxRequestBytes)
     {
         var principal = await _logins.PrincipalAsync(http);
@@ -161,7 +168,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
             if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
                 throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);
-            var result = await call(await ClientAsync(principal, ended), request, _logins.Readable(principal), ended);
+            var result = await call(await ClientAsync(principal, ended), request, principal, ended);
             await ConsoleJson.WriteLineAsync(http, result, ended);
         }
         finally

@@ -63,6 +63,13 @@ internal sealed class ConsoleLogins(NodeStore node)
             ? readable
             : null;
 
+    /// <summary>The user of a principal that may see only itself and its own roles, as far as this node knows; else
+    /// null. It only narrows a listing, and each read is still checked.</summary>
+    public UserEntry? LimitedUser(Principal principal) =>
+        node.Current?.Access.State is { IsEnabled: true } state && state.RightsOf(principal) is { IsRoot: false } rights
+            ? rights.User
+            : null;
+
     /// <exception cref="BadHttpRequestException">The login failed.</exception>
     public async Task<LoggedIn> LoginAsync(HttpContext http, Credentials credentials)
     {

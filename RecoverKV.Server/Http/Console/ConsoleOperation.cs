@@ -22,6 +22,12 @@ internal enum ConsoleOperation
     /// <summary>A page of leases and locks.</summary>
     Leases,
 
+    /// <summary>A page of users.</summary>
+    Users,
+
+    /// <summary>A page of roles.</summary>
+    Roles,
+
     /// <summary>A stream of changes.</summary>
     Watch,
 

@@ -31,6 +31,9 @@ public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
         [ConsoleOperation.Get] = (new { key = Private }, Unauthorized, Forbidden),
         // It lists only the leases whose keys the user may read.
         [ConsoleOperation.Leases] = (new { }, Unauthorized, OK),
+        // They list only the user and its own roles.
+        [ConsoleOperation.Users] = (new { }, Unauthorized, OK),
+        [ConsoleOperation.Roles] = (new { }, Unauthorized, OK),
         [ConsoleOperation.Watch] = (new { }, Unauthorized, Forbidden),
         [ConsoleOperation.Put] = (new { key = "new", value = "", modRevision = 0 }, Unauthorized, Forbidden),
         [ConsoleOperation.Delete] = (new { key = Private, modRevision = 0 }, Unauthorized, Forbidden),
@@ -107,6 +110,27 @@ public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
 
         async Task<string[]> KeysAsync(object request) =>
             (await CallAsync("keys", request, token))["entries"].Each("key");
+    }
+
+    [Fact]
+    public async Task Root_sees_all_users_and_roles_and_another_user_only_its_own()
+    {
+        await AddUserAsync(node.Root, "listed", KeyRange.Prefix("l/"));
+        await AddUserAsync(node.Root, "unlisted", KeyRange.All);
+        var (root, listed) = (await LoginAsync(Principal.Root), await LoginAsync("listed"));
+
+        foreach (var operation in (string[])["users", "roles"])
+        {
+            var (all, own) = (await CallAsync(operation, new { }, root), await CallAsync(operation, new { }, listed));
+            Assert.Superset(new HashSet<string> { "listed", "root", "unlisted" }, all["rows"].Each("name").ToHashSet());
+            Assert.Equal(["listed"], own["rows"].Each("name"));
+            Assert.Equal((false, true), ((bool)all["isOwnOnly"]!, (bool)own["isOwnOnly"]!));
+            var later = await CallAsync(operation, new { from = "unlisted" }, root);
+            Assert.Equal("unlisted", later["rows"].Each("name")[0]);
+        }
+
+        var permission = (await CallAsync("roles", new { }, listed))["rows"]![0]!["permissions"]![0]!;
+        Assert.Equal("readWrite l/", $"{permission["type"]} {permission["range"]!["from"]}");
     }
 
     [Fact]

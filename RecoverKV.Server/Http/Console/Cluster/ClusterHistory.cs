@@ -47,8 +47,7 @@ internal sealed class ClusterHistory
             _time = Math.Max(_time + 1, now.ToUnixTimeMilliseconds());
             foreach (var gone in _silentSince.Keys.Except(sample.Select(node => node.Node)).ToList())
                 _silentSince.Remove(gone);
-            var known = sample.Select(node => LastKnown(node, elapsed)).ToList();
-            _nodes = [.. known.Select(node => IsLeftBehind(node, known) ? node with { Mode = NodeMode.Zombie } : node)];
+            _nodes = [.. sample.Select(node => LastKnown(node, elapsed))];
             foreach (var detected in _detector.Detect(_time, new StatusOverview(_nodes))) _events.Enqueue(detected);
             while (_events.Count > MaxEvents) _events.Dequeue();
             if (_traffic.Add(_time, elapsed, _nodes) is { } point) _points.Enqueue(point);
@@ -69,11 +68,6 @@ internal sealed class ClusterHistory
                 [.. overview.Pool.Select(member => PoolView.Of(member, overview))]);
         }
     }
-
-    // A node that was down or is cut off calls itself READY until it learns that a later view has dropped it.
-    private static bool IsLeftBehind(NodeStatus node, List<NodeStatus> all) => node.Mode == NodeMode.Ready
-        && all.Exists(other => other is { IsSequencer: true, Figures.Members: var members } && other.Epoch > node.Epoch
-            && members.Any(member => member.Node == node.Node && !member.IsInSync));
 
     private NodeStatus LastKnown(NodeStatus node, TimeSpan elapsed)
     {

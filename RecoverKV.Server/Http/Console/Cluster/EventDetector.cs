@@ -18,7 +18,7 @@ internal sealed record ClusterEvent(double Time, Tone Tone, string Text, string?
 /// <summary>Describes how each sample of the cluster differs from the one before.</summary>
 internal sealed class EventDetector
 {
-    private readonly Dictionary<string, NodeStatus> _before = [];
+    private readonly Dictionary<string, (NodeStatus Status, NodeState State)> _before = [];
     private readonly HashSet<string> _seenRunning = [];
     private readonly MembershipEvents _membership = new();
     private NodeStatus? _sequencer;
@@ -29,7 +29,11 @@ internal sealed class EventDetector
         var nodes = overview.Nodes;
         // Nodes that changed in the same way share an event.
         var events = nodes
-            .GroupBy(node => (Text: Describe(node), Tone: ToneOf(node), Reason: NodeView.ReasonOf(node)), n => n.Node)
+            .Select(node => (node.Node, Status: node, State: overview.StateOf(node)))
+            .GroupBy(
+                n => (Text: Describe(n.Status, n.State), Tone: ToneOf(n.Status, n.State),
+                    Reason: NodeView.ReasonOf(n.Status, overview)),
+                n => n.Node)
             .Where(same => same.Key.Text is not null)
             .Select(same =>
                 new ClusterEvent(time, same.Key.Tone, $"{string.Join(", ", same)} {same.Key.Text}", same.Key.Reason))
@@ -39,7 +43,7 @@ internal sealed class EventDetector
         _seenRunning.IntersectWith(nodes.Select(node => node.Node));
         foreach (var node in nodes)
         {
-            _before[node.Node] = node;
+            _before[node.Node] = (node, overview.StateOf(node));
             if (node.Mode != NodeMode.Dead) _seenRunning.Add(node.Node);
         }
 
@@ -51,17 +55,16 @@ internal sealed class EventDetector
         return events;
     }
 
-    private string? Describe(NodeStatus now)
+    private string? Describe(NodeStatus now, NodeState state)
     {
-        var (before, mode) = (_before.GetValueOrDefault(now.Node), StatusText.Name(now.Mode));
+        var ((before, stateBefore), mode) = (_before.GetValueOrDefault(now.Node), StatusText.Name(state));
         if (now.Mode == NodeMode.Dead) return before is { Mode: not NodeMode.Dead } ? "left" : null;
         if (before is null || !_seenRunning.Contains(now.Node)) return $"appeared as {mode}";
         if (before.Mode == NodeMode.Dead) return $"returned as {mode}";
         if (before.ProcessId != now.ProcessId) return $"restarted as {mode}";
         if (now.IsSettled && now.Outside != before.Outside && StatusText.Serving(now) is { } serving)
             return $"is {serving}";
-        if (before.Mode != now.Mode) return $"became {mode}";
-        if (before.IsServing && !now.IsServing) return "stopped serving";
+        if (stateBefore != state) return $"became {mode}";
         var isNewReason = now.Reason is not null && WithoutDigits(now.Reason) != WithoutDigits(before.Reason);
         return isNewReason ? "reported" : null;
     }
@@ -72,12 +75,13 @@ internal sealed class EventDetector
         : sequencer.Epoch != _sequencer.Epoch ? $"Epoch {sequencer.Epoch} began"
         : null;
 
-    private static Tone ToneOf(NodeStatus node) => node switch
+    // The colours of the page's badges, unless a node that serves reports a problem.
+    private static Tone ToneOf(NodeStatus node, NodeState state) => state switch
     {
-        { Mode: NodeMode.Dead } => Tone.Bad,
-        { IsSettled: true, Reason: null } => Tone.Good,
-        { Mode: NodeMode.Ready } => Tone.Info,
-        _ => Tone.Warning,
+        NodeState.Dead => Tone.Bad,
+        NodeState.Alive or NodeState.Serving => node.Reason is null ? Tone.Good : Tone.Warning,
+        NodeState.Zombie => Tone.Warning,
+        _ => Tone.Info,
     };
 
     // A reason that reports progress is one event, not one for each sample.

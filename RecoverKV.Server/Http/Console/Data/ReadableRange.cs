@@ -2,7 +2,7 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
-/// <summary>A range that the page offers to a user who may read only some keys.</summary>
+/// <summary>A range as the page shows it: in a permission, or to a user who may read only some keys.</summary>
 /// <param name="Kind">How it is shown: <c>key</c>, <c>prefix</c> or <c>range</c>.</param>
 /// <param name="From">Its first key.</param>
 /// <param name="To">The key after its last one; null if it has no end.</param>

@@ -3,7 +3,7 @@
 import { Chart, chartSpan, linear, logarithmic } from "./chart.js";
 import { badge, bar, byId, fact, html, update } from "./dom.js";
 import { bytes, clock, count, duration, integer, rate } from "./format.js";
-import { drawTopology, roleOf, stateOf, toneOf } from "./topology.js";
+import { drawTopology, roleOf, toneOf } from "./topology.js";
 
 const maxEvents = 200;
 
@@ -40,6 +40,8 @@ export function showCluster(state) {
 
 export const showDisconnected = () => setHealth("neutral", "Not connected", "This is the last known state");
 
+const isStarting = node => node.mode === "STARTING" || node.mode === "PENDING";
+
 /** Only the members count, because the cluster does not wait for any other node. */
 function showHealth(all) {
   const nodes = all.filter(node => node.standing === "member");
@@ -54,10 +56,13 @@ function showHealth(all) {
     + (observers > 0 ? `, ${count(observers, "observer")}` : "");
   const [tone, title, detail] =
     all.length === 0 ? ["neutral", "Starting", "Waiting for the node to start"]
+    : all[0].mode === "SPARE" ? ["good", "Spare", "This node waits to replace a member"]
     : nodes.length === 0 ? ["neutral", "Not a member", "This node waits to be added to a cluster"]
+    : !sequencer && nodes.every(isStarting) ? ["neutral", "Starting", share]
     : !sequencer ? ["bad", "No sequencer", `${share}; writes wait for an election`]
     : alive === 0 ? ["bad", "Unavailable", share]
     : alive + outside < nodes.length ? ["warning", "Degraded", `${share}; ${sequencer.id} is the sequencer`]
+    : nodes.some(node => node.isFull) ? ["warning", "Full", `${share}; writes that add data are rejected`]
     : ["good", "Healthy", `${share}; ${sequencer.id} is the sequencer`];
   setHealth(tone, title, detail);
 }
@@ -70,9 +75,9 @@ function setHealth(tone, title, detail) {
 
 function showTotals(nodes) {
   const newest = nodes.find(node => node.isSequencer)
-    ?? nodes.filter(node => node.mode !== "DEAD").sort((a, b) => b.revision - a.revision)[0];
+    ?? nodes.filter(node => node.epoch !== "0").sort((a, b) => b.revision - a.revision)[0];
   const { keys, usage, revision, epoch } = newest ?? {};
-  const totals = { Keys: keys, Leases: usage?.leases, Revision: revision, Epoch: epoch };
+  const totals = { Keys: keys, "Leases and TTLs": usage?.leases, Revision: revision, Epoch: epoch };
   update(byId("totals"), Object.entries(totals).map(([name, value]) => fact(name, optional(value, integer))));
 }
 
@@ -81,13 +86,13 @@ const optional = (value, format) => (value == null ? "–" : format(value));
 function nodeRow(node) {
   const { usage } = node;
   const transfer = usage?.transferProgress;
-  return html("li", { "data-node": node.id, "data-mode": stateOf(node), "data-tone": toneOf(node) },
+  return html("li", { "data-node": node.id, "data-mode": node.mode, "data-tone": toneOf(node) },
     html("div", {},
       html("div", { class: "name" },
         html("h3", {}, node.id),
-        badge(stateOf(node), toneOf(node)),
+        badge(node.mode, toneOf(node)),
         node.isSequencer && badge("sequencer", "info"),
-        node.standing !== "member" && badge(roleOf(node), "neutral")),
+        roleOf(node) && badge(roleOf(node), "neutral")),
       html("p", { class: "address" }, node.address)),
     html("dl", {},
       fact("Lag", optional(node.lag, lag => (lag === "0" ? "none" : count(lag, "write")))),
@@ -98,7 +103,7 @@ function nodeRow(node) {
     transfer != null
       && html("p", { class: "note" }, `Copying a checkpoint: ${Math.floor(100 * transfer)}%`, bar(transfer, "warning")),
     node.serving && !node.isObserver && html("p", { class: "note" }, node.serving),
-    node.reason && html("p", { class: "note" }, node.reason));
+    node.reason && html("p", { class: "note", "data-tone": toneOf(node) === "good" && "warning" }, node.reason));
 }
 
 function showPool(pool) {

@@ -2,11 +2,22 @@
 
 import { call, Unreachable } from "./api.js";
 import { byId, escaped, update } from "./dom.js";
-import { editableText, fromHex, toBase64, toHex } from "./value.js";
+import { editableText, fromHex, lineEndsOf, toBase64, toHex, withLineEnds } from "./value.js";
 
 const [keyInput, valueInput, hexInput] = ["put-key", "put-value", "put-hex"].map(byId);
 
-const enteredValue = isHex => (isHex ? fromHex(valueInput.value) : new TextEncoder().encode(valueInput.value));
+// The text that was put into the field, with its own line ends.
+let original = "";
+
+const enteredValue = isHex =>
+  (isHex ? fromHex(valueInput.value) : new TextEncoder().encode(withLineEnds(valueInput.value, original)));
+
+function setText(text) {
+  const lineEnds = lineEndsOf(text);
+  valueInput.value = original = text;
+  byId("put-line-ends").hidden = !lineEnds;
+  update(byId("put-line-ends"), lineEnds === "CRLF" ? "Lines end with CRLF." : "Each line keeps its end, CRLF or LF.");
+}
 
 /** Edits an item, or creates a key if the item has no revision. `onChange` gets the key. */
 export function editKey({ key, value = new Uint8Array(), modRevision = "0" }, onChange) {
@@ -16,7 +27,7 @@ export function editKey({ key, value = new Uint8Array(), modRevision = "0" }, on
   keyInput.value = key;
   keyInput.readOnly = !isNew;
   hexInput.checked = text === null;
-  valueInput.value = text ?? toHex(value);
+  setText(text ?? toHex(value));
   open(byId("put-dialog"), async () => {
     const entered = enteredValue(hexInput.checked);
     const request = { key: keyInput.value.toWellFormed(), value: toBase64(entered), modRevision };
@@ -64,7 +75,7 @@ hexInput.addEventListener("change", () => {
     const value = enteredValue(!hexInput.checked);
     const converted = hexInput.checked ? toHex(value) : editableText(value);
     if (converted === null) throw new Error("This value has bytes that cannot be edited as text.");
-    valueInput.value = converted;
+    setText(converted);
     update(error);
   } catch (failure) {
     hexInput.checked = !hexInput.checked;

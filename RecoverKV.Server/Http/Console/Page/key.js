@@ -12,10 +12,10 @@ const panel = byId("key");
 // A browser takes seconds to lay out a megabyte of text.
 const charactersPerStep = 64 * 1024;
 
-/** Shows a key, now or as of a revision. `onChange` is called after the user has edited or deleted it. */
+/** Shows a key, now or as of a revision. `onChange` shows its latest version, here and in the list. */
 export async function showKey(key, onChange, revision) {
   if (key === undefined) return show(message("Select a key to see its value."));
-  const latest = revision && button("Latest version", () => showKey(key, onChange));
+  const latest = revision && button("Latest version", () => onChange(key));
   let result;
   try {
     result = await call("get", { key, revision });
@@ -32,11 +32,12 @@ export async function showKey(key, onChange, revision) {
     button("Edit", () => editKey(item, onChange), { class: "edit-only" }),
     button("Delete", () => deleteKey(item, onChange), { class: "edit-only" }),
   ];
+  const rendered = renderings(item.value);
   show(
     head(key, actions),
     revision && html("p", { class: "notice" }, "This is an earlier version."),
-    facts(item),
-    ...valueView(item.value, earlier));
+    facts(item, rendered.lineEnds),
+    ...valueView(item.value, rendered, earlier));
 }
 
 function show(...children) {
@@ -52,7 +53,7 @@ function head(key, actions) {
   return html("div", { class: "panel-head" }, name, actions);
 }
 
-function facts(item) {
+function facts(item, lineEnds) {
   const left = item.isLeaseHidden ? "with keys that you may not read"
     : item.leaseLeft === null ? "expiring" : `${wholeDuration(item.leaseLeft)} left`;
   // A key with a time to live of its own has a negative lease id.
@@ -62,11 +63,11 @@ function facts(item) {
     fact("Version", integer(item.version)),
     fact("Create revision", integer(item.createRevision)),
     fact("Mod revision", integer(item.modRevision)),
-    fact("Lease", lease));
+    fact("Lease", lease),
+    lineEnds && fact("Line ends", lineEnds));
 }
 
-function valueView(value, earlier) {
-  const { formats, preferred } = renderings(value);
+function valueView(value, { formats, preferred }, earlier) {
   const text = html("pre", { tabindex: 0, role: "group", "aria-label": "Value" });
   const more = button("Show more", showMore);
   const foot = html("div", { class: "toolbar" }, more);

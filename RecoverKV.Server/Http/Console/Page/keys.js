@@ -49,6 +49,7 @@ async function load() {
     update(rows);
     return;
   }
+  if (page.entries.length === 0 && pager.stepBack()) return load();
   const hadFocus = rows.contains(document.activeElement);
   update(byId("keys-error"));
   update(rows, page.entries.length ? page.entries.map(row) : emptyRow(3, prefix ? "No such keys." : "No keys yet."));

@@ -31,6 +31,7 @@ export function resetLeases() {
 }
 
 function show({ leases, locks, total, next }) {
+  if (leases.length === 0 && next === null && pager.stepBack()) return;
   const isPartial = leases.length < total;
   update(byId("leases-error"));
   update(byId("locks-note"), isPartial && "of the leases on this page");

@@ -54,6 +54,7 @@ function show(next) {
   update(byId("user"), next.user && escaped(next.user, 40));
   byId("user").title = next.isCertificate ? "The common name of your client certificate" : "";
   byId("user").hidden = !next.user;
+  byId("auth-off").hidden = next.isAuthEnabled;
   byId("log-out").hidden = !next.user || next.isCertificate;
   byId("log-in").hidden = !next.isAuthEnabled || Boolean(next.user && !next.isCertificate);
   byId("login-cancel").hidden = !next.user;
@@ -73,7 +74,8 @@ function showRanges(ranges) {
     prefixes.map(({ from }) => html("a", { href: link("watch", { prefix: from }) }, escaped(from, 60), "…")));
 }
 
-function rangeLink({ kind, from, to, prefix }) {
+export function rangeLink({ kind, from, to, prefix }) {
+  if (from === "" && to === null) return html("a", { href: link("keys") }, "all keys");
   const end = { key: [], prefix: ["…"], range: to === null ? [" and above"] : [" up to ", escaped(to, 60)] }[kind];
   return html("a", { href: kind === "key" ? keyLink(from) : link("keys", { prefix }) }, escaped(from, 60), end);
 }

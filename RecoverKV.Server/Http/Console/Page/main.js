@@ -2,15 +2,16 @@
 
 import { call, sleep, Unreachable } from "./api.js";
 import { showCluster, showDisconnected } from "./cluster.js";
-import { byId, setAttributes, storage, update } from "./dom.js";
+import { byId, html, setAttributes, storage, update } from "./dom.js";
 import { clock } from "./format.js";
 import { openKeys, resetKeys } from "./keys.js";
 import { openLeases, resetLeases } from "./leases.js";
 import { isSessionKnown, needsLogin, setAuthEnabled, startSession } from "./login.js";
 import { currentRoute } from "./route.js";
+import { openUsers, resetUsers } from "./users.js";
 import { openWatch, resetWatch } from "./watch.js";
 
-const views = { cluster: () => {}, keys: openKeys, watch: openWatch, leases: openLeases };
+const views = { cluster: () => {}, keys: openKeys, watch: openWatch, leases: openLeases, users: openUsers };
 const tabs = [...document.querySelectorAll(".top nav a")];
 
 function navigate() {
@@ -29,7 +30,7 @@ function navigate() {
 }
 
 function onUserChange(isFirst) {
-  if (!isFirst) [resetKeys, resetWatch, resetLeases].forEach(reset => reset());
+  if (!isFirst) [resetKeys, resetWatch, resetLeases, resetUsers].forEach(reset => reset());
   navigate();
 }
 
@@ -55,28 +56,39 @@ function onKey(event) {
   target.click();
 }
 
-function setOffline(message) {
+function setOffline(message, ...more) {
   document.body.classList.toggle("offline", Boolean(message));
   byId("offline").hidden = !message;
-  update(byId("offline"), message);
+  update(byId("offline"), message, ...more);
+}
+
+/** Links to this view on the other nodes that responded last. The page may not ask them, so it does not choose. */
+function otherConsoles({ node, nodes }) {
+  const links = nodes
+    .filter(({ id, consoleUrl }) => id !== node && /^https?:\/\/[^/#]+\/$/.test(consoleUrl))
+    .map(({ id, consoleUrl }) => html("a", { href: consoleUrl + location.hash }, id));
+  return links.length ? [" Or open the console of", ...links] : [];
 }
 
 /** The node holds each request until it has a newer sample. A hidden page stops asking, so that the node can idle. */
 async function followCluster() {
-  for (let last = null; ;) {
+  // `known` outlasts the first responses of a restarted node, which list no nodes.
+  for (let last = null, known = null; ;) {
     while (document.hidden) {
       await new Promise(resolve => document.addEventListener("visibilitychange", resolve, { once: true }));
     }
     try {
       last = await call("cluster", { after: last?.time }, 5000);
     } catch (error) {
-      setOffline(error instanceof Unreachable && last
+      const message = error instanceof Unreachable && last
         ? `${last.node}, which serves this page, has not responded since ${clock(last.time)}. Reconnecting…`
-        : `${error.message} Retrying…`);
+        : `${error.message} Retrying…`;
+      setOffline(message, known ? otherConsoles(known) : []);
       showDisconnected();
       await sleep(500);
       continue;
     }
+    if (last.nodes.length > 0) known = last;
     setOffline(null);
     setAuthEnabled(last.isAuthEnabled);
     document.title = `RecoverKV · ${last.node}`;

@@ -32,6 +32,11 @@ export class Pager {
     return this.#starts.length + 1;
   }
 
+  /** Leaves a page that has become empty; false on the first page. */
+  stepBack() {
+    return this.#starts.pop() !== undefined;
+  }
+
   reset() {
     this.#starts = [];
     this.setNext(null);

@@ -2,12 +2,12 @@
 
 import { svg, update } from "./dom.js";
 
-const modeTones = { ALIVE: "good", READY: "info", ZOMBIE: "warning", DEAD: "bad" };
+const modeTones = { ALIVE: "good", SERVING: "good", ZOMBIE: "warning", DEAD: "bad" };
 
-/** A node that serves from outside the in-sync set is healthy, although its mode is ZOMBIE. */
-export const stateOf = node => (node.serving ? "SERVING" : node.mode);
-export const toneOf = node => (node.serving ? "good" : modeTones[node.mode]);
-export const roleOf = node => (node.isObserver ? "observer" : node.standing);
+export const toneOf = node => modeTones[node.mode] ?? "info";
+
+/** The role of a learner or an observer. The mode says what any other node is. */
+export const roleOf = node => node.standing === "learner" && (node.isObserver ? "observer" : "learner");
 
 const [width, height] = [320, 260];
 const radius = 34;
@@ -28,18 +28,18 @@ function placesOf(count) {
   return places.map(({ x, y }) => ({ x: width / 2 + stretch * x, y: height / 2 + stretch * (y - middle) }));
 }
 
-const appearance = node => ({ "data-mode": stateOf(node), "data-tone": toneOf(node) });
+const appearance = node => ({ "data-mode": node.mode, "data-tone": toneOf(node) });
 
 const line = (node, from, to) => svg("line", { ...appearance(node), x1: from.x, y1: from.y, x2: to.x, y2: to.y });
 
 function disc(node, { x, y }, scale) {
-  const role = node.isSequencer ? "sequencer" : node.standing !== "member" && roleOf(node);
+  const role = node.isSequencer ? "sequencer" : roleOf(node);
   const transform = `translate(${x} ${y}) scale(${scale})`;
   return svg("g", { ...appearance(node), class: node.isSequencer && "sequencer", transform },
-    svg("title", {}, `${node.id} is ${stateOf(node)}`),
+    svg("title", {}, `${node.id} is ${node.mode}`),
     svg("circle", { class: "halo", r: radius + 5 }),
     svg("circle", { class: "disc", r: radius }),
     svg("text", { y: -1 }, node.id.length > 8 ? `…${node.id.slice(-7)}` : node.id),
-    svg("text", { class: "mode", y: 13 }, stateOf(node)),
+    svg("text", { class: "mode", y: 13 }, node.mode),
     role && svg("text", { class: "role", y: y < height / 2 ? -radius - 11 : radius + 19 }, role));
 }

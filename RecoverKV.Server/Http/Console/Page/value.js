@@ -33,23 +33,45 @@ function textOf(bytes) {
   }
 }
 
-/** The text of a value; null if a text field would hide or change a part of it, as it does with a carriage return. */
+/** The text of a value; null if a text field would hide or change more of it than `withLineEnds` restores. */
 export function editableText(bytes) {
   const text = textOf(bytes);
-  return text?.search(controls) === -1 ? text : null;
+  return text?.replaceAll("\r\n", "\n").search(controls) === -1 ? text : null;
+}
+
+/** "CRLF" or "mixed" for a text with a carriage return before a newline; else null. */
+export const lineEndsOf = text => (text?.includes("\r\n") ? (/(?<!\r)\n/.test(text) ? "mixed" : "CRLF") : null);
+
+/**
+ * Gives the text of a text field, whose lines always end with a newline, the line ends of the original. An unchanged
+ * line keeps its end. A changed or new line takes that of the line in whose place it stands.
+ */
+export function withLineEnds(edited, original) {
+  const parts = original.split(/(\r?\n)/);
+  const ends = parts.filter((_, i) => i % 2);
+  // For each text, the lines that have it, last first.
+  const places = Map.groupBy([...ends.keys()].reverse(), line => parts[2 * line]);
+  const lines = edited.split("\n");
+  const last = lines.pop();
+  let place = -1;
+  return lines.map(line => {
+    place = places.get(line)?.pop() ?? place + 1;
+    return line + (ends[place] ?? ends.at(-1) ?? "\n");
+  }).join("") + last;
 }
 
 /** For each format, a function that yields the value piece by piece; null if the format does not apply. */
 export function renderings(bytes) {
   const text = textOf(bytes);
   const isJson = text !== null && parsesAsJson(text);
+  const lineEnds = lineEndsOf(text);
   const formats = {
-    Text: () => textPieces(text ?? decode(bytes, false)),
+    Text: () => textPieces(lineEnds === "CRLF" ? text.replaceAll("\r\n", "\n") : text ?? decode(bytes, false)),
     JSON: isJson ? () => jsonPieces(text) : null,
     Hex: () => hexLines(bytes),
   };
   const isBinary = text === null || text.includes("\0");
-  return { formats, preferred: isJson && /^\s*[[{]/.test(text) ? "JSON" : isBinary ? "Hex" : "Text" };
+  return { formats, lineEnds, preferred: isJson && /^\s*[[{]/.test(text) ? "JSON" : isBinary ? "Hex" : "Text" };
 }
 
 function parsesAsJson(text) {

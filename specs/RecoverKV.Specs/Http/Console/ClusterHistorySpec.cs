@@ -102,6 +102,36 @@ public sealed class ClusterHistorySpec
     }
 
     [Fact]
+    public void The_pool_agrees_with_the_nodes_while_gossip_lags()
+    {
+        PoolMember[] pool = [new("a", "h:1", "", "1", false, false), new("b", "h:2", "", "1", true, false)];
+
+        var update = Add(A with { Figures = new() { Pool = pool } }, DeadB);
+
+        Assert.Equal(["ALIVE", "DEAD"], update.Nodes.Select(node => node.Mode));
+        Assert.Equal([true, false], update.Pool.Select(node => node.IsReachable));
+    }
+
+    [Fact]
+    public void A_sequencer_that_has_been_replaced_is_not_shown_beside_its_successor()
+    {
+        var update = Add(A, B with { IsSequencer = true, Epoch = 3 });
+
+        Assert.Equal([false, true], update.Nodes.Select(node => node.IsSequencer));
+        Assert.Equal("b is the sequencer in epoch 3", update.Events[^1].Text);
+    }
+
+    [Fact]
+    public void An_event_names_the_mode_that_the_node_is_shown_with()
+    {
+        Add(A, B);
+
+        var starting = Add(A, B with { ProcessId = 13, Mode = NodeMode.Zombie, Reason = NodeStatus.Starting });
+
+        Assert.Equal(("STARTING", "b restarted as STARTING"), (starting.Nodes[1].Mode, starting.Events[0].Text));
+    }
+
+    [Fact]
     public void The_history_is_bounded()
     {
         for (var i = 0; i < 1000; i++) Add(A, i % 2 == 0 ? B : DeadB);

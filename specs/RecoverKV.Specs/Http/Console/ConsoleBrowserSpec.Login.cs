@@ -30,6 +30,13 @@ public sealed partial class ConsoleBrowserSpec
             await page.ClickAsync("#keys-ranges a");
             await Expect(page.Locator("#keys a")).ToHaveTextAsync("own");
 
+            await page.ClickAsync(".top nav a[href^='#users']");
+            await Expect(page.Locator("#users td")).ToHaveTextAsync([Markup, "password or certificate", Markup]);
+            await Expect(page.Locator("#roles td")).ToHaveTextAsync([Markup, "read and write team/…"]);
+            await Expect(page.Locator("#users-note")).ToContainTextAsync("Only the role root");
+            await page.ClickAsync("#roles a");
+            await Expect(page.Locator("#keys-view")).ToBeVisibleAsync();
+
             await page.ReloadAsync();
             await page.ClickAsync("#log-out");
             await LogInAsync(page, NodeWithUsers.Password);
@@ -51,6 +58,10 @@ public sealed partial class ConsoleBrowserSpec
         }
 
         await Expect(page.Locator("#log-in")).ToBeHiddenAsync();
+        await page.ClickAsync(".top nav a[href^='#users']");
+        await Expect(page.Locator("#auth-off")).ToBeVisibleAsync();
+        await Expect(page.Locator("#users td:first-child")).ToHaveTextAsync(Principal.Root);
+        await Expect(page.Locator("#roles td:first-child")).ToHaveTextAsync([Markup, Principal.Root]);
     }
 
     private static async Task LogInAsync(IPage page, string password)

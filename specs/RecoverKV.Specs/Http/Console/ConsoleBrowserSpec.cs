@@ -45,15 +45,20 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i => Client.PutAsync($"missed/{i}", "")));
         _expectedError = "net::ERR_|status of 503"; // The page of the killed node tries to reconnect.
         await own.Locator("#offline").EvaluateAsync("""
-            banner => new MutationObserver(() => window.firstNotice ||= banner.textContent)
-              .observe(banner, { childList: true })
+            banner => new MutationObserver(() => {
+              window.firstNotice ||= banner.textContent;
+              window.offered ??= [...banner.querySelectorAll("a")].map(link => link.href);
+            }).observe(banner, { childList: true })
             """);
         using (var process = Process.GetProcessById(victim.ProcessId)) process.Kill();
         await Client.PutAsync("resumed", "");
 
         await Expect(page.Locator("#events")).ToContainTextAsync(
-            new Regex($"{victim.Node} returned as ZOMBIE.*{victim.Node} left"));
+            new Regex($"{victim.Node} (returned as|became) ZOMBIE.*{victim.Node} left"));
         Assert.StartsWith($"{victim.Node}, which serves this page", await own.EvaluateAsync<string>("firstNotice"));
+        Assert.Equal(
+            new[] { follower, sequencer }.Order().Select(node => browser.UrlOf(node) + "#watch?prefix=resumed"),
+            await own.EvaluateAsync<string[]>("offered.map(decodeURIComponent)"));
         await Expect(row).ToHaveAttributeAsync("data-mode", "ZOMBIE");
         await Expect(row).ToContainTextAsync(new Regex(@"Lag5\d writes"));
         await Expect(page.Locator("#health")).ToHaveTextAsync("Degraded");
@@ -174,6 +179,49 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
     }
 
     [ProgramFact(Program, Remedy)]
+    public async Task Text_with_CRLF_is_edited_as_text_and_keeps_its_line_ends()
+    {
+        await Client.PutAsync("lines/crlf", "a\r\nb\r\n");
+        await Client.PutAsync("lines/mixed", "a\r\nb\nc\r\n");
+        await Client.PutAsync("lines/return", "a\rb");
+        var page = await browser.OpenAsync("#keys?prefix=lines/");
+
+        Assert.Equal("a\r\nnew\r\nb\r\nend", await EditAsync("crlf", "a\nb\n", "a\nnew\nb\nend"));
+        Assert.Equal("new\r\nb\nc\r\n", await EditAsync("mixed", "a\nb\nc\n", "new\nb\nc\n"));
+        // A text field would turn a lone carriage return into a newline.
+        Assert.Equal("a\rc", await EditAsync("return", "61 0d 62", "61 0d 63"));
+
+        async Task<string?> EditAsync(string name, string shown, string entered)
+        {
+            await page.ClickAsync($"#keys >> text={name}");
+            await Expect(page.Locator("#key .panel-head")).ToContainTextAsync($"lines/{name}");
+            await page.ClickAsync("#key >> text=Edit");
+            await Expect(page.Locator("#put-value")).ToHaveValueAsync(shown);
+            await page.FillAsync("#put-value", entered);
+            await page.ClickAsync("#put-dialog .primary");
+            await Expect(page.Locator("#key")).ToContainTextAsync("Version2");
+            return (await Client.GetAsync($"lines/{name}")).Text;
+        }
+    }
+
+    [ProgramFact(Program, Remedy)]
+    public async Task The_list_of_keys_follows_the_key_that_is_shown()
+    {
+        await Client.PutAsync("agreed", "1");
+        await Client.PutAsync("agreed", "2");
+        var page = await browser.OpenAsync("#keys?prefix=agreed&key=agreed");
+        var version = page.Locator("#keys td.number").First;
+        await Expect(version).ToHaveTextAsync("2");
+        await page.ClickAsync("text=Earlier version");
+        await Client.PutAsync("agreed", "3");
+
+        await page.ClickAsync("text=Latest version");
+
+        await Expect(page.Locator("#key")).ToContainTextAsync("Version3");
+        await Expect(version).ToHaveTextAsync("3");
+    }
+
+    [ProgramFact(Program, Remedy)]
     public async Task The_page_follows_the_theme_and_fits_a_phone()
     {
         const string light = "rgb(245, 246, 248)", dark = "rgb(16, 19, 24)";
@@ -187,7 +235,7 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
 
         await Expect(page.Locator("body")).ToHaveCSSAsync("background-color", light);
         await Expect(page.Locator("#nodes li")).ToHaveCountAsync(3);
-        foreach (var view in new[] { "cluster", "keys", "watch", "leases" })
+        foreach (var view in new[] { "cluster", "keys", "watch", "leases", "users" })
         {
             await page.ClickAsync($".top a[href='#{view}']");
             await Expect(page.Locator($"#{view}-view")).ToBeVisibleAsync();
