@@ -48,8 +48,10 @@ internal sealed class NodeReport(
         if (!ReferenceEquals(view, _listed.View) || !ReferenceEquals(pool, _pool))
         {
             _pool = pool;
-            _listed = view.Roster is { } roster
-                ? (view, Addresses(roster.Nodes.Where(node => view.HasMember(node.Node))), Addresses(view.Learners))
+            // Clients must not be sent to the addresses that a restored cluster has left.
+            var known = view with { Roster = view.Roster?.CompletedBy(core.Options) };
+            _listed = known.Roster is { } roster
+                ? (view, Addresses(roster.Nodes.Where(node => view.HasMember(node.Node))), Addresses(known.Learners))
                 : (view, [.. settings.Members.Select(AddressOf)], []);
         }
 

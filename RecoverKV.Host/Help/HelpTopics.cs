@@ -537,7 +537,8 @@ internal static class HelpTopics
             Use --bump-revision if applications keep revisions, uids or fencing tokens from the old cluster.
             """,
             "recoverkv restore monday.rkv restored --bump-revision 1000000000",
-            "recoverkv restore monday.rkv restored --nodes a,b,c"),
+            "recoverkv restore monday.rkv restored --nodes a,b,c",
+            "recoverkv restore monday.rkv restored --nodes a@db1:4051,b@db2:4051"),
         "import" => new(
             """
             Copies all keys at one revision, with their revisions, versions and leases, and compares the copy with etcd.

@@ -106,7 +106,11 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
         await AwaitReasonAsync(target, target["other"], "List exactly these nodes in recoverkv.members");
         await target["other"].CrashAsync();
 
-        await Task.WhenAll(target.Nodes.Select(node => node.StartAsync()));
+        await target["n1"].StartAsync();
+        await Eventually.TrueAsync("n1 has started", () => target["n1"].Run!.View is { Epoch: 1 });
+        Assert.Equal(target.Endpoints, target["n1"].Run!.View!.Nodes.Select(node => node.Endpoint));
+
+        await target["other"].StartAsync();
         await target.WaitUntilHealedAsync();
         var view = target["other"].Run!.View!;
         Assert.Equal(target.Endpoints, view.Nodes.Select(node => node.Endpoint));
