@@ -47,8 +47,9 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
         return joiner;
     }
 
-    private static Task AwaitReasonAsync(TestCluster cluster, TestNode node, string reason) => cluster.WaitUntilAsync(
-        $"{node.Name} says: {reason}", statuses => statuses[node]?.Reason?.Contains(reason) == true);
+    private static Task<Statuses> AwaitReasonAsync(TestCluster cluster, TestNode node, string reason) =>
+        cluster.WaitUntilAsync(
+            $"{node.Name} says: {reason}", statuses => statuses[node]?.Reason?.Contains(reason) == true);
 
     [Theory]
     [InlineData("restore")]
