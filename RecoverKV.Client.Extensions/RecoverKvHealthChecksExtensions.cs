@@ -29,6 +29,7 @@ public static class RecoverKvHealthChecksExtensions
         // The check applies the timeout itself, so that it can report the cause.
         return builder.Add(new HealthCheckRegistration(
             name ?? (clientName is null ? "recoverkv" : $"recoverkv-{clientName}"),
-            provider => new RecoverKvHealthCheck(provider.GetClient(clientName), limit, isDenied), failureStatus, tags));
+            provider => new RecoverKvHealthCheck(provider.GetClient(clientName), limit, isDenied),
+            failureStatus, tags));
     }
 }

@@ -14,6 +14,10 @@ public sealed class EtcdctlAuthSpec
     [
         ("! etcdctl auth enable", "root user does not exist\n$"),
         ("etcdctl user add root:secret; etcdctl auth enable", "(?s)^User root created\n.*Authentication Enabled\n$"),
+        ("""
+            log=${ETCDCTL_CACERT%/tls/*}/node1/node.log; expect "to enable authentication" "$log"
+            grep -c "Allowed user '$CN' to add the user 'root'" "$log"
+            """, "^1\n$"),
         ("! etcdctl put app/a 1; ! etcdctl --user root:wrong get a", "(?s)permission denied\n.*authentication failed"),
         ("""
             root role add app; root role grant-permission app --prefix readwrite app/
