@@ -478,7 +478,8 @@ internal static class HelpTopics
         "auth enable" => new(
             """
             The user root must exist, and is granted the role root if it lacks it. Afterwards, only status and the
-            member list are available without a user.
+            member list are available without a user. The command refuses to lock you out: the user of your login or
+            client certificate must have the role root. If you have neither, such a user must have a password.
             """,
             "recoverkv auth enable"),
         "auth disable" => new(
