@@ -26,14 +26,13 @@ internal static class Base64Text
     public static bool HasText(IEnumerable<byte[]> decoded) =>
         decoded.Where(bytes => bytes.Length > 0).DefaultIfEmpty([]).Any(bytes => Utf8.IsValid(bytes));
 
-    /// <summary>Whether records look like etcd's without its other properties: printable keys, and values, in base64.
-    /// </summary>
+    /// <summary>Whether records look like etcd's without its other properties: printable keys in base64.</summary>
     public static bool LookEncoded(IEnumerable<InputRecord> records)
     {
         var (count, isPadded) = (0, false);
         foreach (var (key, value) in records.Where(r => r.Error is null).Select(r => r.Record))
         {
-            if (!IsValid(key) || !IsValid(value)) return false;
+            if (!IsValid(key)) return false;
             var decoded = new byte[key.Length];
             Base64.DecodeFromUtf8(key, decoded, out _, out var length);
             if (decoded.AsSpan(0, length).ContainsAnyExceptInRange((byte)' ', (byte)'~')) return false;

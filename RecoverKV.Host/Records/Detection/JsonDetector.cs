@@ -57,9 +57,11 @@ internal static class JsonDetector
 
         var nested = first.Properties
             .FirstOrDefault(property => property.Value is JsonTokenType.StartObject or JsonTokenType.StartArray).Key;
-        return nested is null ? Plain(sample, first, JsonDialect.Detected) : throw new UsageException(
-            $"the JSON object is nested: \"{Excerpt.Escape(nested, 60)}\" holds an object or an array; use --format "
-            + "json to store such values as JSON text");
+        if (nested is null) return Plain(sample, first, JsonDialect.Detected);
+        throw new UsageException(
+            $"the JSON object is nested: \"{Excerpt.Escape(nested, 60)}\" holds an object or an array; "
+            + (sample.Span.IndexOf("\"mod_revision\""u8) >= 0 ? "extract etcd's entries from it to load them, or " : "")
+            + "use --format json to store such values as JSON text");
     }
 
     private static bool IsLines(Sample sample, JsonOutline first)

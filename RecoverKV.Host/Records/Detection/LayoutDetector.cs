@@ -41,8 +41,8 @@ internal static class LayoutDetector
         if (options.Format is null && layout.Format is not ("etcd" or "consul")
             && Base64Text.LookEncoded(layout.Records.Parse(layout.NewParser())))
             findings.Notes.Add(
-                "warning: the keys and values look like base64, and are stored as they are; to decode them, load "
-                + "JSON with --format etcd");
+                "warning: the keys look like base64, and are stored as they are; to decode keys and values, load JSON "
+                + "with --format etcd");
         return layout;
     }
 

@@ -18,7 +18,7 @@ internal enum JsonDialect
     /// shape of etcd or Consul is bad.</summary>
     Detected,
 
-    /// <summary>Keys and values in base64. An empty value is omitted.</summary>
+    /// <summary>Keys and values in base64. An empty value is omitted, or null after jq.</summary>
     Etcd,
 
     /// <summary>Values in base64. An empty value may be null.</summary>
@@ -204,7 +204,7 @@ internal static class JsonEntry
         {
             if (Bytes is not null && exact == _exact) return $"\"{name}\" is specified more than once";
             reader.Read();
-            if (_exact || reader.TokenType == JsonTokenType.Null && dialect == JsonDialect.Consul)
+            if (_exact || reader.TokenType == JsonTokenType.Null && dialect is JsonDialect.Etcd or JsonDialect.Consul)
             {
                 reader.TrySkip();
                 return null;

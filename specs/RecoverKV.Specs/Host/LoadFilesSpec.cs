@@ -116,7 +116,7 @@ public sealed class LoadFilesSpec
     {
         var load = await LoadAsync(new InputOptions("-"), Bytes(line + "\n"));
         Assert.Equal((0, "YQ===MQ=="), (load.Code, load.Stored));
-        Assert.Contains("warning: the keys and values look like base64", load.Error, StringComparison.Ordinal);
+        Assert.Contains("warning: the keys look like base64", load.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -190,6 +190,7 @@ public sealed class LoadFilesSpec
     [InlineData("-", """{"key":"/foo","mod_revision":2,"value":"true"}""", "--format ndjson")]
     [InlineData("-", """{"key":"a","flags":0,"value":"true"}""", "--format ndjson")]
     [InlineData("x.csv", "key,mod_revision,value\nYQ==,2,MQ==\n", "etcd or Consul export")]
+    [InlineData("-", """{"items":[{"key":"YQ==","mod_revision":2}]}""", "extract etcd's entries")]
     [InlineData("x.xlsx", "PK\u0003\u0004a\tb\n", "zip")]
     [InlineData("x.db", "SQLite format 3\0a\tb\n", "SQLite")]
     [InlineData("-", "a\tb\n\0\u0001\n\0\u0002\n", "binary")]
@@ -227,6 +228,7 @@ public sealed class LoadFilesSpec
     [InlineData("a;x,y\n", "--delimiter ,", "\"a;x\" = \"y\"", 1)]
     [InlineData("a=1,2\n", "--format env", "\"a\" = \"1,2\"", 1)]
     [InlineData("{\"b\":{\"c\": 2}}", "--format json", "\"b\" = \"{\"c\":2}\"", 1)]
+    [InlineData("""{"key":"YQ==","value":null}""", "--format etcd", "\"a\" = \"\"", 1)]
     [InlineData("é\t1\r\n", "--encoding windows-1252", "\"Ã©\" = \"1\"", 1)]
     [InlineData("\uFEFFa\t\u001b[1\r\n", "--literal", "\"\\ufeffa\" = \"\\u001b[1\\r\"", 1)]
     public async Task An_option_decides_and_a_dry_run_needs_no_cluster(
