@@ -55,6 +55,8 @@ internal sealed class HoconShape
 
     private void Run()
     {
+        if (!_text.Contains('\n', StringComparison.Ordinal) && _text.AsSpan().Trim().Contains('\r'))
+            throw Wrong(1, "it ends with CR alone; save the file with LF or CRLF line endings");
         while (_position < _text.Length)
         {
             if (At("#") || At("//")) SkipComment();

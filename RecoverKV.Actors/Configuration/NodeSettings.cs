@@ -289,6 +289,9 @@ public sealed record NodeSettings
         const int least = 16, most = 1024;
         var secret = read.Text("secret");
         if (secret.Length == 0) secret = Environment.GetEnvironmentVariable(SecretVariable) ?? "";
+        // It is not trimmed, because the other nodes may have the same character.
+        if (StrayCharacters.Find(secret) is { } stray)
+            read.Warn("secret", $"it {stray}, which is part of the secret and must be the same on all nodes");
         var isAlone = !pool.IsJoining && !pool.HasContacts;
         var isLocal = Hosts.IsLoopback(self.Host) && pool.Contacts.All(contact => Hosts.IsLoopback(contact.Host));
         if (secret.Length == 0 && (tls || isAlone || isLocal)) return secret;

@@ -108,7 +108,8 @@ internal sealed class PasswordLogin(RecoverKvClientOptions options, EventLoop lo
             else if (reply.Status != LoginStatus.Unavailable)
             {
                 _retryAt = Uptime.Now + Timing.PasswordRetry;
-                _failure = $"the login as {Principal.Quote(options.User!)} failed: {ReasonOf(reply)}";
+                _failure = $"the login as {Principal.Quote(options.User!)} failed: {ReasonOf(reply)}"
+                    + StrayCharacters.LoginHint(options.User!, password);
             }
         }
     }

@@ -59,6 +59,11 @@ public sealed class FileEncodingSpec : IDisposable
         Load(Encoding.UTF8.GetBytes(WithFourthLine("data = \"/tmp/\u201Cx\u201D\" # \u201Cy\u201D"))).Data);
 
     [Fact]
+    public void Lines_that_end_with_CR_alone_are_refused_by_name() => Assert.Contains(
+        "ends with CR alone", Refusal(Encoding.UTF8.GetBytes(WithFourthLine("data = x").ReplaceLineEndings("\r"))),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void An_unpaired_surrogate_in_a_UTF_16_value_is_refused_with_its_line()
     {
         var bytes = Encoding.Unicode.GetBytes("\uFEFF" + WithFourthLine("data = \"/tmp/~\""));

@@ -1,11 +1,13 @@
 using System.Text;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Host;
 using RecoverKV.Host.Commands;
+using RecoverKV.Server.Testing;
 using RecoverKV.Specs.Client;
 
 namespace RecoverKV.Specs.Host;
 
-/// <summary>Passwords in files as editors save them.</summary>
+/// <summary>Passwords and secrets as editors save them.</summary>
 public sealed class SavedPasswordsSpec
 {
     [Theory]
@@ -31,5 +33,31 @@ public sealed class SavedPasswordsSpec
             ["user", "add", "app", "--new-password-file", "-", "-c", cluster.ContactPoints[0]], terminal.Terminal);
         Assert.Contains(reason, terminal.Error, StringComparison.Ordinal);
         Assert.Equal(2, code);
+    }
+
+    [Fact]
+    public async Task A_failed_login_names_a_stray_character()
+    {
+        await using var cluster = await RecoverKvTestCluster.StartAsync(1);
+        const string login = "--user root --password-file -";
+        foreach (var line in new[] { "user add root", "user grant-role root root", $"auth enable {login}" })
+            Assert.Equal(0, (await RunAsync(line, "secret\r\n")).Code);
+
+        var run = await RunAsync($"put k v {login}", "secret \r\n");
+
+        Assert.Contains("; the password ends with a space", run.Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Denied, run.Code);
+
+        Task<CommandRun> RunAsync(string line, string input) =>
+            CommandRun.OfAsync([.. line.Split(' '), "--contact", cluster.Endpoints], input);
+    }
+
+    [Fact]
+    public void A_secret_with_a_stray_character_gets_a_warning()
+    {
+        var settings = NodeSettings.FromText(
+            "recoverkv { node = a, members = [\"a@127.0.0.1:1\"], data = d, secret = \"0123456789abcdef\u200B\" }");
+        Assert.StartsWith(
+            "recoverkv.secret: it ends with an invisible", Assert.Single(settings.Warnings), StringComparison.Ordinal);
     }
 }
