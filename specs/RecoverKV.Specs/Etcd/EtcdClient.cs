@@ -114,7 +114,15 @@ internal static class StreamExtensions
 
     public static async Task<T> AskAsync<T>(this AsyncDuplexStreamingCall<IMessage, T> call, IMessage request)
     {
-        await call.RequestStream.WriteAsync(request);
+        try
+        {
+            await call.RequestStream.WriteAsync(request);
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Cancelled)
+        {
+            // A refusal may overtake the request, which cancels the write. The response has the call's real status.
+        }
+
         return await call.NextAsync();
     }
 }
