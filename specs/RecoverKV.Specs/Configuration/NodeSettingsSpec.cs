@@ -173,7 +173,7 @@ public class NodeSettingsSpec
     public void The_keys_above_are_all_that_there_are() => Assert.Equal(
         Leaves(NodeSettings.Reference.GetValue("recoverkv"), "").Order(),
         Keys.Select(k => (string)k[0]).Concat(["node", "members", "data", "secret", "chaos-secret", "grpc.servers",
-            "grpc.user", "actors.user",
+            "grpc.user", "actors.user", "auth.initial-root",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
             "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
             "observer", "zone", "discovery.method", "discovery.service", "discovery.kubernetes.url",
