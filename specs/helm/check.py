@@ -3,7 +3,7 @@
 
 Usage: specs/helm/check.py PATH-OF-RECOVERKV [static|scaling|template|gitops|repair|timeout|plain|upgrade]...
 Needs root, iproute2, etcd, curl, openssl, and helm, kubectl, kube-apiserver and kube-controller-manager on the path.
-Everything runs in network, mount and process namespaces of its own. The scenarios mostly wait, so they run at once.
+Everything runs in network, mount and process namespaces of its own. Scenarios mostly wait, so four run at once.
 """
 import concurrent.futures
 import os
@@ -41,7 +41,7 @@ def run_scenarios(work, program, names):
     os.chdir(work)
     start_control_plane()
     define_certificates()
-    with concurrent.futures.ThreadPoolExecutor(len(names)) as threads:
+    with concurrent.futures.ThreadPoolExecutor(4) as threads:
         return 0 if all(list(threads.map(lambda name: run_scenario(name, program), names))) else 1
 
 

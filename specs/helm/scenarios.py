@@ -207,5 +207,6 @@ def upgrade(release):
     release.expect(3, "a rollback returns to the chart and the program of 0.2.0")
 
 
+# The longest come first.
 SCENARIOS = {scenario.__name__: scenario
-             for scenario in (static, scaling, template, gitops, repair, timeout, plain, upgrade)}
+             for scenario in (upgrade, gitops, repair, scaling, timeout, plain, template, static)}

@@ -86,7 +86,7 @@ spec:
             - name: RECOVERKV_SECRET
               valueFrom:
                 secretKeyRef:
-                  name: {{ include "recoverkv.generatedSecret" . | default .Values.sharedSecret.existingSecret | quote }}
+                  name: {{ or .Values.sharedSecret.existingSecret (include "recoverkv.generatedSecret" .) | quote }}
                   key: secret
             # For commands that run with `kubectl exec`.
             - name: RECOVERKV_CONTACT
