@@ -18,8 +18,10 @@ function navigate() {
   const { view, parameters } = currentRoute();
   const current = Object.hasOwn(views, view) ? view : "cluster";
   const isLocked = current !== "cluster" && needsLogin();
+  // A view fills its form from the address when it opens, so it cannot be used until then.
+  const isPending = current !== "cluster" && !isSessionKnown();
   Object.keys(views).forEach((name, i) => {
-    byId(`${name}-view`).hidden = name !== current || isLocked;
+    byId(`${name}-view`).hidden = name !== current || isLocked || isPending;
     setAttributes(tabs[i], { "aria-current": name === current && "page" });
     // Each tab leads back to where its view was left.
     if (name === view) tabs[i].href = location.hash;
