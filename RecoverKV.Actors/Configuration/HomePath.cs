@@ -1,5 +1,3 @@
-using RecoverKV.Actors.Storage;
-
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>
@@ -32,7 +30,8 @@ internal static class HomePath
     {
         try
         {
-            return File.Exists(path) || DirectoryContents.Of(path).Any();
+            return File.Exists(path) || Directory.Exists(path)
+                && Directory.EnumerateFileSystemEntries(path).Any(entry => Path.GetFileName(entry) != "lost+found");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
