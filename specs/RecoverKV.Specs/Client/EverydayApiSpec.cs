@@ -98,7 +98,7 @@ public sealed partial class EverydayApiSpec
     [Theory]
     [InlineData("")]
     [InlineData("http://127.0.0.1:4051")]
-    [InlineData("127.0.0.1:4051;127.0.0.1:4052")]
+    [InlineData("127.0.0.1:4051|127.0.0.1:4052")]
     [InlineData("127.0.0.1:70000")]
     public async Task Bad_endpoints_are_refused(string endpoints) => Assert.Contains(
         "host:port",

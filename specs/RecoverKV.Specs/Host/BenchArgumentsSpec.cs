@@ -40,7 +40,7 @@ public sealed class BenchArgumentsSpec
     [InlineData("bench", "simple", "--kill", "--contact", "127.0.0.1:1")]
     [InlineData("bench", "multi", "--durability", "os", "--contact", "127.0.0.1:1")]
     [InlineData("bench", "multi", "--data", "folder", "--contact", "127.0.0.1:1")]
-    [InlineData("bench", "multi", "--contact", "no where")]
+    [InlineData("bench", "multi", "--contact", "nowhere 4051")]
     public async Task Impossible_arguments_get_one_line_and_exit_code_2(params string[] args)
     {
         using var terminal = new TestTerminal();
