@@ -30,8 +30,7 @@ internal static class HomePath
     {
         try
         {
-            return File.Exists(path) || Directory.Exists(path)
-                && Directory.EnumerateFileSystemEntries(path).Any(entry => Path.GetFileName(entry) != "lost+found");
+            return File.Exists(path) || DirectoryContents.Of(path).Any();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

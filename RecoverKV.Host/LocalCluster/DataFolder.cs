@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
 
 namespace RecoverKV.Host.LocalCluster;

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Microsoft.Data.Sqlite;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 

@@ -1,4 +1,4 @@
-namespace RecoverKV.Actors.Storage;
+namespace RecoverKV.Actors;
 
 /// <summary>Walks a directory that may be the mount point of a volume. The file system's <c>lost+found</c> there is not
 /// part of the contents, and usually only root can read it.</summary>
