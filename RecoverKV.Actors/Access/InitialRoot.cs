@@ -42,6 +42,11 @@ internal sealed class InitialRoot(string name)
             : null;
     }
 
+    /// <summary>The warning for a cluster that stays open in spite of the setting; null if it does not.</summary>
+    public string? Warning(AccessState state) => state.IsEnabled || NextStep(state) is not null ? null
+        : "recoverkv.auth.initial-root has no effect, because this cluster has had users or roles. Authentication is "
+            + "disabled, so every client may do everything; run `recoverkv auth enable`";
+
     /// <summary>Submits the steps that are due. It waits for a quorum until the node ends.</summary>
     public async Task RunAsync(LocalLink node, NodeAccess access, Action<LoggedEvent> log, Task nodeEnded)
     {
@@ -58,8 +63,9 @@ internal sealed class InitialRoot(string name)
 
     private async Task SubmitAsync(LocalLink node, NodeAccess access, RepeatedProblem problems, CancellationToken stop)
     {
-        while (!await access.RefreshAsync().ConfigureAwait(false) && NextStep(access.State) is not null)
+        while (!await access.RefreshAsync().ConfigureAwait(false) && !access.State.IsEnabled)
             await Task.Delay(Pause, stop).ConfigureAwait(false);
+        if (Warning(access.State) is { } warning) problems.Report(warning);
         if (NextStep(access.State) is null) return;
         var forwarder = node.StartForwarder();
         await using var closing = forwarder.ConfigureAwait(false);

@@ -107,7 +107,7 @@ internal sealed class ImportRun(
         if (changed)
             Report($"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
         foreach (var warning in users.Warnings) Report($"warning: {warning}");
-        if (users.State.Users.Count > 0)
+        if (!users.State.IsEmpty)
             Report(
                 "warning: the new cluster has authentication disabled, so every client may do everything; set the "
                 + "passwords with `recoverkv user passwd USER`, then run `recoverkv auth enable`");

@@ -49,6 +49,18 @@ public sealed class InitialRootSpec
     }
 
     [Fact]
+    public void Only_a_cluster_that_stays_open_gets_a_warning()
+    {
+        var initial = new InitialRoot("admin");
+        for (; initial.NextStep(_state) is { } step; Apply(step)) Assert.Null(initial.Warning(_state));
+        Assert.Null(initial.Warning(_state));
+
+        _state = AccessState.Empty;
+        Apply(new ChangeAccess(AccessAction.AddRole) { Role = "reader" });
+        Assert.Contains("Authentication is disabled", initial.Warning(_state));
+    }
+
+    [Fact]
     public void The_setting_needs_TLS()
     {
         var refusal = Assert.Throws<InvalidSettingsException>(() => NodeSettings.FromText(
