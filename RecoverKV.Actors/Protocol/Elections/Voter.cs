@@ -129,7 +129,7 @@ internal sealed class Voter(
     {
         // R15: the removal of an earlier node with this name does not concern one that has yet to join.
         if (view.Roster is not null && !log.HasView && !view.Lists(context.Self.Node)) return false;
-        if (view.Roster is null && context.Options.IsJoining) return false;
+        if (context.Options.IsJoining && !DataMismatch.FitsJoiningNode(view)) return false;
         if (!view.IsInSync(context.Self)) return true;
         if (view.Epoch == log.Promised.Epoch && log.Promised.Candidate != view.Sequencer) return false;
         if (view.Epoch == log.Promised.Epoch && log.Contiguous >= view.FirstUid.Previous) return true;

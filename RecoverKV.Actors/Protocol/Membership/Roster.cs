@@ -46,7 +46,7 @@ internal sealed record Roster
     public required int MaxValueBytes { get; init; }
 
     /// <summary>Whether a restore took the addresses from a backup, so that the configuration may have better ones. The
-    /// address of a node that the backup does not list is empty.</summary>
+    /// addresses are empty unless the restored members are those of the backup.</summary>
     public bool IsProvisional => Version == 0;
 
     /// <summary>False if a restore found no limits in the backup, so that the configured ones apply.</summary>
@@ -69,10 +69,15 @@ internal sealed record Roster
         MaxValueBytes = options.MaxValueBytes,
     };
 
-    /// <summary>Whether the addresses are provisional, and the configuration lists exactly the members. Its addresses
-    /// apply then, because the cluster may have been restored elsewhere.</summary>
-    public bool YieldsTo(ProtocolOptions options) => IsProvisional
-        && Nodes.Where(node => !node.IsObserver).Select(node => node.Node).ToHashSet().SetEquals(options.Nodes);
+    /// <summary>Whether the configured addresses replace provisional ones: this node is not at its recorded address, so
+    /// the cluster was restored elsewhere, and the configuration lists exactly the members. For a node that has not
+    /// moved, that list may be older than a <c>member update</c>.</summary>
+    public bool YieldsTo(ProtocolOptions options) =>
+        IsProvisional && !IsInPlace(options) && HasExactly(options.Nodes);
+
+    /// <summary>Whether these are its nodes, apart from the observers.</summary>
+    public bool HasExactly(IEnumerable<NodeId> members) =>
+        Nodes.Where(node => !node.IsObserver).Select(node => node.Node).ToHashSet().SetEquals(members);
 
     /// <summary>
     /// This roster with what a restore has left open; the first election records the result. Provisional addresses that
@@ -86,11 +91,12 @@ internal sealed record Roster
             ? this
             : this with { MaxKeyBytes = options.MaxKeyBytes, MaxValueBytes = options.MaxValueBytes };
         if (!IsProvisional) return roster;
-        var configured = Configured(options).Nodes;
-        if (YieldsTo(options)) return roster with { Version = 1, Nodes = configured.All(Has) ? Nodes : configured };
-        var isInPlace = configured.Any(node => node.Node == options.Self.Node && Has(node));
-        return isInPlace && Nodes.All(node => node.Address.Length > 0) ? roster with { Version = 1 } : null;
+        if (YieldsTo(options)) return roster with { Version = 1, Nodes = Configured(options).Nodes };
+        return IsInPlace(options) ? roster with { Version = 1 } : null;
     }
+
+    private bool IsInPlace(ProtocolOptions options) => Nodes.All(node => node.Address.Length > 0)
+        && Has(new RosterNode(options.Self.Node, options.Addresses.GetValueOrDefault(options.Self.Node, "")));
 
     /// <summary>Whether it has a node of this name at this address.</summary>
     public bool Has(RosterNode node) => Find(node.Node)?.IsAt(node.Address) == true;

@@ -5,6 +5,12 @@ internal static class DataMismatch
 {
     private const string RestoreHint = "run `recoverkv restore` or `rescue` again with --nodes ID@HOST:PORT,...";
 
+    /// <summary>Whether a node that is set to join may use this view. Every join creates a roster, so a view without
+    /// one is of another cluster. The exception is a single node that was restored, whose history is trimmed from its
+    /// first view on: it needs no addresses, and a backup of 0.2.0 has no roster.</summary>
+    public static bool FitsJoiningNode(View view) =>
+        view.Roster is not null || (view.Members.Length == 1 && view.TrimmedAt > Epoch.Zero);
+
     /// <summary>Why the node must not take part with this view, and what to do; null if the two fit.</summary>
     /// <param name="view">The accepted view.</param>
     /// <param name="cluster">The name of its cluster.</param>
@@ -15,12 +21,11 @@ internal static class DataMismatch
         var data = $"the data of {options.Self.Node} belongs to {cluster} with the nodes {string.Join(", ", nodes)}";
         if (view.Roster is { } roster && roster.CompletedBy(options) is null)
         {
-            return $"{data}, which was restored, but the backup does not have their present addresses. List exactly "
-                + $"these nodes in recoverkv.members, or {RestoreHint}";
+            return $"{data}, which was restored from a backup with other members or addresses. List exactly these "
+                + $"nodes in recoverkv.members, or {RestoreHint}";
         }
 
-        // A node joins only a cluster that has a roster. So even a view of this node alone is not what it has joined.
-        if (view.Roster is null && options.IsJoining)
+        if (options.IsJoining && !FitsJoiningNode(view))
         {
             return $"{data} and records no membership change, but this node is set to join a cluster (recoverkv.join, "
                 + "recoverkv.spare, or no entry in recoverkv.members). If that is the wrong cluster, move the data "

@@ -37,6 +37,8 @@ internal static class RestoredNodes
     {
         var hasAddresses = nodes.All(node => Member.Parse(node) is not null);
         if (!hasAddresses && recorded is null) return null;
+        // With recorded addresses, a restore of one member on each machine would start a writable cluster on each.
+        var known = recorded?.HasExactly(nodes.Select(node => new NodeId(NameOf(node)))) == true ? recorded : null;
         RosterNode[] members = [.. nodes.Select(Place)];
         var observers = recorded is not null && members.All(recorded.Has)
             ? recorded.Nodes.Where(node => node.IsObserver && !members.Any(member => member.Node == node.Node))
@@ -53,7 +55,7 @@ internal static class RestoredNodes
         RosterNode Place(string node)
         {
             var id = new NodeId(NameOf(node));
-            return new RosterNode(id, Member.Parse(node)?.Endpoint ?? recorded?.Find(id)?.Address ?? "");
+            return new RosterNode(id, Member.Parse(node)?.Endpoint ?? known?.Find(id)?.Address ?? "");
         }
     }
 }

@@ -148,6 +148,29 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
     }
 
     [Fact]
+    public async Task A_single_node_restored_from_a_backup_without_a_roster_serves_in_spite_of_join()
+    {
+        var cluster = await StartClusterAsync(1, tls: false);
+        var node = cluster["n1"];
+        await using var old = await ConnectAsync(node);
+        await old.PutAsync("k", "v");
+        var backup = await BackupAsync(cluster, old);
+        await MoveDataAwayAsync(cluster);
+        Assert.Null(Backup.Restore(backup, Root(cluster), ["n1"]).Backup.Roster);
+
+        // The second start has a view that the node has elected itself.
+        foreach (var value in new[] { "first", "second" })
+        {
+            await node.StartAsync(
+                $"recoverkv {{ members = [], address = \"{node.Endpoint}\", join = [\"127.0.0.1:1\"] }}");
+            await using var client = await ConnectAsync(node);
+            await client.PutAsync(value, value);
+            Assert.Equal("v", (await client.GetAsync("k")).Text);
+            await node.CrashAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_client_that_accepts_a_new_cluster_finds_it_although_its_contact_point_is_gone()
     {
         var cluster = await StartClusterAsync(1, tls: false);
