@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using RecoverKV.Actors.Gateway;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors;
 
@@ -16,6 +17,9 @@ internal sealed class NodeHost : Setup
 
     /// <summary>The URL of the web console that the node advertises; null if there is none.</summary>
     public string? ConsoleUrl { get; init; }
+
+    /// <summary>The state of the node's archiver; null if it has none. It must not block.</summary>
+    public Func<ArchiveFigures?> Archive { get; init; } = static () => null;
 
     /// <summary>Carries out an injected crash. It is called on the node's strand, and must not block.</summary>
     public Action Crash { get; init; } = UncleanExit.Now;

@@ -177,7 +177,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         [
             ("grpc.enabled", settings.Grpc.Enabled), ("actors.enabled", settings.ActorApi.Enabled),
             ("etcd.enabled", settings.Etcd.Enabled), ("http.enabled", settings.Http.Enabled),
-            ("otlp.endpoint", settings.Otlp.Endpoint is not null),
+            ("otlp.endpoint", settings.Otlp.Endpoint is not null), ("archive.url", settings.Archive is not null),
         ];
         foreach (var (key, _) in fronts.Where(front => front.IsSet))
             log.For(nameof(RecoverKvNode))(new LoggedEvent(
@@ -220,6 +220,11 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>Connects a client in this process to the node's gateway.</summary>
     internal LocalConnection Connect(Principal principal, Action<IClientMessage> received, Func<bool> takesChanges) =>
         new((ExtendedActorSystem)System, _gateway, principal, received, takesChanges);
+
+    /// <summary>Sends a request of the archiver to the replica.</summary>
+    /// <exception cref="AskTimeoutException">The replica is not running.</exception>
+    internal Task<T> AskAsync<T>(ArchiveFeed.Request request, CancellationToken cancellation) =>
+        _supervisor.Ask<T>(request, TimeSpan.FromSeconds(request is ArchiveFeed.Read ? 30 : 3), cancellation);
 
     /// <summary>Authenticates the clients of its fronts.</summary>
     internal NodeAccess Access => field ??= NodeAccess.Of(System);

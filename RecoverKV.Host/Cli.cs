@@ -41,7 +41,8 @@ internal static class Cli
         foreach (var command in ClientCommands.All(context)) root.Add(command);
         root.Add(TxnCommand.Create(context));
         root.Add(BackupCommands.CreateVerify(terminal));
-        root.Add(BackupCommands.CreateRestore(terminal));
+        root.Add(RestoreCommand.Create(terminal));
+        root.Add(ArchiveCommands.Create(terminal));
         root.Add(RescueCommand.Create(terminal));
         root.Add(ImportCommand.Create(terminal));
         root.Add(BenchCommand.Create(terminal));

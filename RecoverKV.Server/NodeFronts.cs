@@ -6,6 +6,7 @@ using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Archive.Uploading;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Http;
 using RecoverKV.Server.Monitoring;
@@ -14,8 +15,8 @@ using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server;
 
-/// <summary>The fronts that a node's settings enable, with their store, the watcher of the certificate files and the
-/// export of metrics. They outlive restarts of the node.</summary>
+/// <summary>The fronts that a node's settings enable, with their store, the watcher of the certificate files, the
+/// export of metrics and the archiver. They outlive restarts of the node.</summary>
 /// <remarks>Each front starts in a method of its own, so that a node loads only the libraries of the fronts that it
 /// has.</remarks>
 internal sealed class NodeFronts : IAsyncDisposable
@@ -38,6 +39,9 @@ internal sealed class NodeFronts : IAsyncDisposable
     /// <summary>How the fronts reach the cluster.</summary>
     public NodeStore Store { get; }
 
+    /// <summary>Null if the node has no archive.</summary>
+    public Archiver? Archiver { get; private set; }
+
     public string? GrpcUrl { get; private set; }
 
     public string? ActorPath { get; private set; }
@@ -57,6 +61,8 @@ internal sealed class NodeFronts : IAsyncDisposable
     {
         _ = Store.Credentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
         if (_meter is not null) _export = new MetricsExport(Store, _meter);
+        if (_settings.Archive is { } archive)
+            _running.Push(Archiver = new Archiver(Store, archive, _log.For("archive")));
         var (grpc, actors, etcd, http) = (_settings.Grpc, _settings.ActorApi, _settings.Etcd, _settings.Http);
         if (grpc.Enabled) await StartGrpcAsync(grpc);
         if (actors.Enabled) await StartAsync("the actor API", actors.IsOptional, StartActorApiAsync);

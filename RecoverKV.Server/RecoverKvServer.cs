@@ -162,7 +162,13 @@ public sealed class RecoverKvServer : IAsyncDisposable
     // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
     private Task<RecoverKvNode> StartNodeAsync() => RecoverKvNode.StartAsync(
         Settings, NameResolver.System, notice: static _ => { }, _stopping.Token, _log, _fronts.Store.Metrics,
-        new NodeHost { ServesEtcd = EtcdUrl is not null, ConsoleUrl = _fronts.ConsoleUrl, Crash = _crash },
+        new NodeHost
+        {
+            ServesEtcd = EtcdUrl is not null,
+            ConsoleUrl = _fronts.ConsoleUrl,
+            Archive = () => _fronts.Archiver?.Figures,
+            Crash = _crash,
+        },
         _fronts.Store.Credentials);
 
     private async Task<NodeExit> RunNodeAsync()
@@ -185,6 +191,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
         _fronts.Store.Attach(node);
         _started.TrySetResult();
         await ((Task)node.Completion.WaitAsync(_stopping.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!node.Completion.IsCompleted && !_isAborted && _fronts.Archiver is { } archiver)
+            await archiver.FlushAsync();
         if (!node.Completion.IsCompleted) await (_isAborted ? node.DisposeAsync().AsTask() : node.LeaveAsync());
         return await node.Completion;
     }

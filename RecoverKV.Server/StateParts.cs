@@ -110,11 +110,11 @@ internal static class StateParts
     {
         await foreach (var (_, chunk) in PartsAsync(client, null, cancellation))
         {
-            foreach (var record in chunk.Part.Keys)
-            {
-                yield return new ScanItem(
-                    new Key(record.Key), new Version(record.Value, record.Fields.Uid), record.Fields.Numbers);
-            }
+            foreach (var record in chunk.Part.Keys) yield return ItemOf(record);
         }
     }
+
+    /// <summary>A key as a scan returns it.</summary>
+    public static ScanItem ItemOf(KeyRecord record) =>
+        new(new Key(record.Key), new Version(record.Value, record.Fields.Uid), record.Fields.Numbers);
 }

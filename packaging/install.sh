@@ -1,7 +1,8 @@
 #!/bin/sh
 # Installs the node of this bundle on this machine and starts it. Run it as root.
 # Usage: install.sh [PACKAGE]    PACKAGE is the .deb or the .tar.gz of RecoverKV, unless that is installed already.
-# On a machine that has this node, it replaces only the certificates, which the node reloads without a restart.
+# On a machine that has this node, it replaces only the certificates and the archive's secrets, which the node reloads
+# without a restart.
 set -eu
 bundle=$(dirname "$0")
 etc=/etc/recoverkv
@@ -41,10 +42,20 @@ esac
 
 install -d -m 755 $etc
 install -g recoverkv -m 640 "$bundle/authority.pem" "$bundle/$node.pem" "$bundle/$node.key" $etc
+for file in archive.keys archive.credentials; do
+  # The numbered backup keeps a key that only this machine has.
+  [ ! -f "$bundle/$file" ] || install -C --backup=numbered -g recoverkv -m 640 "$bundle/$file" $etc
+done
 if [ ! -e $etc/node.conf ]; then
   install -g recoverkv -m 640 "$bundle/node.conf" $etc
 elif ! cmp -s "$bundle/node.conf" $etc/node.conf; then
   echo "install.sh: keeping $etc/node.conf, which differs from the bundle's; to replace it, delete it first" >&2
+fi
+# The unit lets the node write only its data directory.
+archive=$(sed -n 's|^recoverkv\.archive\.url = "\(/.*\)"$|\1|p' $etc/node.conf | sed 's/%/%%/g')
+if [ -n "$archive" ]; then
+  install -d -m 755 /etc/systemd/system/recoverkv.service.d
+  printf '[Service]\nReadWritePaths="-%s"\n' "$archive" > /etc/systemd/system/recoverkv.service.d/archive.conf
 fi
 systemctl daemon-reload
 systemctl enable --now recoverkv

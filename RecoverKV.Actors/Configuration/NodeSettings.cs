@@ -80,6 +80,9 @@ public sealed record NodeSettings
     /// <summary>Where metrics are pushed.</summary>
     internal OtlpSettings Otlp { get; private init; } = null!;
 
+    /// <summary>Continuous backup; null if it is off.</summary>
+    internal ArchiveSettings? Archive { get; private init; }
+
     /// <summary>How logins are treated.</summary>
     internal AuthSettings Auth { get; private init; } = AuthSettings.Default;
 
@@ -222,6 +225,7 @@ public sealed record NodeSettings
             Http = HttpSettings.Read(read, tls.On),
             Auth = AuthSettings.Read(read),
             Otlp = OtlpSettings.Read(read),
+            Archive = ArchiveSettings.Read(read, data),
             LogLevel = read.Choice(
                 "log-level", new[] { "DEBUG", "INFO", "WARNING", "ERROR", "OFF" }.ToDictionary(l => l)),
             LogFormat = read.Choice(

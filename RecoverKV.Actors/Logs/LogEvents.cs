@@ -90,6 +90,13 @@ internal static class LogEvents
     public static readonly LogEventType CheckpointUnusable = new(4205, nameof(CheckpointUnusable), Warning);
     public static readonly LogEventType BackupReadFailed = new(4206, nameof(BackupReadFailed), Warning);
 
+    // The archive
+    public static readonly LogEventType ArchiveFailed = new(4300, nameof(ArchiveFailed), Warning);
+    public static readonly LogEventType ArchiveResumed = new(4301, nameof(ArchiveResumed), Warning);
+    public static readonly LogEventType ArchiveHole = new(4302, nameof(ArchiveHole), Warning);
+    public static readonly LogEventType ArchiveSnapshot = new(4303, nameof(ArchiveSnapshot), Information);
+    public static readonly LogEventType ArchivePruned = new(4304, nameof(ArchivePruned), Information);
+
     // Connections
     public static readonly LogEventType PeerUnreachable = new(5000, nameof(PeerUnreachable), Warning);
     public static readonly LogEventType PeerReachable = new(5001, nameof(PeerReachable), Warning);

@@ -113,6 +113,9 @@ public sealed partial class ReplicaCore
     /// <summary>R13: the time that a client lease has left, while this node leads.</summary>
     internal TimeSpan TimeLeft(Lease lease) => _machine.Leases.TimeLeft(lease);
 
+    /// <summary>The log's entries, for reading.</summary>
+    internal EntryLog Entries => _parts.Log.Entries;
+
     /// <summary>The entry at the uid if it is in memory.</summary>
     internal LogEntry? EntryAt(Uid uid) => _parts.Log.Entries.Find(uid);
 

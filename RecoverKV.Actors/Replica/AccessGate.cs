@@ -68,7 +68,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
     /// <summary>The host has served a request of the current sender.</summary>
     public void Served(IClientMessage request)
     {
-        if (core.State.Access.IsEnabled && Requirements.Of(request) == Requirement.Root)
+        if (core.State.Access.IsEnabled && Requirements.Of(request) is Requirement.Root or Requirement.Backup)
             audit.Administered(IConnection.PrincipalOf(context.Sender), ActionText.Of(request));
     }
 

@@ -86,6 +86,10 @@ internal sealed class Checkpointer(
     /// <summary>Why checkpoints cannot be written, in one line for the operator, or null.</summary>
     public string? Trouble { get; private set; }
 
+    /// <summary>Whether the archiver is reading the checkpoint. That postpones routine checkpoints as a peer's transfer
+    /// does, but not one that a client asks for.</summary>
+    public bool IsHeldForArchive { get; set; }
+
     /// <summary>Whether no checkpoint is in progress or asked for.</summary>
     public bool IsSettled => _current is null && _stopAction is null && _asking.Count == 0;
 
@@ -140,12 +144,13 @@ internal sealed class Checkpointer(
     // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
     private bool IsDue(TimeSpan now) => _policy.IsDue(
         Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
-        core.RepairSource.IsCheckpointInUse(now) ? _fileBytes : null, core.IsDiskFull);
+        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull);
+
+    private bool IsBeingRead(TimeSpan now) => IsHeldForArchive || core.RepairSource.IsCheckpointInUse(now);
 
     // Under write load, the next regular checkpoint shrinks the file.
     private bool IsShrinkDue(TimeSpan now) =>
-        !_policy.HasWriteLoad && !core.RepairSource.IsCheckpointInUse(now)
-        && _shrink.IsDue(now, _fileBytes, core.State);
+        !_policy.HasWriteLoad && !IsBeingRead(now) && _shrink.IsDue(now, _fileBytes, core.State);
 
     // The writes and bytes applied since the last checkpoint began.
     private long Writes => core.Applied - _lastUid;

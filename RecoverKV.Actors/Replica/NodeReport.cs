@@ -100,6 +100,7 @@ internal sealed class NodeReport(
         Writes = metrics.Totals(RequestKind.Write),
         EtcdUrls = host.ServesEtcd ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
         ConsoleUrl = host.ConsoleUrl,
+        Archive = host.Archive(),
     };
 
     private OutsideReason Outside(TimeSpan now) =>

@@ -24,6 +24,7 @@ internal sealed partial class ReplicaActor
             _access.Heartbeats.Record(_core.Cluster, _heartbeat.Epoch.Value, _heartbeat.Round);
         }
 
+        _archive?.Advance();
         var effects = _core.Effects;
         IEnumerable<AppliedWrite>? results = null;
         foreach (var effect in effects)

@@ -55,6 +55,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private ReplicaTicks _ticks = null!;
     private AccessGate _gate = null!;
     private TransactionQueries _transactions = null!;
+    private ArchiveFeed? _archive;
 
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
     private readonly ClientLoad _load = new();
@@ -183,6 +184,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _ticks = new ReplicaTicks(_core, Timers, Now);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
         _transactions = new TransactionQueries(_core.State, _access.Audit, Context);
+        if (_settings.Archive is not null) _archive = new ArchiveFeed(_core, _folder, _checkpoints, _room);
         _access.State = _core.State.Access;
         _storeWriter.Tell(CheckpointWriter.MoveLog.Instance);
         // R10: an earlier run may have copied a part of a peer's state.
@@ -339,6 +341,9 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             case DiskReads.Result result:
                 if (_reads.Take(Now, result) is { } damage) _checkpoints.IsDamaged(damage);
                 break;
+            case ArchiveFeed.Request request:
+                _archive?.Handle(Now, request, Sender);
+                break;
             case BackupRequest backup:
                 _reads.Serve(Now, backup, Sender);
                 break;
@@ -396,6 +401,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Tick(TimeSpan now)
     {
         _ticks.Tick(now, _checkpoints.IsSettled);
+        _archive?.Tick(now);
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);
         _callers.Tick(now);

@@ -29,7 +29,7 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
             case PeerEnvelope { Message: Heartbeat } or SequencerOutput.Replicate(Heartbeat):
                 return IsIdle;
             case PeerEnvelope { Message: HeartbeatAck } or MemberLags or DiskSpaceMonitor.Seen
-                or ClusterViewRequest or NodeStatusRequest or ReplicaActor.Inspect:
+                or ClusterViewRequest or NodeStatusRequest or ReplicaActor.Inspect or ArchiveFeed.Request:
                 return false;
             default:
                 _ticker.Work(now);

@@ -34,6 +34,10 @@ internal sealed record Principal(PrincipalKind Kind, string Name = "", long Logi
     /// <summary>The name of the administrator, and of the role that may do everything.</summary>
     internal const string Root = "root";
 
+    /// <summary>The role whose users may take backups. The prefix keeps an existing role named "backup" from gaining
+    /// that right.</summary>
+    internal const string BackupRole = "recoverkv:backup";
+
     private const string CommonNameOid = "2.5.4.3";
 
     internal static Principal Anonymous { get; } = new(PrincipalKind.Anonymous);

@@ -50,6 +50,9 @@ internal sealed record NodeFigures
     /// reach.</summary>
     public string? ConsoleUrl { get; init; }
 
+    /// <summary>The state of the node's archiver; null if it has none.</summary>
+    public ArchiveFigures? Archive { get; init; }
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 
@@ -65,6 +68,14 @@ internal sealed record NodeFigures
     /// <summary>The writes that the node's process has served. Each counts on the node that its client called.</summary>
     public RequestTotals Writes { get; init; } = RequestTotals.None;
 }
+
+/// <summary>The state of a node's archiver.</summary>
+/// <param name="Age">The age of the newest restorable point: the time since the archive was last known to have every
+/// change. Null unless the node is the sequencer.</param>
+/// <param name="Revision">The revision of that point; 0 if none is known.</param>
+/// <param name="Holes">How often this process has had to start a new chain because a part of the log was lost.</param>
+/// <param name="Problem">Why uploads or deletions fail; null if they do not.</param>
+internal sealed record ArchiveFigures(TimeSpan? Age = null, long Revision = 0, long Holes = 0, string? Problem = null);
 
 /// <summary>What a node is in a cluster.</summary>
 internal enum NodeStanding

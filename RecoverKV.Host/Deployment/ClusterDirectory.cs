@@ -84,6 +84,19 @@ internal sealed class ClusterDirectory(string path, int days)
         Write(Path.Combine(path, name, Script), script.ReadToEnd().ReplaceLineEndings("\n"));
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(Path.Combine(path, name, Script), OwnerOnly);
         if (nodeFile is not null) Write(Path.Combine(path, name, NodeFile.Name), nodeFile);
+        foreach (var secret in new[] { InitArchive.Keys, InitArchive.Credentials }.Where(s => File.Exists(PathOf(s))))
+            Write(Path.Combine(path, name, secret), File.ReadAllText(PathOf(secret)));
+    }
+
+    /// <summary>Stores the files that every bundle gets a copy of. An existing key file is kept.</summary>
+    public void WriteArchiveSecrets(Dictionary<string, string> secrets)
+    {
+        // This creates the directory with its permissions.
+        _ = Certificates;
+        foreach (var (name, text) in secrets)
+        {
+            if (name != InitArchive.Keys || !File.Exists(PathOf(name))) Write(PathOf(name), text);
+        }
     }
 
     /// <summary>Issues the certificates of the administrator and of Prometheus.</summary>

@@ -27,7 +27,7 @@ internal static class HelpTopics
         new("Read and write keys", "put", "get", "delete", "scan", "cas", "incr", "txn", "shell"),
         new("Coordinate", "watch", "lease", "lock", "elect"),
         new("Import and export", "load", "dump", "import"),
-        new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "restore", "rescue"),
+        new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "archive", "restore", "rescue"),
         new("Change a running cluster", "member", "sequencer", "limits"),
         new("Control access", "user", "role", "auth"),
         new("Test and benchmark", "bench", "check", "stop", "partition"),
@@ -48,6 +48,7 @@ internal static class HelpTopics
     [
         ("RECOVERKV_PROFILE", "The default for --profile."),
         ("RECOVERKV_CONTACT", "The default for --contact."),
+        ("RECOVERKV_ARCHIVE_KEY_FILE", "The default for --key-file."),
         ("RECOVERKV_CACERT", "The default for --cacert."),
         ("RECOVERKV_CERT", "The default for --cert."),
         ("RECOVERKV_KEY", "The default for --key."),
@@ -271,9 +272,12 @@ internal static class HelpTopics
             include writes made during the export. Records that the format cannot represent are reported and skipped,
             and the exit code is then 2. Keys with a lease or TTL, such as those of locks, are left out and counted. For
             disaster recovery, use `backup`.
+
+            With --from, the keys come from an archive as they were at any point, and no cluster is needed.
             """,
             "recoverkv dump data.ndjson --at-one-point",
-            "recoverkv dump --format csv"),
+            "recoverkv dump --format csv",
+            "recoverkv dump undo.ndjson --from s3://backups/kv --time 10m --prefix app/"),
         "status" => new(
             """
             Prints one line per node. The mode is one of:
@@ -535,11 +539,37 @@ internal static class HelpTopics
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. The cluster has a
             new ID, so clients of the old cluster must reconnect. Existing data is never overwritten.
 
-            Use --bump-revision if applications keep revisions, uids or fencing tokens from the old cluster.
+            Use --bump-revision if applications keep revisions, uids or fencing tokens from the old cluster. A cluster
+            from an archive is bumped by default, to 1000000000 above the last write in the archive.
             """,
             "recoverkv restore monday.rkv restored --bump-revision 1000000000",
-            "recoverkv restore monday.rkv restored --nodes a,b,c",
-            "recoverkv restore monday.rkv restored --nodes a@db1:4051,b@db2:4051"),
+            "recoverkv restore monday.rkv restored --nodes a@db1:4051,b@db2:4051",
+            "recoverkv restore s3://backups/kv restored --key-file archive.keys --time 1h"),
+        "archive" => new(
+            """
+            With the setting recoverkv.archive.url, a cluster uploads snapshots and its log to S3 or to a directory.
+            `restore` and `dump --from` read any point of it. None of these commands needs a running cluster.
+            """,
+            "recoverkv archive list s3://backups/kv"),
+        "archive list" => new(
+            """
+            Prints the ranges of each cluster in the archive. It reads only the names of the objects, so it needs no
+            key, and finds no damage within an object or a snapshot. `archive verify` does.
+            """,
+            "recoverkv archive list s3://backups/kv --s3-endpoint https://s3.example.com"),
+        "archive verify" => new(
+            """
+            Loads a snapshot into memory, replays the log after it, and compares the digests that the cluster recorded.
+            It names each bad object and each hole, and the exit code is then 3.
+            """,
+            "recoverkv archive verify s3://backups/kv --key-file archive.keys"),
+        "archive keygen" => new(
+            """
+            The first key of the file encrypts, and the others still decrypt. Give all nodes the same file, as
+            recoverkv.archive.key-file. Without the key, nothing can be restored.
+            """,
+            "recoverkv archive keygen archive.keys",
+            "recoverkv archive keygen archive.keys --rotate"),
         "import" => new(
             """
             Copies all keys at one revision, with their revisions, versions and leases, and compares the copy with etcd.

@@ -58,7 +58,8 @@ internal sealed class LoadProgress(TextWriter error, bool visible)
 
     private static string Clock(double seconds) => $"{(long)seconds / 60}:{(long)seconds % 60:00}";
 
-    private void Draw(string text)
+    /// <summary>Replaces the line.</summary>
+    public void Draw(string text)
     {
         lock (_lock)
         {

@@ -24,6 +24,7 @@ internal sealed class NodeGauges
         AddReplication();
         AddPool();
         AddData();
+        AddArchive();
         meter.CreateObservableGauge(
             "recoverkv.certificate.expiry.timestamp", ObserveCertificate, "s",
             "When this node's certificate expires, in Unix time.");
@@ -118,6 +119,17 @@ internal sealed class NodeGauges
         Add("checkpoint.age", "s", "The time since the node's last checkpoint.",
             (_, f) => f.CheckpointAge?.TotalSeconds);
         Add("checkpoint.uid", null, "The last write in that checkpoint.", (_, f) => f.CheckpointUid);
+    }
+
+    private void AddArchive()
+    {
+        Add("archive.enabled", null, "Whether the node has an archive.", (_, f) => Flag(f.Archive is not null));
+        Add("archive.age", "s", "The age of the newest restorable point. Only the sequencer reports it.",
+            (_, f) => f.Archive?.Age?.TotalSeconds);
+        Add("archive.failing", null, "Whether uploads or deletions fail.",
+            (_, f) => Flag(f.Archive?.Problem is not null));
+        Add("archive.holes", null, "How often this process has started a new chain after a hole.",
+            (_, f) => f.Archive?.Holes ?? 0);
     }
 
     private void Add(string name, string? unit, string description, Func<NodeStatus, NodeFigures, double?> read) =>

@@ -82,5 +82,12 @@ internal static class StatusJson
         n.IsServing,
         IsObserver = overview.IsObserver(n),
         OutsideReason = n.Outside == OutsideReason.None ? null : n.Outside.ToString().ToLowerInvariant(),
+        Archive = n.Figures?.Archive is not { } archive ? null : new
+        {
+            AgeSeconds = (long?)archive.Age?.TotalSeconds,
+            Revision = archive.Revision > 0 ? archive.Revision : (long?)null,
+            archive.Holes,
+            archive.Problem,
+        },
     };
 }

@@ -30,6 +30,19 @@ internal static class StatusText
         _ => null,
     };
 
+    /// <summary>The state of the archive, for the sequencer; null for other nodes, or if no node has one.</summary>
+    public static string? Archive(NodeStatus node, StatusOverview overview)
+    {
+        if (!overview.IsSequencer(node) || overview.Nodes.All(other => other.Figures?.Archive is null)) return null;
+        if (node.Figures?.Archive is not { } archive)
+            return "archive: stopped, because this node has no recoverkv.archive.url";
+        var point = archive is { Revision: > 0, Age: { } age }
+            ? $"restorable to revision {archive.Revision}, as of {(long)age.TotalSeconds} s ago"
+            : "no restorable point is known yet";
+        return $"archive: {point}" + (archive.Holes > 0 ? "; it has a hole, see `recoverkv archive list`" : "")
+            + (archive.Problem is { } problem ? $"; {problem}" : "");
+    }
+
     /// <summary>A table with a row per node, their notes, and a table of the pool if that is known.</summary>
     public static string OfCluster(StatusOverview overview) =>
         Of([.. overview.Nodes, .. overview.Others], overview) + (overview.Pool.Count == 0 ? "" : "\n" + Pool(overview));
@@ -97,6 +110,7 @@ internal static class StatusText
             overview.StandingOf(n) == NodeStanding.Learner ? Progress(n, overview) : null,
             n.Outside == OutsideReason.Observer ? null : Serving(n),
             overview.ReasonOf(n),
+            Archive(n, overview),
         ];
         return string.Join("; ", parts.Where(part => !string.IsNullOrEmpty(part)));
     }

@@ -68,6 +68,13 @@ internal sealed class GatewayLink : IDisposable
         return await AskAsync(id, new NodeStatusRequest(id)) as NodeStatus;
     }
 
+    /// <summary>Makes the replica write a checkpoint, and waits for it.</summary>
+    public async Task<AdminReply?> CheckpointAsync()
+    {
+        var id = Interlocked.Increment(ref _lastId);
+        return await AskAsync(id, new CheckpointNode(id), TimeSpan.FromMinutes(10)) as AdminReply;
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -91,6 +98,7 @@ internal sealed class GatewayLink : IDisposable
         else if (message is NodeStatus status) Complete(status.Id, status);
         else if (message is AccessReply reply) Complete(reply.Id, reply);
         else if (message is TransactionReply result) Complete(result.Id, result);
+        else if (message is AdminReply done) Complete(done.Id, done);
     }
 
     private void Complete(long id, IClientMessage? reply)

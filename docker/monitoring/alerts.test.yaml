@@ -371,3 +371,30 @@ tests:
         eval_time: 6m
         exp_samples:
           - { labels: '{alertname="RecoverKVCertificateExpiring"}', value: 1 }
+
+  - name: the bucket is down from minute 10 to minute 30, and the archive has a hole afterwards
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x40
+      - series: recoverkv_archive_enabled{job="recoverkv", instance="a"}
+        values: 1x40
+      - series: recoverkv_archive_age_seconds{job="recoverkv", instance="a"}
+        values: 1x9 60+60x19 1x10
+      - series: recoverkv_archive_failing{job="recoverkv", instance="a"}
+        values: 0x9 1x19 0x10
+      - series: recoverkv_archive_holes{job="recoverkv", instance="a"}
+        values: 0x29 1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 28m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVArchiveStale"}', value: 1 }
+          - { labels: '{alertname="RecoverKVArchiveFailing"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVArchiveHole"}', value: 1 }

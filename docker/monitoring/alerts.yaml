@@ -180,3 +180,34 @@ groups:
           summary: The certificate of {{ $labels.instance }} has less than 14 days left.
           action: Replace the certificate and key files. The node loads them without a restart.
           runbook: docs/security.md#rotate-certificates
+
+  - name: recoverkv-archive
+    rules:
+      # Only the sequencer reports an age, so this also covers a sequencer that lacks the setting.
+      - alert: RecoverKVArchiveStale
+        expr: >-
+          max by (job) (recoverkv_archive_enabled) == 1
+          unless on (job) recoverkv_archive_age_seconds < 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The archive of {{ $labels.job }} lacks recent writes.
+          action: Read the cause in `recoverkv status`. Fix the bucket, the credentials or the sequencer's settings.
+          runbook: docs/backup.md#watch-the-archive
+
+      - alert: RecoverKVArchiveFailing
+        expr: max by (job) (recoverkv_archive_failing) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Uploads to the archive of {{ $labels.job }}, or deletions from it, keep failing.
+          action: Read the cause in `recoverkv status`. Check the bucket's permissions and its free space.
+          runbook: docs/backup.md#watch-the-archive
+
+      - alert: RecoverKVArchiveHole
+        expr: recoverkv_archive_holes > min_over_time(recoverkv_archive_holes[1h])
+        labels: { severity: warning }
+        annotations:
+          summary: Some past points of {{ $labels.job }} cannot be restored.
+          action: Find them with `recoverkv archive list`. Raise `log.keep` to outlast longer outages of the bucket.
+          runbook: docs/backup.md#when-the-bucket-fails

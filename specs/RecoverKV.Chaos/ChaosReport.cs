@@ -76,6 +76,7 @@ internal static class ChaosReport
             }
         }
 
+        if (result.Archive is { } archive) Row("Archive (`--archive`)", archive);
         Row(
             "Linearizability",
             result.Decided

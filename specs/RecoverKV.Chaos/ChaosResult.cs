@@ -39,4 +39,7 @@ internal sealed record ChaosResult
 
     /// <summary>What watchers, lease holders and lock users came to; null if the run ended early.</summary>
     public required CoordinationResult? Coordination { get; init; }
+
+    /// <summary>The result of the restores from the archive; null if there were none.</summary>
+    public string? Archive { get; init; }
 }

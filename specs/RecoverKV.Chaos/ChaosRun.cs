@@ -50,9 +50,10 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Wanted(FaultKind.ClockJump) ? FakeTime.Library : null,
             Wanted(FaultKind.SlowDisk) ? await SlowDisk.CompileAsync(_folder) : null,
             Wanted(FaultKind.Distance) || Wanted(FaultKind.PacketLoss) ? await BadLink.CompileAsync(_folder) : null);
+        var archive = new ArchiveDrill(_folder);
+        var settings = ForgetsSoon + (options.Archive ? await archive.PrepareAsync() : "");
         await using var cluster = await ChaosCluster.StartAsync(
-            options.Nodes, _folder, network, preloads, options.Tls, ForgetsSoon, etcd: options.EtcdClients > 0,
-            Outside);
+            options.Nodes, _folder, network, preloads, options.Tls, settings, etcd: options.EtcdClients > 0, Outside);
         var kinds = Injector.Possible(cluster).Where(Wanted).ToList();
         if (kinds.Count == 0) throw new ChaosException("this machine can do none of these faults");
         await output.WriteLineAsync(
@@ -77,6 +78,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         if (options.EtcdClients > 0) violations.AddRange([.. EtcdUse.Of(history).Lacks, .. readBacks.Violations]);
         var whole = history;
         CoordinationResult? coordination = null;
+        string? restores = null;
         if (nemesis.Violation is null)
         {
             await companions.EndWatchersAsync();
@@ -87,6 +89,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             whole = [.. history, .. Dump.AsReads(history, dump, call, MonotonicClock.Now)];
             coordination = companions.Check(history, dump, nemesis.Records, HistoryTime);
             violations.AddRange(coordination.Violations);
+            if (options.Archive)
+                restores = await archive.CheckAsync(companions.BestWatcher, new Random(options.Seed), violations);
         }
 
         violations.AddRange(cluster.Differences.Take(10));
@@ -121,6 +125,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Checkpoints = cluster.All.Sum(n => n.Checkpoints),
             Transfers = cluster.All.Sum(n => n.Transfers),
             Coordination = coordination,
+            Archive = restores,
         };
     }
 

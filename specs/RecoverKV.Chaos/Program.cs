@@ -35,6 +35,7 @@ internal static partial class Program
         var root = new RootCommand("Breaks a cluster of real processes in every way, and checks what its clients saw.")
         {
             Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Auth, Kinds, Folder, Results,
+            Archive,
         };
         root.SetAction(RunAsync);
         var check = new Command("check", "Checks the history of an earlier run again.") { File };
@@ -130,6 +131,7 @@ internal static partial class Program
             Think = TimeSpan.FromMilliseconds(parsed.GetValue(Think)),
             Tls = parsed.GetValue(Tls) || parsed.GetValue(Auth),
             Auth = parsed.GetValue(Auth),
+            Archive = parsed.GetValue(Archive),
             Kinds = kinds,
         };
         return RunAsync(parsed, options, cancellation);

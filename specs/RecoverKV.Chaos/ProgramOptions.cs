@@ -75,6 +75,11 @@ internal static partial class Program
         Description = "Connections are encrypted, and certificates exchanged between faults."
     };
 
+    private static readonly Option<bool> Archive = new("--archive")
+    {
+        Description = "The cluster has an archive. Ten random revisions are restored and compared at the end."
+    };
+
     private static readonly Option<bool> Auth = new("--auth")
     {
         Description = "Authentication is enabled, and each etcd worker is another user. Implies --tls."

@@ -47,6 +47,8 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
         : Rights is null ? NoUser
         : requirement is Requirement.User or Requirement.Permissions ? null
         : requirement == Requirement.Root ? Rights.IsRoot ? null : Deny($"needs the role root to {action}")
+        : requirement == Requirement.Backup
+            ? Rights.MayBackUp ? null : Deny($"needs the role root to {action}, or the role {Principal.BackupRole}")
         : Deny($"may not {action}");
 
     /// <summary>Both branches of a transaction are checked, so that a refusal does not reveal which one

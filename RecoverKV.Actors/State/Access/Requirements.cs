@@ -19,6 +19,9 @@ internal enum Requirement
 
     /// <summary>A user with the role root.</summary>
     Root,
+
+    /// <summary>A user with the role root or <see cref="Principal.BackupRole"/>.</summary>
+    Backup,
 }
 
 /// <summary>R16: the requirement of each kind of request. <see cref="AccessRules"/> enforces them.</summary>
@@ -31,8 +34,8 @@ internal static class Requirements
             or AccessRequest { Question: AccessQuestion.Status } => Requirement.Nothing,
         WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest
             or AccessRequest { Question: AccessQuestion.User or AccessQuestion.Role } => Requirement.Permissions,
-        MembershipRequest or AccessRequest or BackupRequest or CheckpointNode or StopNode or PartitionNode =>
-            Requirement.Root,
+        BackupRequest or CheckpointNode => Requirement.Backup,
+        MembershipRequest or AccessRequest or StopNode or PartitionNode => Requirement.Root,
         _ => Requirement.Unknown,
     };
 

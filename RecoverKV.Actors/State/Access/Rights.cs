@@ -38,6 +38,9 @@ internal sealed class Rights
     /// <summary>Whether it may administer the cluster.</summary>
     public bool IsRoot { get; }
 
+    /// <summary>Whether it may take a backup, which shows all keys and the password hashes.</summary>
+    public bool MayBackUp => IsRoot || User!.Roles.Contains(Principal.BackupRole);
+
     /// <summary>The keys that it may read.</summary>
     public RangeSet Readable { get; }
 

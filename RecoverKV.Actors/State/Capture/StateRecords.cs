@@ -69,6 +69,11 @@ internal sealed class StatePart
     /// <summary>R16: the records of users and roles that were added or changed.</summary>
     public List<AccessRecord> Access { get; init; } = [];
 
+    /// <summary>What its records add to the digest of a state.</summary>
+    public ulong ComputeDigest() => Keys.Select(key => KeySpace.DigestOf(key))
+        .Concat(Leases.Select(LeaseTable.DigestOf)).Concat(Access.Select(record => record.Digest))
+        .Aggregate(0UL, (sum, digest) => sum + digest);
+
     /// <summary>Roughly what it takes.</summary>
     public long Bytes => Keys.Sum(k => (long)k.Key.Length + k.Value.Length)
         + History.Sum(r => (long)r.Bytes.Length) + 32L * Leases.Count

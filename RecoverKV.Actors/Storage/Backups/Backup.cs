@@ -74,6 +74,23 @@ internal static class Backup
         return info;
     }
 
+    /// <summary>Writes a state that is in memory to a new backup file.</summary>
+    /// <exception cref="BadBackupException">The file does not match the description.</exception>
+    public static void Write(string path, KeyValueState state, BackupInfo info, CancellationToken cancellation = default)
+    {
+        const int partRecords = 8192, partBytes = 1024 * 1024;
+        state.ForgetCapture();
+        var capture = state.Capture();
+        using var file = CheckpointFile.Open(path);
+        for (var part = new StatePart(); part is not null; part = capture.Next(partRecords, partBytes))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            file.Take(info.At, part, hurries: true);
+        }
+
+        Finish(file, info);
+    }
+
     /// <summary>Reads all of a backup.</summary>
     /// <exception cref="BadBackupException">It is damaged, not whole, of a newer form, or no backup.</exception>
     public static BackupInfo Verify(string path)
@@ -135,9 +152,14 @@ internal static class Backup
     /// <returns>The backup, and the id of the new store.</returns>
     /// <exception cref="BadBackupException">It cannot be used, or one of the folders has data.</exception>
     public static (BackupInfo Backup, Guid Cluster) Restore(
-        string path, string folder, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null)
+        string path, string folder, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
+        Restore(path, Verify(path), folder, nodes, bump, check);
+
+    /// <summary>The same for a backup that has just been written or verified.</summary>
+    public static (BackupInfo Backup, Guid Cluster) Restore(
+        string path, BackupInfo backup, string folder, IReadOnlyList<string> nodes, long bump,
+        Action<string>? check = null)
     {
-        var backup = Verify(path);
         var info = backup.Bumped(bump);
         CheckTargets(folder, nodes);
         var cluster = Guid.NewGuid();

@@ -1,5 +1,4 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -18,8 +17,6 @@ internal sealed record Rescued(string From, BackupInfo Backup, Guid Cluster);
 internal static class Rescue
 {
     private const string Working = "rescue.partial";
-    private const int PartRecords = 512;
-    private const int PartBytes = 256 * 1024;
 
     /// <summary>Makes the data folders of a new store, one for each node; they appear when all of them are whole.
     /// Nothing else stays, and nothing in the folders that it is made of is changed.</summary>
@@ -99,18 +96,13 @@ internal static class Rescue
 
     private static void Write(string path, ReplicaCore core, View view)
     {
-        var state = core.State;
-        state.ForgetCapture();
-        var capture = state.Capture();
-        using var file = CheckpointFile.Open(path);
-        file.Take(core.Applied, new StatePart());
-        while (capture.Next(PartRecords, PartBytes) is { } part) file.Take(core.Applied, part);
-        var totals = capture.Totals;
+        var totals = core.State.Totals;
         // R13: a watch may begin where history does. If not even the last revision has its changes, that is an empty
         // one behind it.
         if (totals is { Changes: 0, Compacted: > 1 })
             totals = totals with { Revision = totals.Revision + 1, Compacted = totals.Revision + 1 };
-        Backup.Finish(
-            file, new BackupInfo(view.Cluster, core.Applied, totals, view.FrameSize, RestoredNodes.Record(view)));
+        Backup.Write(
+            path, core.State,
+            new BackupInfo(view.Cluster, core.Applied, totals, view.FrameSize, RestoredNodes.Record(view)));
     }
 }

@@ -28,6 +28,7 @@ internal static class FiguresCodec
         foreach (var member in figures.Pool) Write(writer, 17, member);
         writer.Int(18, (long)figures.Outside);
         if (figures.ConsoleUrl is { } console) writer.String(21, console);
+        if (figures.Archive is { } archive) Write(writer, 22, archive);
         writer.End(mark);
     }
 
@@ -62,11 +63,41 @@ internal static class FiguresCodec
                 case 17: ClientLimits.Add(pool, DecodePoolMember(reader.Bytes()), ClientLimits.Nodes); break;
                 case 18: figures = figures with { Outside = reader.OutsideReason() }; break;
                 case 21: figures = figures with { ConsoleUrl = reader.String() }; break;
+                case 22: figures = figures with { Archive = DecodeArchive(reader.Bytes()) }; break;
                 default: reader.Skip(); break;
             }
         }
 
         return figures with { EtcdUrls = etcdUrls };
+    }
+
+    private static void Write(WireWriter writer, int field, ArchiveFigures archive)
+    {
+        var mark = writer.Begin(field);
+        if (archive.Age is { } age) writer.AlwaysInt(1, (int)Math.Min(age.TotalSeconds, int.MaxValue));
+        writer.Int(2, archive.Revision);
+        writer.Int(3, archive.Holes);
+        if (archive.Problem is { } problem) writer.String(4, problem);
+        writer.End(mark);
+    }
+
+    private static ArchiveFigures DecodeArchive(ReadOnlyMemory<byte> encoded)
+    {
+        var archive = new ArchiveFigures();
+        var reader = new WireReader(encoded);
+        while (reader.Next() is var field and not 0)
+        {
+            switch (field)
+            {
+                case 1: archive = archive with { Age = TimeSpan.FromSeconds(reader.Int32()) }; break;
+                case 2: archive = archive with { Revision = reader.Int() }; break;
+                case 3: archive = archive with { Holes = reader.Int() }; break;
+                case 4: archive = archive with { Problem = reader.String() }; break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return archive;
     }
 
     private static void Write(WireWriter writer, int field, MemberFigures member)

@@ -47,6 +47,7 @@ internal sealed class InitCommand
         Arguments.Days("--days", 365, 3650, "The validity period of the certificates, in days.");
 
     private readonly Option<string[]> _settings = SettingsOption.Create();
+    private readonly InitArchive _archive = new();
 
     private InitCommand(Terminal terminal) => _terminal = terminal;
 
@@ -58,6 +59,7 @@ internal sealed class InitCommand
             init._directory, init._nodes, init._spare, init._observer, init._zones, init._administrator,
             init._makeDefault, init._days, init._settings, JsonOutput.NewOption(),
         };
+        foreach (var option in init._archive.All) command.Add(option);
         command.SetAction(init.Run);
         return command;
     }
@@ -76,12 +78,15 @@ internal sealed class InitCommand
         }
 
         var nodes = ReadNodes(parsed);
-        var settings = string.Concat((parsed.GetValue(_settings) ?? []).Select(s => NodeConfig.LineOf(s) + "\n"));
         var link = parsed.GetValue(_makeDefault) ? DefaultProfile.Check() : null;
         var directory = new ClusterDirectory(Path.GetFullPath(path), parsed.GetValue(_days));
+        var (archive, secrets) = _archive.Read(parsed, !directory.Exists);
+        var settings = string.Concat(
+            archive.Concat(parsed.GetValue(_settings) ?? []).Select(setting => NodeConfig.LineOf(setting) + "\n"));
         try
         {
             var plan = new InitPlan(directory, nodes, administrator, settings);
+            directory.WriteArchiveSecrets(secrets);
             plan.Write();
             if (link is not null) DefaultProfile.Set(link, directory.ProfileFile);
             Report(parsed, path, plan, directory);
@@ -155,6 +160,8 @@ internal sealed class InitCommand
 
         Print("profile", ClusterDirectory.Admin, directory.ProfileFile, "the administrator's profile");
         Print("prometheus", ClusterDirectory.Prometheus, directory.PrometheusFile, "the job for Prometheus");
+        if (directory.PathOf(InitArchive.Keys) is var keys && plan.IsNewCluster && File.Exists(keys))
+            Print("archive", "archive", keys, "the archive's key, without which nothing can be restored");
         if (plan.GrowsSingleNode is { } founder)
             _terminal.Error.WriteLine(
                 $"{Failures.Prefix}warning: {founder.Node} would form a new cluster if it lost its disk; once the new "

@@ -12,8 +12,7 @@ using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>backup FILE|- [--node NODE]</c>, <c>verify FILE|-</c> and <c>restore FILE|- DIR [--nodes NAMES]
-/// [--bump-revision N]</c></summary>
+/// <summary><c>backup FILE|- [--node NODE]</c> and <c>verify FILE|-</c></summary>
 internal static class BackupCommands
 {
     private const string LocalNodes = "node1,node2,node3";
@@ -79,44 +78,6 @@ internal static class BackupCommands
             }, cancellation);
         });
         return command;
-    }
-
-    public static Command CreateRestore(Terminal terminal)
-    {
-        var file = FileArgument("The backup file, or - for standard input.");
-        var folder = Arguments.NeverEmpty(new Argument<string>("DIR")
-        {
-            Description = "The directory in which to create one data directory per node, named after the node.",
-        });
-        var nodes = NodesOption();
-        var bumpRevision = new BumpRevisionOption();
-        var command = new Command(
-            "restore", "Create the data directories of a new cluster from a backup")
-        {
-            file, folder, nodes, bumpRevision.Option,
-        };
-        command.SetAction((parsed, cancellation) =>
-            BackupStreams.ReadAsync(terminal, parsed.GetRequiredValue(file), Restore(parsed), cancellation));
-        command.Add(JsonOutput.NewOption());
-        return command;
-
-        // The options are checked before standard input is read.
-        Action<string> Restore(ParseResult parsed)
-        {
-            var names = NodesOf(parsed, nodes);
-            var bump = bumpRevision.ValueOf(parsed);
-            var target = Path.GetFullPath(parsed.GetRequiredValue(folder));
-            return path =>
-            {
-                var (info, cluster) = Backup.Restore(path, target, names, bump);
-                BumpRevisionOption.Report(terminal, info, bump);
-                JsonOutput.Print(
-                    terminal, parsed,
-                    $"{target}: {Describe(info)}{terminal.Out.NewLine}"
-                    + $"restored as a new store, {cluster:D}, of {string.Join(", ", names)}",
-                    json => WriteNewCluster(json, target, info, cluster, names));
-            };
-        }
     }
 
     /// <summary>The nodes of a new store.</summary>

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
+using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -8,8 +10,8 @@ using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
 
-/// <summary><c>dump [FILE|-] [--format F] [--stale [--node NODE]|--at-one-point] [--include-leased] [--json]</c>
-/// </summary>
+/// <summary><c>dump [FILE|-] [--format F] [--stale [--node NODE]|--at-one-point|--from URL] [--prefix P]
+/// [--include-leased] [--json]</c></summary>
 internal static class DumpCommand
 {
     public static Command Create(CommandContext context)
@@ -40,24 +42,24 @@ internal static class DumpCommand
             "--include-leased", "Also export keys that have a lease or TTL. Loading them makes them permanent.");
         var json = Arguments.Flag(
             "--json", "Print the result as JSON. Without FILE, it goes to standard error, and the format is ndjson.");
-        var command = context.NewCommand("dump", "Export all keys and values to a file or standard output",
-            async (parsed, client, cancellation) =>
-            {
-                var name = parsed.GetRequiredValue(file);
-                var consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
-                var fallback = parsed.GetValue(json) && DumpRun.IsStandardOutput(name) ? "ndjson" : null;
-                var chosen = RecordFormat.Choose(parsed.GetValue(format) ?? fallback, name);
-                Task<int> Dump(CancellationToken ended) => RunAsync(
-                    context.Terminal,
-                    parsed.GetValue(atOnePoint)
-                        ? StateParts.ItemsAsync(client, ended)
-                        : client.ScanAsync(
-                            new ScanOptions { Consistency = consistency, Node = parsed.GetValue(node) }, ended),
-                    name, chosen, parsed.GetValue(includeLeased), parsed.GetValue(json));
-                return name == "-"
-                    ? await Dump(cancellation)
-                    : await InterruptSource.RunAsync($"{name} was not written", Dump, cancellation);
-            });
+        var prefix = ArchiveOptions.Text("--prefix", "PREFIX", "Export only the keys that start with this text.");
+        var from = ArchiveOptions.Text(
+            "--from", "URL", "Read an archive instead of a running cluster: s3://BUCKET/PREFIX or a directory.");
+        var command = context.NewCommand(
+            "dump", "Export all keys and values to a file or standard output",
+            (parsed, client, cancellation) => DumpAsync(
+                parsed,
+                (range, ended) => parsed.GetValue(atOnePoint)
+                    ? StateParts.ItemsAsync(client, ended).Where(item => range.Contains(item.Key))
+                    : client.ScanAsync(
+                        new ScanOptions
+                        {
+                            Consistency = parsed.GetValue(stale) ? ReadConsistency.Stale : ReadConsistency.Linearizable,
+                            Node = parsed.GetValue(node),
+                            Range = range,
+                        },
+                        ended),
+                cancellation));
         command.Add(file);
         command.Add(format);
         command.Add(stale);
@@ -65,15 +67,58 @@ internal static class DumpCommand
         command.Add(atOnePoint);
         command.Add(includeLeased);
         command.Add(json);
+        command.Add(prefix);
+        command.Add(from);
+        var (point, fromCluster) = (new ArchivePoint(command), (AsynchronousCommandLineAction)command.Action!);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            if (parsed.GetValue(from) is not { } url)
+            {
+                point.RefuseAll(parsed, "--from");
+                return await fromCluster.InvokeAsync(parsed, cancellation);
+            }
+
+            using var progress = new StepProgress(context.Terminal);
+            var (replay, _) = await point.ReadAsync(parsed, url, progress, cancellation);
+            return await DumpAsync(parsed, (range, ended) => ItemsOf(replay.State, range, ended), cancellation);
+        });
         command.Validators.Add(result =>
         {
             if (result.GetValue(stale) && result.GetValue(atOnePoint))
                 result.AddError("--stale and --at-one-point cannot be used together");
             if (result.GetValue(node) is not null && !result.GetValue(stale))
                 result.AddError("--node requires --stale");
+            if (result.GetResult(from) is not null && result.GetValue(stale))
+                result.AddError("--stale and --from cannot be used together");
         });
         return command;
+
+        Task<int> DumpAsync(
+            ParseResult parsed, Func<KeyRange, CancellationToken, IAsyncEnumerable<ScanItem>> read,
+            CancellationToken cancellation)
+        {
+            var name = parsed.GetRequiredValue(file);
+            var range = ByteForm.Text.KeyOf("--prefix", parsed.GetValue(prefix)) is { } start
+                ? KeyRange.Prefix(start)
+                : KeyRange.All;
+            var fallback = parsed.GetValue(json) && DumpRun.IsStandardOutput(name) ? "ndjson" : null;
+            var chosen = RecordFormat.Choose(parsed.GetValue(format) ?? fallback, name);
+            Task<int> Dump(CancellationToken ended) => RunAsync(
+                context.Terminal, read(range, ended), name, chosen, parsed.GetValue(includeLeased),
+                parsed.GetValue(json));
+            return name == "-"
+                ? Dump(cancellation)
+                : InterruptSource.RunAsync($"{name} was not written", Dump, cancellation);
+        }
     }
+
+    private static IAsyncEnumerable<ScanItem> ItemsOf(
+        KeyValueState state, KeyRange range, CancellationToken cancellation) =>
+        state.Keys.Keys.Within(range, reverse: false).Select(slot =>
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return StateParts.ItemOf(state.Keys.Keys.Record(slot));
+        }).ToAsyncEnumerable();
 
     /// <summary>Writes all items, prints the result, and returns the exit code.</summary>
     internal static async Task<int> RunAsync(

@@ -13,6 +13,9 @@ internal enum AccessRule
     /// <summary>A user with the role root.</summary>
     Root,
 
+    /// <summary>A user who may take backups.</summary>
+    Backup,
+
     /// <summary>Whoever may make the requests that the method consists of.</summary>
     Requests,
 }

@@ -53,6 +53,7 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
             // If authentication has only just been enabled, the node refuses the requests of these methods.
             AccessRule.User => backend.IsAuthEnabled ? Requirement.User : Requirement.Nothing,
             AccessRule.Root => Requirement.Root,
+            AccessRule.Backup => Requirement.Backup,
             _ => Requirement.Unknown,
         };
         if (requirement != Requirement.Nothing) await caller.RequireAsync(requirement, $"call {method}", cancellation);

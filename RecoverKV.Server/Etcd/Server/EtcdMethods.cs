@@ -90,7 +90,7 @@ internal sealed class EtcdMethods
         Add<Api.HashKVRequest, Api.HashKVResponse>(
             $"{service}/HashKV", ["maintenance/hashkv"], Root, maintenance.HashKvAsync);
         AddStream<Api.SnapshotRequest, Api.SnapshotResponse>(
-            $"{service}/Snapshot", ["maintenance/snapshot"], Root, snapshots.SnapshotAsync);
+            $"{service}/Snapshot", ["maintenance/snapshot"], Backup, snapshots.SnapshotAsync);
         Add<Api.MoveLeaderRequest, Api.MoveLeaderResponse>(
             $"{service}/MoveLeader", ["maintenance/transfer-leadership"], Root, members.MoveLeaderAsync);
     }

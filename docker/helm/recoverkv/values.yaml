@@ -49,6 +49,20 @@ etcd:
   # Serve etcd's API on port 2379.
   enabled: false
 
+# Continuous backup (see docs/backup.md).
+archive:
+  # s3://BUCKET/PREFIX. Empty means no archive.
+  url: ""
+  # The URL of an S3-compatible store. Empty means AWS.
+  endpoint: ""
+  region: ""
+  retention: 7d
+  # A Secret whose key "keys" is a file from `recoverkv archive keygen`. Unless roleArn is set, its key "credentials" is
+  # a file in the format of ~/.aws/credentials.
+  existingSecret: ""
+  # A role to assume with a token of the pods' service account (web identity).
+  roleArn: ""
+
 # More settings for all nodes, in HOCON (see docs/configuration.md). A change restarts the pods one at a time.
 config: ""
 

@@ -128,6 +128,9 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
         return result with { Violations = [.. _wrong, .. result.Violations] };
     }
 
+    /// <summary>The watcher with the longest complete record.</summary>
+    public WatchCheck BestWatcher => _watches.MaxBy(watch => watch.CompleteUntil)!;
+
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();

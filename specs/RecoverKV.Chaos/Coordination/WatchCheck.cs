@@ -40,6 +40,14 @@ internal sealed class WatchCheck
     /// <summary>Whether it was told of a key that is there.</summary>
     public bool Knows(string key) => _keys.ContainsKey(key);
 
+    /// <summary>Up to this revision it has missed no change.</summary>
+    public long CompleteUntil => Compacted.Count == 0 ? Revision : Compacted[0].From - 1;
+
+    /// <summary>The keys of the load as of a revision.</summary>
+    public IEnumerable<(int Key, long Value)> ValuesAt(long revision) => _told
+        .Where(change => change.Key.Revision <= revision).GroupBy(change => change.Key.Key, change => change.Value)
+        .Select(changes => (changes.Key, changes.MaxBy(change => change.Revision)!.Value)).Where(key => key.Value != 0);
+
     /// <summary>It was told something.</summary>
     public void Take(WatchTold told)
     {

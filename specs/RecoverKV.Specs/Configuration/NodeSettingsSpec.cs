@@ -176,6 +176,9 @@ public class NodeSettingsSpec
             "grpc.user", "actors.user", "auth.initial-root",
             "grpc.tls", "actors.tls", "actors.public-host", "etcd.advertise", "etcd.tls", "tls.mode", "tls.certificate",
             "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
+            "archive.url", "archive.key-file", "archive.encryption", "archive.interval", "archive.retention",
+            "archive.s3.endpoint", "archive.s3.region", "archive.s3.path-style", "archive.s3.credentials-file",
+            "archive.s3.metadata-credentials",
             "observer", "zone", "discovery.method", "discovery.service", "discovery.kubernetes.url",
             "discovery.kubernetes.namespace"]).Order());
 

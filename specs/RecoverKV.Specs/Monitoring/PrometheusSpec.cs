@@ -46,7 +46,12 @@ public sealed partial class PrometheusSpec
     public async Task Prometheus_finds_every_series_of_a_cluster_and_alerts_when_nodes_are_killed_or_missing()
     {
         using var certificates = new TestCertificates("a", "b", "c");
-        var cluster = new MonitoredCluster { Certificates = certificates };
+        using var archive = new TemporaryFolder();
+        var cluster = new MonitoredCluster
+        {
+            Certificates = certificates,
+            Settings = $"archive {{ url = \"{archive.Path}\", encryption = off }}",
+        };
         try
         {
             await cluster.InitializeAsync();

@@ -103,6 +103,7 @@ function nodeRow(node) {
     transfer != null
       && html("p", { class: "note" }, `Copying a checkpoint: ${Math.floor(100 * transfer)}%`, bar(transfer, "warning")),
     node.serving && !node.isObserver && html("p", { class: "note" }, node.serving),
+    node.archive && html("p", { class: "note", "data-tone": !node.isArchiveHealthy && "warning" }, node.archive),
     node.reason && html("p", { class: "note", "data-tone": toneOf(node) === "good" && "warning" }, node.reason));
 }
 

@@ -23,6 +23,15 @@ recoverkv {
     host = {{ .Values.listenHost | quote }}
     tls = {{ $tls }}
   }
+  {{- if (.Values.archive).url }}
+  archive {
+    url = {{ .Values.archive.url | quote }}
+    key-file = ${RECOVERKV_ARCHIVE_KEY_FILE}
+    retention = {{ .Values.archive.retention | default "7d" | quote }}
+    s3.endpoint = {{ .Values.archive.endpoint | default "" | quote }}
+    s3.region = {{ .Values.archive.region | default "" | quote }}
+  }
+  {{- end }}
   {{- if .Values.etcd.enabled }}
   etcd {
     enabled = on

@@ -94,6 +94,15 @@ spec:
             {{- if $tls }}
             {{- include "recoverkv.tlsVariables" "$(NODE)" | nindent 12 }}
             {{- end }}
+            {{- if (.Values.archive).url }}
+            - {name: RECOVERKV_ARCHIVE_KEY_FILE, value: /archive/keys}
+            {{- with .Values.archive.roleArn }}
+            - {name: AWS_ROLE_ARN, value: {{ . | quote }}}
+            - {name: AWS_WEB_IDENTITY_TOKEN_FILE, value: /archive/token}
+            {{- else }}
+            - {name: AWS_SHARED_CREDENTIALS_FILE, value: /archive/credentials}
+            {{- end }}
+            {{- end }}
           ports:
             - {name: recoverkv, containerPort: 4051}
             - {name: monitoring, containerPort: 14061}
@@ -121,6 +130,9 @@ spec:
             {{- if $tls }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
+            {{- if (.Values.archive).url }}
+            - {name: archive, mountPath: /archive, readOnly: true}
+            {{- end }}
       volumes:
         - name: config
           configMap:
@@ -131,6 +143,16 @@ spec:
         {{- if $tls }}
         - name: tls
           {{- include "recoverkv.tlsVolume" . | nindent 10 }}
+        {{- end }}
+        {{- if (.Values.archive).url }}
+        - name: archive
+          projected:
+            sources:
+              - secret:
+                  name: {{ required "archive.url needs archive.existingSecret" .Values.archive.existingSecret | quote }}
+              {{- if .Values.archive.roleArn }}
+              - serviceAccountToken: {audience: sts.amazonaws.com, expirationSeconds: 3600, path: token}
+              {{- end }}
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1

@@ -1,0 +1,158 @@
+using System.CommandLine;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Server.Archive;
+using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Archive.Restoring;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>archive list URL</c>, <c>archive verify URL</c> and <c>archive keygen FILE</c></summary>
+internal static class ArchiveCommands
+{
+    public static Command Create(Terminal terminal) => new("archive", "List and verify a continuous backup")
+    {
+        List(terminal), Verify(terminal), Keygen(terminal),
+    };
+
+    private static Argument<string> Url() => Arguments.NeverEmpty(
+        new Argument<string>("URL") { Description = "The archive: s3://BUCKET/PREFIX or a directory." });
+
+    private static Command List(Terminal terminal)
+    {
+        var url = Url();
+        var command = new Command("list", "Show the restorable ranges and the holes") { url, JsonOutput.NewOption() };
+        var options = new ArchiveOptions(command);
+        command.SetAction((parsed, cancellation) => options.UseAllAsync(
+            parsed, parsed.GetRequiredValue(url), async archives =>
+            {
+                foreach (var archive in archives) await PrintAsync(terminal, parsed, archive, cancellation);
+                return ExitCode.Done;
+            }, cancellation));
+        return command;
+    }
+
+    private static async Task PrintAsync(
+        Terminal terminal, ParseResult parsed, ClusterArchive archive, CancellationToken cancellation)
+    {
+        var inventory = await Inventory.ReadAsync(archive, cancellation);
+        var sizes = await archive.PartsAsync(cancellation).Select(part => part.Bytes).ToListAsync(cancellation);
+        sizes.AddRange(inventory.Objects.Select(name => name.Bytes));
+        var (ranges, holes) = (inventory.Ranges(), inventory.Holes());
+        List<string> lines =
+        [
+            $"cluster {archive.Cluster}",
+            $"  snapshots: {inventory.Snapshots.Count}, objects: {sizes.Count}, bytes: {sizes.Sum()}",
+        ];
+        if (ranges.Count == 0) lines.Add("  nothing is restorable: there is no complete snapshot");
+        foreach (var range in ranges)
+        {
+            lines.AddRange($"  from  {range.Start}", $"  to    {range.End}");
+            lines.AddRange(holes.Where(hole => hole.After == range.End).Select(hole => $"  HOLE  {hole}"));
+        }
+
+        JsonOutput.Print(terminal, parsed, string.Join(terminal.Out.NewLine, lines), json =>
+        {
+            json.WriteString("store", archive.Cluster);
+            json.WriteNumber("snapshots", inventory.Snapshots.Count);
+            json.WriteNumber("objects", sizes.Count);
+            json.WriteNumber("bytes", sizes.Sum());
+            json.WriteObjects("ranges", ranges, range =>
+            {
+                ArchivePoint.Write(json, "from", range.Start);
+                ArchivePoint.Write(json, "to", range.End);
+            });
+            json.WriteObjects("holes", holes, hole =>
+            {
+                json.WriteNumber("firstUid", hole.After.Uid + 1);
+                json.WriteNumber("lastUid", hole.Last);
+            });
+        });
+    }
+
+    private static Command Verify(Terminal terminal)
+    {
+        var (url, all) = (Url(), Arguments.Flag("--all", "Replay from every snapshot, not only from the newest."));
+        var command = new Command("verify", "Replay an archive and compare its digests")
+        {
+            url, all, JsonOutput.NewOption(),
+        };
+        var options = new ArchiveOptions(command);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            using var progress = new StepProgress(terminal);
+            var problems = await options.UseAsync(
+                parsed, parsed.GetRequiredValue(url),
+                archive => ArchiveCheck.RunAsync(archive, parsed.GetValue(all), progress.Show, Print, cancellation),
+                cancellation);
+            problems.ForEach(progress.Report);
+            return problems.Count == 0 ? ExitCode.Done : ExitCode.NotDone;
+
+            void Print(Point start, Replay replay)
+            {
+                progress.Clear();
+                var (keys, digest) = (replay.State.Count, $"{replay.State.Digest:x16}");
+                JsonOutput.Print(
+                    terminal, parsed,
+                    $"verified from revision {start.Revision} to {replay.Point}: {keys} keys, digest {digest}", json =>
+                    {
+                        ArchivePoint.Write(json, "from", start);
+                        ArchivePoint.Write(json, "to", replay.Point);
+                        json.WriteNumber("keys", keys);
+                        json.WriteString("digest", digest);
+                    });
+            }
+        });
+        return command;
+    }
+
+    private static Command Keygen(Terminal terminal)
+    {
+        var file = Arguments.NeverEmpty(
+            new Argument<string>("FILE") { Description = "The key file to create, or - for standard output." });
+        var rotate = Arguments.Flag("--rotate", "Put a new key before the keys of an existing file.");
+        var command = new Command("keygen", "Create or rotate an archive's encryption key")
+        {
+            file, rotate, JsonOutput.NewOption(),
+        };
+        command.SetAction(parsed =>
+        {
+            var (name, rotates) = (parsed.GetRequiredValue(file), parsed.GetValue(rotate));
+            if (name == "-")
+            {
+                if (rotates || JsonOutput.IsRequested(parsed))
+                    throw new UsageException("--rotate and --json need a file, not standard output");
+                terminal.Out.Write(KeyRing.Generate());
+                return ExitCode.Done;
+            }
+
+            if (!rotates && Path.Exists(name))
+                throw new UsageException($"{name} already exists; use --rotate to add a key to it");
+            var id = WriteKey(Path.GetFullPath(name), rotates);
+            JsonOutput.Print(
+                terminal, parsed, $"{name}: new key {id}. Keep a copy elsewhere; a restore needs it.", json =>
+                {
+                    json.WriteString("file", name);
+                    json.WriteString("keyId", id);
+                });
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private static string WriteKey(string path, bool rotates)
+    {
+        try
+        {
+            if (rotates) KeyRing.Load(path);
+            var text = KeyRing.Generate() + (rotates ? File.ReadAllText(path) : "");
+            var draft = $"{path}.{Guid.NewGuid():N}";
+            using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text);
+            DurableFiles.Publish(draft, path, overwrite: rotates);
+            return KeyRing.Load(path).CurrentId;
+        }
+        catch (Exception e) when (e is ArchiveException or IOException or UnauthorizedAccessException)
+        {
+            throw new CommandFailedException(e is ArchiveException ? e.Message : $"cannot write {path}: {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using System.CommandLine;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Server.Archive.Format;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>restore FILE|- DIR</c> and <c>restore URL [DIR] [--time T|--revision N|--uid N]</c></summary>
+internal sealed class RestoreCommand
+{
+    // How far a cluster from an archive continues above the archive's last uid.
+    private const long Margin = 1_000_000_000;
+
+    private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("FILE")
+    {
+        Description = "The backup file, - for standard input, or an archive: s3://BUCKET/PREFIX or a directory.",
+    });
+
+    private readonly Argument<string> _directory = Arguments.NeverEmpty(new Argument<string>("DIR")
+    {
+        Description = "The directory in which to create one data directory per node, named after the node. Default for "
+            + "an archive: data.",
+        Arity = ArgumentArity.ZeroOrOne,
+    });
+
+    private readonly Option<bool> _keepRevision = Arguments.Flag(
+        "--keep-revision", "Keep the revision and the key history of an archive, instead of bumping the revision.");
+
+    private readonly Option<string> _nodes = BackupCommands.NodesOption();
+    private readonly BumpRevisionOption _bump = new();
+    private readonly Terminal _terminal;
+    private readonly Command _command;
+    private readonly ArchivePoint _point;
+
+    private RestoreCommand(Terminal terminal)
+    {
+        _terminal = terminal;
+        _command = new Command("restore", "Create a new cluster from a backup or an archive")
+        {
+            _source, _directory, _nodes, _bump.Option, _keepRevision, JsonOutput.NewOption(),
+        };
+        _point = new ArchivePoint(_command);
+        _command.SetAction(RunAsync);
+    }
+
+    private sealed record Plan(ParseResult Parsed, string Source, string Target, string[] Nodes, long Bump);
+
+    public static Command Create(Terminal terminal) => new RestoreCommand(terminal)._command;
+
+    // The options are checked before standard input or the archive is read.
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var (source, directory) = (parsed.GetRequiredValue(_source), parsed.GetValue(_directory));
+        var plan = new Plan(
+            parsed, source, Path.GetFullPath(directory ?? "data"), BackupCommands.NodesOf(parsed, _nodes),
+            _bump.ValueOf(parsed));
+        if (plan.Bump > 0 && parsed.GetValue(_keepRevision))
+            throw new UsageException("--keep-revision cannot be used with --bump-revision");
+        if (source != "-" && !File.Exists(source) && (ArchiveLocation.IsUrl(source) || Directory.Exists(source)))
+            return await InterruptSource.RunAsync(
+                "the restore failed", ended => FromArchiveAsync(plan, ended), cancellation);
+
+        _point.RefuseAll(parsed, $"an archive, but {source} is neither an s3:// URL nor a directory");
+        if (directory is null) throw new UsageException("restore: expected DIR after the backup file (see --help)");
+        await BackupStreams.ReadAsync(
+            _terminal, source, path => Report(plan, Backup.Restore(path, plan.Target, plan.Nodes, plan.Bump), null),
+            cancellation);
+        return ExitCode.Done;
+    }
+
+    private async Task<int> FromArchiveAsync(Plan plan, CancellationToken cancellation)
+    {
+        BackupCommands.Run(() => Backup.CheckTargets(plan.Target, plan.Nodes));
+        using var progress = new StepProgress(_terminal);
+        var (replay, newest) = await _point.ReadAsync(plan.Parsed, plan.Source, progress, cancellation);
+        if (plan.Bump == 0 && !plan.Parsed.GetValue(_keepRevision))
+            plan = plan with { Bump = newest - replay.Point.Uid + Margin };
+        // A bump discards the key history, so it need not be written.
+        if (plan.Bump > 0) replay.State.Compact(replay.State.Revision);
+        progress.Show("writing the data directories", 0);
+        BackupCommands.Run(() =>
+        {
+            var (created, file) = (DurableFiles.FirstMissing(plan.Target), Path.Combine(plan.Target, "restore.partial"));
+            DurableFiles.CreateFolder(plan.Target);
+            try
+            {
+                CheckpointFile.Delete(file);
+                Backup.Write(file, replay.State, replay.Info, cancellation);
+                var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump);
+                progress.Clear();
+                Report(plan, restored, replay.Point);
+            }
+            finally
+            {
+                CheckpointFile.Delete(file);
+                DurableFiles.DeleteEmpty(plan.Target, created);
+            }
+        });
+        return ExitCode.Done;
+    }
+
+    private void Report(Plan plan, (BackupInfo Backup, Guid Cluster) restored, Point? point)
+    {
+        BumpRevisionOption.Report(_terminal, restored.Backup, plan.Bump);
+        JsonOutput.Print(
+            _terminal, plan.Parsed,
+            $"{plan.Target}: {BackupCommands.Describe(restored.Backup)}{_terminal.Out.NewLine}"
+            + $"restored as a new store, {restored.Cluster:D}, of {string.Join(", ", plan.Nodes)}",
+            json =>
+            {
+                BackupCommands.WriteNewCluster(json, plan.Target, restored.Backup, restored.Cluster, plan.Nodes);
+                if (point is { } reached) ArchivePoint.Write(json, "point", reached);
+            });
+    }
+}

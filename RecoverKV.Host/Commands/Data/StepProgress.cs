@@ -1,0 +1,36 @@
+using System.Diagnostics;
+using RecoverKV.Host.Loading;
+using RecoverKV.Server;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary>Shows the steps of a long command on standard error: in one line on a terminal, and otherwise in a new line
+/// every few seconds.</summary>
+internal sealed class StepProgress(Terminal terminal) : IDisposable
+{
+    private readonly LoadProgress _line = new(terminal.Error, terminal.ErrorIsTerminal);
+    private readonly Stopwatch _sinceShown = Stopwatch.StartNew();
+    private string _step = "";
+
+    public void Show(string step, double share)
+    {
+        var isDue = terminal.ErrorIsTerminal
+            ? step != _step || _sinceShown.ElapsedMilliseconds >= 200
+            : _sinceShown.ElapsedMilliseconds >= 5000;
+        if (!isDue) return;
+        _sinceShown.Restart();
+        _step = step;
+        var text = share > 0 ? $"{step}: {(int)(100 * share)}%" : step;
+        if (terminal.ErrorIsTerminal) _line.Draw(text);
+        else Report(text);
+    }
+
+    /// <summary>Prints a line that stays.</summary>
+    public void Report(string message) => _line.WriteLine(Failures.Prefix + FailureText.OneLine(message));
+
+    /// <summary>Erases the line of a terminal.</summary>
+    public void Clear() => _line.Draw("");
+
+    /// <inheritdoc/>
+    public void Dispose() => Clear();
+}

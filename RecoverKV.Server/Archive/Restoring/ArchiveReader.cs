@@ -1,0 +1,107 @@
+using RecoverKV.Server.Archive.Format;
+
+namespace RecoverKV.Server.Archive.Restoring;
+
+/// <summary>The point to restore: at most one of these, or else the latest.</summary>
+internal sealed record Target(long? Uid = null, long? Revision = null, DateTimeOffset? Time = null);
+
+/// <summary>Rebuilds a cluster's state at a point. It reaches exactly that point or fails. If an object is bad, or is
+/// deleted meanwhile, it plans again without it. Not thread-safe.</summary>
+/// <param name="archive">The archive.</param>
+/// <param name="progress">Receives the current step, and the share of it that is done.</param>
+/// <param name="warn">Receives the bad objects that others have made up for.</param>
+internal sealed class ArchiveReader(ClusterArchive archive, Action<string, double> progress, Action<string> warn)
+{
+    /// <summary>How many segments are read at once.</summary>
+    public const int SegmentsAhead = 8;
+
+    private ObjectName? _reading;
+
+    /// <summary>Returns the state, and the last uid that the archive has.</summary>
+    /// <exception cref="ArchiveException">The point cannot be restored.</exception>
+    public async Task<(Replay Replay, long NewestUid)> ReadAsync(Target target, CancellationToken cancellation)
+    {
+        var inventory = await Inventory.ReadAsync(archive, cancellation);
+        if (inventory.Snapshots.Count == 0)
+            throw new ArchiveException($"the snapshot of cluster {archive.Cluster} is missing, or not complete yet");
+        var (newest, revision) = (inventory.Newest, target.Revision ?? long.MaxValue);
+        if (target.Uid > newest.Uid || target.Revision > newest.Revision)
+            throw new ArchiveException($"the archive ends before that point, at {newest}");
+        var uid = target.Time is { } time ? await UidAtAsync(inventory, time.ToUnixTimeMilliseconds(), cancellation)
+            : target.Uid ?? (target.Revision is null ? newest.Uid : long.MaxValue);
+
+        var (excluded, problems) = (new HashSet<string>(), new List<string>());
+        while (true)
+        {
+            var chain = Plan(inventory, uid, revision, problems.FirstOrDefault());
+            try
+            {
+                var replay = await ReplayAsync(chain, uid, revision, cancellation);
+                foreach (var problem in problems) warn($"{problem}; other objects were used instead");
+                return (replay, newest.Uid);
+            }
+            catch (BadObjectException e)
+            {
+                problems.Add(e.Message);
+                excluded.Add(_reading!.Path);
+                // Retention may have replaced the chain.
+                if (problems.Count == 1) inventory = await Inventory.ReadAsync(archive, cancellation);
+                inventory = inventory.Without(excluded);
+            }
+        }
+    }
+
+    private static Chain Plan(Inventory inventory, long uid, long revision, string? problem)
+    {
+        var snapshot = inventory.Snapshots.LastOrDefault(name => name.End.Uid <= uid && name.End.Revision <= revision)
+            ?? throw (problem is null ? TooEarly(inventory) : new ArchiveException(problem));
+        List<SegmentName> segments = [];
+        var chain = new Chain(snapshot, segments);
+        using var following = inventory.Following(snapshot.End.Uid).GetEnumerator();
+        while (chain.End.Uid < uid && chain.End.Revision < revision)
+            segments.Add(following.MoveNext() ? following.Current : throw InHole(inventory, chain.End, problem));
+        return chain;
+    }
+
+    private static ArchiveException TooEarly(Inventory inventory) =>
+        new($"the archive starts after that point, at {inventory.Snapshots[0].End}");
+
+    private static ArchiveException InHole(Inventory inventory, Point end, string? problem = null) => new(
+        $"{problem ?? inventory.DescribeGap(end)}. The last point before it is {end}; use --uid {end.Uid} for that");
+
+    // The last mark at or before the time. The search starts at the object that is nearest in time, so that objects
+    // from a node with a wrong clock do not mislead it.
+    private async Task<long> UidAtAsync(Inventory inventory, long time, CancellationToken cancellation)
+    {
+        var point = inventory.Objects.Where(name => name.End.Time <= time)
+            .MaxBy(name => (name.End.Time, name.End.Uid))?.End ?? throw TooEarly(inventory);
+        foreach (var next in inventory.Following(point.Uid))
+        {
+            if (next.End.Time > time)
+            {
+                var marks = (await archive.ReadAsync(next, cancellation)).Marks;
+                return Math.Max(point.Uid, marks.LastOrDefault(mark => mark.Time <= time)?.Uid ?? 0);
+            }
+
+            point = next.End;
+        }
+
+        return point.Time == time || point.Uid == inventory.Newest.Uid ? point.Uid : throw InHole(inventory, point);
+    }
+
+    private async Task<Replay> ReplayAsync(Chain chain, long uid, long revision, CancellationToken cancellation)
+    {
+        var replay = new Replay(archive);
+        _reading = chain.Snapshot;
+        await replay.LoadAsync(chain.Snapshot, share => progress("reading the snapshot", share), cancellation);
+        await foreach (var (name, read) in ReadAhead.Of(chain.Segments, SegmentsAhead, archive.ReadAsync, cancellation))
+        {
+            if (replay.State.Revision >= revision) break;
+            _reading = name;
+            replay.Apply(name, await read, uid, revision);
+            progress("replaying the log", (double)(name.End.Uid - chain.Start.Uid) / (chain.End.Uid - chain.Start.Uid));
+        }
+
+        return replay;
+    }
+}
