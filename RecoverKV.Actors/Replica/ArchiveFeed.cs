@@ -16,6 +16,8 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
 
     private readonly JournalReader _journal = new(folder);
     private readonly LogMarks _marks = new();
+    private readonly long _storedAtStart = core.Contiguous.Value;
+    private long _fetched;
     private TimeSpan _heldUntil = TimeSpan.MinValue;
 
     /// <summary>A request of the archiver.</summary>
@@ -57,8 +59,12 @@ internal sealed class ArchiveFeed(ReplicaCore core, DataFolder folder, Checkpoin
     public void Advance()
     {
         if (core.Applied.Value == _marks.LastUid) return;
+        // What a replica replays or fetches was committed at an unknown time.
+        var isLate = _marks.LastUid < _storedAtStart || core.FetchedUids > _fetched;
+        if (core.Applied >= core.Committed) _fetched = core.FetchedUids;
         _marks.Add(new LogMark(
-            core.Applied.Value, core.State.Revision, core.Digest, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+            core.Applied.Value, core.State.Revision, core.Digest, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            isLate));
     }
 
     /// <summary>The journal grows while the checkpoint is held, which must not fill the disk.</summary>

@@ -5,7 +5,8 @@ namespace RecoverKV.Actors.Replica;
 /// <param name="Revision">The revision.</param>
 /// <param name="Digest">The digest.</param>
 /// <param name="Time">When the replica had applied the uid, in Unix milliseconds.</param>
-internal readonly record struct LogMark(long Uid, long Revision, ulong Digest, long Time);
+/// <param name="IsCoarse">Whether the uids since the previous mark may be much older.</param>
+internal readonly record struct LogMark(long Uid, long Revision, ulong Digest, long Time, bool IsCoarse = false);
 
 /// <summary>
 /// When a replica applied its log, since entries carry no wall time. It keeps the last mark of each
@@ -32,9 +33,9 @@ internal sealed class LogMarks
     {
         if (!_keepsLast && _marks[^1].Time / Precision == mark.Time / Precision) _marks[^1] = mark;
         else _marks.Add(mark);
-        (LastUid, _keepsLast) = (mark.Uid, false);
+        (LastUid, _keepsLast) = (mark.Uid, mark.IsCoarse);
         if (_marks.Count < Capacity) return;
-        for (var i = 0; i < Capacity / 4; i++) _marks[i] = _marks[2 * i];
+        for (var i = 0; i < Capacity / 4; i++) _marks[i] = _marks[2 * i + 1] with { IsCoarse = true };
         _marks.RemoveRange(Capacity / 4, Capacity / 4);
     }
 

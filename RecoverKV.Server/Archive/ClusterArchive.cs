@@ -54,6 +54,32 @@ internal sealed class ClusterArchive(IObjectStore store, string space, Guid clus
             throw Bad(path, "is missing");
     }
 
+    /// <summary>Checks that overlapping segments agree. They do not if a second cluster runs on copies of the data
+    /// directories, and so has the same id. Nothing tells which of the two is the original.</summary>
+    public async Task CompareAsync(
+        IEnumerable<(SegmentName Earlier, SegmentName Later)> overlaps, CancellationToken cancellation)
+    {
+        foreach (var (earlier, later) in overlaps)
+        {
+            try
+            {
+                var shared = (await ReadAsync(earlier, cancellation)).Requests().Skip((int)(later.First - earlier.First))
+                    .Zip((await ReadAsync(later, cancellation)).Requests(), (a, b) => a.Span.SequenceEqual(b.Span));
+                if (shared.All(isEqual => isEqual)) continue;
+            }
+            catch (BadObjectException)
+            {
+                // Whoever needs that object reports it.
+                continue;
+            }
+
+            throw new ArchiveException(
+                $"{_root}{earlier.Path} and {later.Path} have different writes after uid {later.First - 1}: a second "
+                + "cluster has run on copies of data directories. Give it another recoverkv.archive.url, and move its "
+                + "objects away");
+        }
+    }
+
     /// <summary>Seals and stores an object, and returns its stored size.</summary>
     public async Task<int> WriteAsync(string path, byte[] content, CancellationToken cancellation)
     {

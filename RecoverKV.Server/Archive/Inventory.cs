@@ -61,6 +61,17 @@ internal sealed class Inventory(IReadOnlyList<SnapshotName> snapshots, IEnumerab
         }
     }
 
+    /// <summary>Each segment that shares uids of a range with an earlier one, and that one.</summary>
+    public IEnumerable<(SegmentName Earlier, SegmentName Later)> Overlaps(long after, long last)
+    {
+        SegmentName? longest = null;
+        foreach (var name in _segments.Where(name => name.End.Uid > after && name.First <= last))
+        {
+            if (name.First <= longest?.End.Uid) yield return (longest, name);
+            if (name.End.Uid > (longest?.End.Uid ?? 0)) longest = name;
+        }
+    }
+
     public Chain ChainFrom(SnapshotName snapshot) => new(snapshot, [.. Following(snapshot.End.Uid)]);
 
     /// <summary>The restorable ranges, oldest first.</summary>

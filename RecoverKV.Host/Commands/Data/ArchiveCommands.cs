@@ -139,6 +139,20 @@ internal static class ArchiveCommands
         return command;
     }
 
+    // In place, which keeps the owner, the mode and any link. The draft has all keys until that is durable.
+    private static void Overwrite(string path, string draft)
+    {
+        FileSync.Flush(draft);
+        using (var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            file.Write(File.ReadAllBytes(draft));
+            file.SetLength(file.Position);
+            FileSync.Flush(file);
+        }
+
+        File.Delete(draft);
+    }
+
     private static string WriteKey(string path, bool rotates)
     {
         try
@@ -147,7 +161,8 @@ internal static class ArchiveCommands
             var text = KeyRing.Generate() + (rotates ? File.ReadAllText(path) : "");
             var draft = $"{path}.{Guid.NewGuid():N}";
             using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text);
-            DurableFiles.Publish(draft, path, overwrite: rotates);
+            if (rotates) Overwrite(path, draft);
+            else DurableFiles.Publish(draft, path, overwrite: false);
             return KeyRing.Load(path).CurrentId;
         }
         catch (Exception e) when (e is ArchiveException or IOException or UnauthorizedAccessException)

@@ -73,8 +73,8 @@ internal sealed class RestoreCommand
         BackupCommands.Run(() => Backup.CheckTargets(plan.Target, plan.Nodes));
         using var progress = new StepProgress(_terminal);
         var (replay, newest) = await _point.ReadAsync(plan.Parsed, plan.Source, progress, cancellation);
-        if (plan.Bump == 0 && !plan.Parsed.GetValue(_keepRevision))
-            plan = plan with { Bump = newest - replay.Point.Uid + Margin };
+        if (!plan.Parsed.GetValue(_keepRevision))
+            plan = plan with { Bump = newest - replay.Point.Uid + (plan.Bump > 0 ? plan.Bump : Margin) };
         // A bump discards the key history, so it need not be written.
         if (plan.Bump > 0) replay.State.Compact(replay.State.Revision);
         progress.Show("writing the data directories", 0);

@@ -24,6 +24,7 @@ internal static class ArchiveCheck
         {
             var (start, next) = (snapshots[i].End, snapshots.ElementAtOrDefault(i + 1));
             var (replay, end) = (new Replay(archive), (next?.End ?? inventory.Newest).Uid);
+            await archive.CompareAsync(inventory.Overlaps(start.Uid, end), cancellation);
             try
             {
                 await replay.LoadAsync(snapshots[i], share => progress("reading the snapshot", share), cancellation);

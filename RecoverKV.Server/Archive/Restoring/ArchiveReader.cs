@@ -9,7 +9,7 @@ internal sealed record Target(long? Uid = null, long? Revision = null, DateTimeO
 /// deleted meanwhile, it plans again without it. Not thread-safe.</summary>
 /// <param name="archive">The archive.</param>
 /// <param name="progress">Receives the current step, and the share of it that is done.</param>
-/// <param name="warn">Receives the bad objects that others have made up for.</param>
+/// <param name="warn">Receives the bad objects that others have made up for, and doubts about a time.</param>
 internal sealed class ArchiveReader(ClusterArchive archive, Action<string, double> progress, Action<string> warn)
 {
     /// <summary>How many segments are read at once.</summary>
@@ -34,6 +34,7 @@ internal sealed class ArchiveReader(ClusterArchive archive, Action<string, doubl
         while (true)
         {
             var chain = Plan(inventory, uid, revision, problems.FirstOrDefault());
+            await archive.CompareAsync(inventory.Overlaps(chain.Start.Uid, Math.Min(uid, chain.End.Uid)), cancellation);
             try
             {
                 var replay = await ReplayAsync(chain, uid, revision, cancellation);
@@ -77,16 +78,32 @@ internal sealed class ArchiveReader(ClusterArchive archive, Action<string, doubl
             .MaxBy(name => (name.End.Time, name.End.Uid))?.End ?? throw TooEarly(inventory);
         foreach (var next in inventory.Following(point.Uid))
         {
-            if (next.End.Time > time)
-            {
-                var marks = (await archive.ReadAsync(next, cancellation)).Marks;
-                return Math.Max(point.Uid, marks.LastOrDefault(mark => mark.Time <= time)?.Uid ?? 0);
-            }
-
+            if (next.End.Time > time) return await UidWithinAsync(inventory, point, next, time, cancellation);
             point = next.End;
         }
 
-        return point.Time == time || point.Uid == inventory.Newest.Uid ? point.Uid : throw InHole(inventory, point);
+        if (point.Time < time && point.Uid < inventory.Newest.Uid) throw InHole(inventory, point);
+        if ((time - point.Time) / 1000 is > 5 and var seconds)
+            warn($"the archive ends {seconds} s before that time; either nothing was written, or uploads had stopped");
+        return point.Uid;
+    }
+
+    private async Task<long> UidWithinAsync(
+        Inventory inventory, Point before, SegmentName name, long time, CancellationToken cancellation)
+    {
+        try
+        {
+            var marks = (await archive.ReadAsync(name, cancellation)).Marks;
+            var uid = Math.Max(before.Uid, marks.LastOrDefault(mark => mark.Time <= time)?.Uid ?? 0);
+            if (marks.FirstOrDefault(mark => mark.Uid > uid) is var next and (null or { IsCoarse: true }))
+                warn($"uids {uid + 1} to {next?.Uid ?? name.End.Uid} are left out, but have no exact time and may be "
+                    + "older than that time; use --revision or --uid to include them");
+            return uid;
+        }
+        catch (BadObjectException e)
+        {
+            throw InHole(inventory, before, e.Message);
+        }
     }
 
     private async Task<Replay> ReplayAsync(Chain chain, long uid, long revision, CancellationToken cancellation)

@@ -27,7 +27,6 @@ internal sealed class Archiver : IAsyncDisposable
     private IObjectStore? _store;
     private ChainWriter? _writer;
 
-    /// <exception cref="InvalidSettingsException">The key file cannot be used.</exception>
     public Archiver(NodeStore node, ArchiveSettings settings, Action<LoggedEvent> log)
     {
         (_node, _settings, _health) = (node, settings, new ArchiveHealth(log));
@@ -37,8 +36,8 @@ internal sealed class Archiver : IAsyncDisposable
         }
         catch (ArchiveException e)
         {
-            // The file may be mounted late in the boot.
-            throw new InvalidSettingsException($"recoverkv.archive.key-file: {e.Message}") { IsTransient = true };
+            // A follower would otherwise show this only when it becomes the sequencer.
+            log(new LoggedEvent(LogEvents.SettingWarning, $"recoverkv.archive.key-file: {e.Message}"));
         }
 
         _running = Task.Run(RunAsync);

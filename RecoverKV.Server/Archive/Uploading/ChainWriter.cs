@@ -22,8 +22,10 @@ internal sealed class ChainWriter(
     // Entries that change no data, such as the lease clock of an idle cluster, wait for one that does, up to this many.
     private const int MaxIdleEntries = 600;
 
-    // How often it checks that nobody has deleted the chain.
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(10);
+    // How often it checks that nobody has deleted or forked the chain. While it uploads, it looks for the snapshot more
+    // often, because a directory that is unmounted still accepts files.
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(10), LookInterval = TimeSpan.FromSeconds(20);
+    private const int MaxCompared = 4;
 
     private readonly CancellationTokenSource _stop = new();
     private readonly int _segmentBytes = (int)(node.Settings.Memory.Log / 4);
@@ -35,7 +37,7 @@ internal sealed class ChainWriter(
     // The snapshot from which _end can be restored, and what has been uploaded since; null until there is one.
     private Snapshot? _base;
     private (int Segments, long Bytes) _sinceBase;
-    private TimeSpan _baseAt, _checkAt = TimeSpan.MinValue;
+    private TimeSpan _baseAt, _lookedAt, _checkAt = TimeSpan.MinValue;
     private Task<Snapshot>? _snapshot;
     private Task _retention = Task.CompletedTask;
     private bool _isRetentionDue = true;
@@ -64,7 +66,7 @@ internal sealed class ChainWriter(
         var membership = Membership.Of(head.FrameSize, head.Roster);
         if (head.IsSequencer && !isLast) StartBackgroundWork(head, membership);
         var isIdle = (head.Applied.Revision, head.Applied.Digest) == (_end.Revision, _end.Digest)
-            && head.Applied.Uid - _end.Uid < MaxIdleEntries && !isLast;
+            && head.Applied.Uid - _end.Uid < MaxIdleEntries && !isLast && _snapshot is null;
         var bytes = 0L;
         while (!isIdle && _end.Uid < head.Applied.Uid)
         {
@@ -75,11 +77,19 @@ internal sealed class ChainWriter(
             bytes += run.Entries.Length;
         }
 
+        if (bytes > 0 && _base is not null && now - _lookedAt >= LookInterval)
+        {
+            _lookedAt = now;
+            if (!(await archive.SnapshotsAsync(cancellation)).Exists(name => name.Id == _base.Name.Id)) _checkAt = now;
+        }
+
         if (_base is not null) health.Restorable(head.Applied.Revision, now);
-        // Under load it uploads more often, so that the entries are still in the replica's memory.
-        var interval = bytes < _segmentBytes / 4
-            ? settings.Interval
-            : Times.Min(settings.Interval, TimeSpan.FromMilliseconds(250));
+        // Under load it uploads more often, so that the entries are still in the replica's memory. A snapshot waits
+        // for the log.
+        var limit = bytes >= _segmentBytes / 4 ? TimeSpan.FromMilliseconds(250)
+            : _snapshot is not null ? TimeSpan.FromSeconds(1)
+            : TimeSpan.MaxValue;
+        var interval = Times.Min(settings.Interval, limit);
         return Times.Max(now + interval - ArchiveHealth.Now, TimeSpan.Zero);
     }
 
@@ -109,8 +119,8 @@ internal sealed class ChainWriter(
             Entries = UnsafeByteOperations.UnsafeWrap(run.Entries),
             Membership = membership,
         };
-        segment.Marks.Add(
-            marks.Select(m => new Mark { Uid = m.Uid, Revision = m.Revision, Digest = m.Digest, Time = m.Time }));
+        segment.Marks.Add(marks.Select(
+            m => new Mark { Uid = m.Uid, Revision = m.Revision, Digest = m.Digest, Time = m.Time, IsCoarse = m.IsCoarse }));
         var name = new SegmentName(_end.Uid + 1, new Point(last, end.Revision, end.Time));
         await archive.WriteAsync(name.Path, segment.ToByteArray(), cancellation);
         (_end, _sinceBase) = (end, (_sinceBase.Segments + 1, _sinceBase.Bytes + run.Entries.Length));
@@ -122,7 +132,9 @@ internal sealed class ChainWriter(
         if (await archive.SnapshotsAsync(cancellation) is [.., var newest])
         {
             var segments = await archive.SegmentsAsync(newest.End.Uid, cancellation).ToListAsync(cancellation);
-            var chain = new Inventory([newest], segments).ChainFrom(newest);
+            var inventory = new Inventory([newest], segments);
+            var chain = inventory.ChainFrom(newest);
+            await archive.CompareAsync(inventory.Overlaps(0, long.MaxValue).TakeLast(MaxCompared), cancellation);
             if (chain.End.Uid > head.Stored && head.IsSequencer) throw Diverged(chain.End.Uid);
             if (chain.End.Uid > head.Applied.Uid) return false;
             try
@@ -158,6 +170,8 @@ internal sealed class ChainWriter(
             digest = segment.Marks.FirstOrDefault(mark => mark.Uid == end.Uid)?.Digest ?? 0;
         }
 
+        if (digest != 0 && own.Marks.Exists(mark => mark.Uid == end.Uid && mark.Digest != digest))
+            throw Diverged(end.Uid);
         if (_base?.Name.Id != chain.Snapshot.Id)
         {
             _sinceBase = (chain.Segments.Count, chain.Segments.Sum(name => name.Bytes));
@@ -181,15 +195,13 @@ internal sealed class ChainWriter(
         // The log has had another gap since the snapshot began.
         if (snapshot.Name.End.Uid < _logFrom) return;
         (_base, _baseAt, _sinceBase) = (snapshot, ArchiveHealth.Now, default);
-        // A check would continue from the snapshot, and skip the log that leads up to it.
-        _checkAt = _baseAt + CheckInterval;
     }
 
     private void StartBackgroundWork(ArchiveFeed.Head head, Membership membership)
     {
         if (_snapshot is null && IsSnapshotDue(membership))
         {
-            var upload = new SnapshotUpload(archive, node, head.Applied.Uid, _segmentBytes, health);
+            var upload = new SnapshotUpload(archive, node, head.Applied.Uid, () => _end.Uid, _segmentBytes, health);
             _snapshot = RetryAsync(ArchiveTask.Snapshot, upload.RunAsync);
         }
 

@@ -25,9 +25,9 @@ internal sealed class Retention(ClusterArchive archive, TimeSpan retention, Arch
         var snapshots = await archive.SnapshotsAsync(cancellation);
         if (snapshots.Count == 0) return 0;
         var (deleted, dropped) = (0, snapshots[..0]);
-        if (Expired(snapshots, retention) is [.., var oldest] && snapshots.IndexOf(oldest) is > 0 and var index
-            && await IsIntactAsync(oldest, cancellation))
+        if (Expired(snapshots, retention) is [.., var oldest] && await IsIntactAsync(oldest, cancellation))
         {
+            var index = snapshots.IndexOf(oldest);
             (dropped, snapshots) = (snapshots[..index], snapshots[index..]);
             // Manifests go first, so that an interruption leaves no broken chain.
             await DeleteAsync(dropped.Select(name => name.Path).ToAsyncEnumerable());

@@ -20,10 +20,11 @@ internal sealed record Snapshot(SnapshotName Name, Manifest Manifest);
 /// <param name="archive">Where it goes.</param>
 /// <param name="node">The node.</param>
 /// <param name="minUid">The checkpoint must have this uid or a later one.</param>
+/// <param name="logEnd">Gives the last uid of the uploaded log.</param>
 /// <param name="partBytes">About the size of a part.</param>
 /// <param name="health">Has the log.</param>
 internal sealed class SnapshotUpload(
-    ClusterArchive archive, NodeStore node, long minUid, int partBytes, ArchiveHealth health)
+    ClusterArchive archive, NodeStore node, long minUid, Func<long> logEnd, int partBytes, ArchiveHealth health)
 {
     private readonly string _file = Path.Combine(node.Settings.Data, CheckpointFile.Name);
     private Snapshot? _draft;
@@ -35,14 +36,17 @@ internal sealed class SnapshotUpload(
         {
             var (name, manifest) = _draft ??= await BeginAsync(cancellation);
             while (manifest.Parts == 0 || _next is not null) await UploadPartAsync(name, manifest, cancellation);
+            // The next sequencer continues after the newest snapshot, and would skip the log that leads up to it.
+            while (logEnd() < name.End.Uid) await Task.Delay(50, cancellation);
             await archive.WriteAsync(name.Path, manifest.ToByteArray(), cancellation);
             health.Log(LogEvents.ArchiveSnapshot, $"Archived a snapshot at {name.End}, {manifest.Bytes >> 20} MiB");
             return _draft;
         }
         finally
         {
-            // If it is cancelled, the hold expires by itself.
-            await ((Task)HoldAsync(false, 0, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The hold stays for the retry of a partial upload. After a cancellation it expires by itself.
+            if (_next is null)
+                await ((Task)HoldAsync(false, 0, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -99,7 +103,9 @@ internal sealed class SnapshotUpload(
         {
             (_draft, _next) = (null, null);
             for (var i = 0; i < manifest.Parts; i++) await archive.DeleteAsync(name.PartPath(i), cancellation);
-            throw new ArchiveException("the node wrote a newer checkpoint before the upload was complete");
+            throw new ArchiveException(
+                "the node wrote a newer checkpoint before the upload was complete, because a client asked for one, the "
+                + "journal grew too long, or over three quarters of the disk quota are used");
         }
 
         var bytes = StateCodec.Encode(chunk);

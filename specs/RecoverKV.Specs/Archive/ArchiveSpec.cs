@@ -92,13 +92,28 @@ public sealed class ArchiveSpec : IDisposable
     {
         await using var cluster = await RecoverKvTestCluster.StartAsync(
             2, $"{_archive.Settings}recoverkv.archive.interval = 1h");
-        await Poll.UntilAsync(() => _archive.RunAsync("dump", "--from", _archive.Url), run => run.Code == 0);
+        await TestArchive.UntilAsync(cluster.Client, figures => figures.Revision > 0);
         var revision = (await cluster.Client.PutAsync("k", "v")).Revision;
         await Poll.UntilAsync(() => cluster.Client.GetStatusAsync(), s => s.Nodes.All(n => n.Revision == revision));
 
         await (await cluster.WaitUntilReadyAsync()).KillAsync();
 
         await Poll.UntilAsync(() => _archive.DumpAsync(), dump => dump == "k\tv\n");
+    }
+
+    [Fact]
+    public async Task A_time_among_writes_that_were_uploaded_after_a_restart_gets_a_warning()
+    {
+        await using var cluster = await _archive.StartAsync(1, "recoverkv.archive.interval = 1h");
+        await cluster.Client.PutAsync("k", "v");
+        var time = DateTimeOffset.UtcNow.ToString("O");
+        await cluster.Nodes[0].KillAsync();
+        await cluster.Nodes[0].StartAsync();
+        await cluster.WaitUntilReadyAsync();
+        await cluster.Nodes[0].StopAsync();
+
+        Assert.Equal("k\tv\n", await _archive.DumpAsync());
+        Assert.Contains("no exact time", (await _archive.RunAsync("dump", "--from", _archive.Url, "--time", time)).Error);
     }
 
     [Fact]

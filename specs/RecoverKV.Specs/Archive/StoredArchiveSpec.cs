@@ -107,6 +107,30 @@ public sealed class StoredArchiveSpec : IDisposable
     }
 
     [Theory]
+    [InlineData(0, "reached revision 6")]
+    [InlineData(1, "have different writes")]
+    public async Task Overlapping_segments_must_agree(byte change, string outcome)
+    {
+        var (file, keys) = (_archive.Files("log")[^1], KeyRing.Load(_archive.KeyFile));
+        var segment = Segment.Parser.ParseFrom(ObjectSeal.Open(NameOf(file), File.ReadAllBytes(file), keys));
+        segment.Entries = ByteString.CopyFrom([.. segment.Entries.Span[..^1], (byte)(segment.Entries[^1] ^ change)]);
+        var name = SegmentName.Parse(Path.GetFileName(file), 0)!;
+        var other = file.Replace($"{name.End.Time}", $"{name.End.Time + 1}");
+        File.WriteAllBytes(other, [.. ObjectSeal.Seal(NameOf(other), segment.ToByteArray(), keys)]);
+
+        Assert.Contains(outcome, (await _archive.RunAsync("dump", "--from", _archive.Url)).Error);
+    }
+
+    [Fact]
+    public async Task A_bump_counts_from_the_end_of_the_archive()
+    {
+        var run = await _archive.RunAsync(
+            "restore", _archive.Url, _archive.Folder.File("out"), "--revision", "2", "--bump-revision", "1");
+
+        Assert.Contains($"and uid {(int)(await _archive.ListAsync())["ranges"]![0]!["to"]!["uid"]! + 1};", run.Error);
+    }
+
+    [Theory]
     [InlineData("--revision 7", 3, "ends before that point")]
     [InlineData("--time 2020-01-01T00:00:00.123456789Z", 3, "starts after that point")]
     [InlineData("--time 2020-01-01T00:00", 2, "with its zone")]

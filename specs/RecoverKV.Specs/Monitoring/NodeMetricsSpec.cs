@@ -25,8 +25,8 @@ public sealed partial class NodeMetricsSpec(MonitoredCluster cluster)
             .SelectMany(header => page.Skip(header.Index + 2).TakeWhile(line => line.StartsWith('|')))
             .SelectMany(row => Code().Matches(row.Split('|')[1])).Select(name => name.Groups[1].Value);
 
-        // HttpTlsSpec and StandingSpec cover the metrics that need TLS or a learner.
-        string[] others = ["certificate_expiry_timestamp_seconds", "learner_lag_writes"];
+        // HttpTlsSpec, StandingSpec and PrometheusSpec cover the metrics that need TLS, a learner or an archive.
+        string[] others = ["certificate_expiry_timestamp_seconds", "learner_lag_writes", "archive_age_seconds"];
         Assert.Equal(scrape.Names.Concat(others).Order(), documented.Order());
     }
 
