@@ -1,9 +1,14 @@
+using System.IO.Enumeration;
+
 namespace RecoverKV.Actors;
 
 /// <summary>Walks a directory that may be the mount point of a volume. The file system's <c>lost+found</c> there is not
 /// part of the contents, and usually only root can read it.</summary>
 internal static class DirectoryContents
 {
+    /// <summary>The subdirectory of a data directory with the replicas of all spaces but the default one.</summary>
+    public const string Spaces = "spaces";
+
     private const string LostAndFound = "lost+found";
 
     private static readonly EnumerationOptions Readable =
@@ -15,7 +20,13 @@ internal static class DirectoryContents
         : [];
 
     /// <summary>The files in it and in all readable directories below it.</summary>
-    public static IEnumerable<FileInfo> AllFiles(string path) => new DirectoryInfo(path).EnumerateFiles("*", Readable);
+    public static IEnumerable<FileInfo> AllFiles(string path) =>
+        new FileSystemEnumerable<FileInfo>(path, static (ref entry) => (FileInfo)entry.ToFileSystemInfo(), Readable)
+        {
+            ShouldIncludePredicate = static (ref entry) => !entry.IsDirectory,
+            // Key spaces have their own quotas.
+            ShouldRecursePredicate = static (ref entry) => entry.FileName is not Spaces,
+        };
 
     /// <summary>Deletes it, or only its contents if it has a <c>lost+found</c>.</summary>
     public static void Delete(string path)

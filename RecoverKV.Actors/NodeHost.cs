@@ -21,6 +21,15 @@ internal sealed class NodeHost : Setup
     /// <summary>The state of the node's archiver; null if it has none. It must not block.</summary>
     public Func<ArchiveFigures?> Archive { get; init; } = static () => null;
 
+    /// <summary>For the default space: serves the other key spaces. Null if the node has none.</summary>
+    public ISpaceRouter? Spaces { get; init; }
+
+    /// <summary>For any other space: its link to its node.</summary>
+    public ISpaceHost? Space { get; init; }
+
+    /// <summary>The present memory quota; null for the configured one. It must not block.</summary>
+    public Func<long?> MemoryQuota { get; init; } = static () => null;
+
     /// <summary>Carries out an injected crash. It is called on the node's strand, and must not block.</summary>
     public Action Crash { get; init; } = UncleanExit.Now;
 

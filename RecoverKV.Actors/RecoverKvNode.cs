@@ -59,9 +59,21 @@ public sealed class RecoverKvNode : IAsyncDisposable
     {
         (Settings, _folder, System, _owner, _supervisor, _gateway, _notice, _log) =
             (settings, folder, system, owner, supervisor, gateway, notice, log);
-        Pool = new NodePool(
-            system, () => owner.View, new OwnGateway(received => Connect(Principal.Node, received, static () => true)),
-            folder.Cluster);
+        Network = ListenerContext.Of(system)!;
+        Gateway = new OwnGateway(received => Connect(Principal.Node, received, static () => true));
+        if (settings.Space is null)
+        {
+            Pool = new NodePool(system, () => owner.View, Gateway, folder.Cluster);
+        }
+        else
+        {
+            var warnings = new RateLimitedLog(log.For(nameof(ClientListener)));
+            Strands.Of(system).IsTimeSliced = true;
+            Clients = new ClientListener(
+                (ExtendedActorSystem)system, Network, Strands.Of(system),
+                line => warnings.Add(LogEvents.ClientDisconnected, line));
+        }
+
         _accessChanges = ChangeAccessAsync();
         Completion = closesLog ? EndAndCloseLogAsync() : EndAsync();
     }
@@ -89,8 +101,17 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>How far its replica is.</summary>
     internal ReplicaProgress Progress => _owner.Progress;
 
-    /// <summary>Its part in the pool.</summary>
-    internal NodePool Pool { get; }
+    /// <summary>Its part in the pool; null for a key space other than the default one.</summary>
+    internal NodePool? Pool { get; }
+
+    /// <summary>Takes the clients of such a space, which has no port of its own.</summary>
+    internal ClientListener? Clients { get; }
+
+    /// <summary>Sends requests as the node itself.</summary>
+    internal OwnGateway Gateway { get; }
+
+    /// <summary>What its connections use.</summary>
+    internal ListenerContext Network { get; }
 
     /// <summary>Its actor system.</summary>
     internal ActorSystem System { get; }
@@ -131,7 +152,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         {
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             if (folder.Cluster != Guid.Empty && !folder.IsSuccessor) settings = settings.WithExistingData();
-            var context = new ListenerContext(settings, credentials) { Resolver = resolver };
+            var context = new ListenerContext(settings, credentials) { Resolver = resolver, Spaces = host?.Spaces };
             var system =
                 CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);
             var owner = new Owner(context.Membership);
@@ -221,6 +242,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
     internal LocalConnection Connect(Principal principal, Action<IClientMessage> received, Func<bool> takesChanges) =>
         new((ExtendedActorSystem)System, _gateway, principal, received, takesChanges);
 
+    /// <summary>Passes the message of a peer to the replica of a key space.</summary>
+    internal void Deliver(PeerEnvelope envelope) => _supervisor.Tell(envelope, ActorRefs.NoSender);
+
     /// <summary>Sends a request of the archiver to the replica.</summary>
     /// <exception cref="AskTimeoutException">The replica is not running.</exception>
     internal Task<T> AskAsync<T>(ArchiveFeed.Request request, CancellationToken cancellation) =>
@@ -274,7 +298,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         var end = await _owner.End.ConfigureAwait(false);
         var log = Logging.GetLogger(System, nameof(RecoverKvNode));
         if (end.Reason.Length > 0) log.Write(LogEvents.RestartRequired, end.Reason);
-        var poolEnded = Pool.DisposeAsync();
+        var poolEnded = Pool?.DisposeAsync() ?? ValueTask.CompletedTask;
         try
         {
             // The replica first: nothing may be journalled once the folder is let go of.
@@ -302,6 +326,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         }
         finally
         {
+            Clients?.Close();
             await _accessChanges.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _folder.Dispose();
             await poolEnded.ConfigureAwait(false);
@@ -320,8 +345,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
                 settings.WithLimits(folder.HasSmallLimits).ProtocolOptions(Guid.Empty, 1, 0)),
             logRoom: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
+        var config = settings.Space is null ? AkkaConfig.Of(settings) : AkkaConfig.OfSpace(settings);
         var setup = ActorSystemSetup.Create(
-            [BootstrapSetup.Create().WithConfig(AkkaConfig.Of(settings)), context, log, metrics, host, .. storage]);
+            [BootstrapSetup.Create().WithConfig(config), context, log, metrics, host, .. storage]);
         try
         {
             return log.CreateSystem(NodeSettings.SystemName, setup);

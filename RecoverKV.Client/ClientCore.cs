@@ -96,6 +96,9 @@ internal sealed class ClientCore
             case AdminReply reply:
                 PendingRequests.Answer(reply.Id, reply);
                 break;
+            case PoolReply reply:
+                PendingRequests.Answer(reply.Id, reply);
+                break;
             case MembershipReply reply:
                 Map.Offer(reply.View, from);
                 PendingRequests.Answer(reply.Id, reply);

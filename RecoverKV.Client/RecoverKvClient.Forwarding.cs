@@ -12,7 +12,7 @@ public sealed partial class RecoverKvClient
         _principal is null ? _core.PendingRequests : _core.PendingRequests.For(_principal);
 
     private bool WritesReservedKeys =>
-        (_principal ?? _options.Delegation?.Principal)?.Kind == PrincipalKind.GrpcEndpoint;
+        (_principal ?? _options.Delegation?.Principal)?.Kind is PrincipalKind.GrpcEndpoint or PrincipalKind.Node;
 
     /// <summary>This forwarder, making its calls for a principal. The result shares the thread, the connections and the
     /// batches, and holds no state, so it needs no disposal. It does not keep leases alive automatically.</summary>

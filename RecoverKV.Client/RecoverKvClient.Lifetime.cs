@@ -36,6 +36,7 @@ public sealed partial class RecoverKvClient
         {
             Login = options.Delegation is { } delegation ? new DelegatedLogin(delegation) : _login,
             Replaced = ConnectionReplaced,
+            Space = options.SpaceOnWire,
         };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
@@ -133,6 +134,8 @@ public sealed partial class RecoverKvClient
         for (var round = 0; !_found.Task.IsCompleted; round++)
         {
             if (Map.Table is not null && round > 1) break;
+            if (round > 2 && Array.TrueForAll(_contacts, LacksSpace))
+                throw new SpaceException(SpaceError.NotFound, $"There is no key space \"{_options.Space}\".");
             foreach (var point in _contacts) _connections.Send(point, new ClusterViewRequest(0));
             await Loop.WaitAsync(_found.Task, TimeSpan.FromMilliseconds(Timing.ConnectRetry), cancellation)
                 .ConfigureAwait(false);
@@ -146,6 +149,9 @@ public sealed partial class RecoverKvClient
     }
 
     /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>
+    private bool LacksSpace(ContactPoint node) =>
+        _connections.Failure(node)?.Contains(SpaceName.Unknown, StringComparison.Ordinal) == true;
+
     private void Received(IClientMessage message, ContactPoint from)
     {
         var route = Map.Find(from);

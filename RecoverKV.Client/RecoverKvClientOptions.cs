@@ -48,6 +48,13 @@ public sealed record RecoverKvClientOptions
     /// </summary>
     public string? Zone { get; init; }
 
+    /// <summary>The key space to use; null for the default space. Any node of the pool is a contact point for
+    /// it.</summary>
+    public string? Space { get; init; }
+
+    /// <summary>The key space as the handshake names it.</summary>
+    internal string SpaceOnWire => Space is null or SpaceName.Default ? "" : Space;
+
     /// <summary>Whether a refused password fails the calls, and not the attempt to connect. For components that
     /// connect in the background.</summary>
     internal bool DefersLoginFailure { get; init; }
@@ -80,6 +87,8 @@ public sealed record RecoverKvClientOptions
             throw new ArgumentException(
                 $"{nameof(User)} must have 1 to {Principal.MaxNameBytes} bytes and no control characters.");
         if (Password is not null) CheckPassword(Password);
+        if (Space is not null && SpaceName.Check(Space) is { } problem)
+            throw new ArgumentException($"{nameof(Space)}: {problem}.");
         if (Zone is not null && !IsZone(Zone))
             throw new ArgumentException($"{nameof(Zone)} must have 1 to 63 letters, digits, -, _ and dots.");
     }
@@ -118,6 +127,7 @@ public sealed record RecoverKvClientOptions
         if (User is not null) builder.Append(CultureInfo.InvariantCulture, $", User = {User}");
         if (AllowPasswordWithoutTls) builder.Append(", AllowPasswordWithoutTls = True");
         if (Zone is not null) builder.Append(CultureInfo.InvariantCulture, $", Zone = {Zone}");
+        if (Space is not null) builder.Append(CultureInfo.InvariantCulture, $", Space = {Space}");
         return true;
     }
 

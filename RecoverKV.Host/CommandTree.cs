@@ -13,7 +13,7 @@ internal static class CommandTree
     public static readonly string[] ConnectionOptions =
     [
         "--contact", "-c", "--endpoints", "--timeout", "--zone", "--cacert", "--cert", "--key", "--user",
-        "--password-file", Profile.Option,
+        "--password-file", Profile.Option, SpaceOption.Name,
     ];
 
     /// <summary>The name of a command and its aliases.</summary>

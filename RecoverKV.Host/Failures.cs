@@ -25,6 +25,7 @@ internal static class Failures
         UsageException or InvalidRequestException or InvalidSettingsException => ExitCode.Usage,
         UnencryptedPasswordException => ExitCode.Usage,
         MembershipException { Reason: MembershipError.Invalid or MembershipError.UnknownNode } => ExitCode.Usage,
+        SpaceException { Reason: SpaceError.Invalid } => ExitCode.Usage,
         OutcomeUnknownException => ExitCode.Unknown,
         AccessDeniedException => ExitCode.Denied,
         UserManagementException { Reason: UserManagementError.UserNotFound or UserManagementError.RoleNotFound } =>

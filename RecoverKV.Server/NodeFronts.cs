@@ -11,6 +11,8 @@ using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Http;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Original;
+using RecoverKV.Server.Spaces;
+using RecoverKV.Server.Spaces.Fronts;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server;
@@ -39,6 +41,9 @@ internal sealed class NodeFronts : IAsyncDisposable
     /// <summary>How the fronts reach the cluster.</summary>
     public NodeStore Store { get; }
 
+    /// <summary>The other key spaces, from the start on.</summary>
+    public KeySpaces Spaces { get; private set; } = null!;
+
     /// <summary>Null if the node has no archive.</summary>
     public Archiver? Archiver { get; private set; }
 
@@ -60,6 +65,7 @@ internal sealed class NodeFronts : IAsyncDisposable
     public async Task StartAsync()
     {
         _ = Store.Credentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
+        _running.Push(Spaces = new KeySpaces(Store, _log));
         if (_meter is not null) _export = new MetricsExport(Store, _meter);
         if (_settings.Archive is { } archive)
             _running.Push(Archiver = new Archiver(Store, archive, _log.For("archive")));
@@ -108,7 +114,9 @@ internal sealed class NodeFronts : IAsyncDisposable
 
     private async Task StartEtcdAsync(EtcdSettings etcd)
     {
-        _running.Push(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export));
+        _running.Push(new SpacePorts(Spaces.Host, Spaces.Calls, _log));
+        _running.Push(await EtcdEndpoint.StartAsync(
+            Store, _log.For("etcd API"), _export, (space, http) => Spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)));
         EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);
     }
 

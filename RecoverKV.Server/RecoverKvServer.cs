@@ -63,6 +63,9 @@ public sealed class RecoverKvServer : IAsyncDisposable
     /// <summary>What its fronts call.</summary>
     internal NodeStore Store => _fronts.Store;
 
+    /// <summary>Its other key spaces.</summary>
+    internal Spaces.KeySpaces Spaces => _fronts.Spaces;
+
     /// <summary>Starts a server from the text of a node's configuration file.</summary>
     /// <param name="hocon">The settings. Substitutions that name no key are read from the environment.</param>
     /// <param name="loggerFactory">Receives the log. If it is null, the log goes to standard error.</param>
@@ -167,6 +170,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
             ServesEtcd = EtcdUrl is not null,
             ConsoleUrl = _fronts.ConsoleUrl,
             Archive = () => _fronts.Archiver?.Figures,
+            Spaces = _fronts.Spaces,
+            MemoryQuota = () => _fronts.Spaces.Host.DefaultQuota,
             Crash = _crash,
         },
         _fronts.Store.Credentials);
@@ -191,6 +196,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
         _fronts.Store.Attach(node);
         _started.TrySetResult();
         await ((Task)node.Completion.WaitAsync(_stopping.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // First, because the other spaces need the node's port to hand over.
+        if (_stopping.IsCancellationRequested) await _fronts.Spaces.Host.StopAsync(isGraceful: !_isAborted);
         if (!node.Completion.IsCompleted && !_isAborted && _fronts.Archiver is { } archiver)
             await archiver.FlushAsync();
         if (!node.Completion.IsCompleted) await (_isAborted ? node.DisposeAsync().AsTask() : node.LeaveAsync());

@@ -39,7 +39,10 @@ internal sealed class NodeAccess : IExtension
     {
         (_system, _context, _metrics) = (system, ListenerContext.Of(system), NodeMetrics.Of(system));
         _settings = _context?.Settings.Auth ?? AuthSettings.Default;
-        _tokens = new Tokens(_settings.TokenLifetime, TimeProvider.System);
+        _tokens = new Tokens(_settings.TokenLifetime, TimeProvider.System)
+        {
+            Scope = _context?.Settings.Space?.Id.ToByteArray() ?? [],
+        };
         Audit = new AuditLog(Logging.GetLogger(system, typeof(AuditLog)).Write, _metrics, Clock);
     }
 
@@ -161,7 +164,7 @@ internal sealed class NodeAccess : IExtension
         if (!state.IsEnabled) return NotEnabled;
         if (!AcceptsPasswords(origin)) return NeedsTls(null, origin);
         const string reason = "the token is invalid or has expired";
-        if (!passwordFollows) Audit.LoginFailed(Tokens.UserOf(token, state), $"{origin}", reason);
+        if (!passwordFollows) Audit.LoginFailed(_tokens.UserOf(token, state), $"{origin}", reason);
         return Login.Failed(LoginStatus.Refused, reason);
     }
 

@@ -39,6 +39,10 @@ internal sealed class Tokens(TimeSpan lifetime, TimeProvider time)
     /// <summary>The heartbeats that this node has received.</summary>
     public HeartbeatTimeline Heartbeats { get; } = new((long)lifetime.TotalMilliseconds, () => Monotonic(time));
 
+    /// <summary>The id of the key space, which the signature covers, because a restored space has the same password
+    /// hashes as its source. Empty for the default space.</summary>
+    public byte[] Scope { get; init; } = [];
+
     private long WallClock => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     private long Lifetime => (long)lifetime.TotalMilliseconds;
@@ -72,17 +76,17 @@ internal sealed class Tokens(TimeSpan lifetime, TimeProvider time)
 
     /// <summary>The user that a token was issued to, even if it has expired; null unless its signature is
     /// valid.</summary>
-    public static string? UserOf(string token, AccessState state) => Open(token, state)?.User.Name;
+    public string? UserOf(string token, AccessState state) => Open(token, state)?.User.Name;
 
     private static long Monotonic(TimeProvider time) => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     private static Login LoginOf(UserEntry user, string token) =>
         Login.Done(new Principal(PrincipalKind.User, user.Name, user.Login), token);
 
-    private static byte[] Sign(UserEntry user, ReadOnlySpan<byte> token) =>
-        HMACSHA256.HashData(user.Hash.Span, token[SignatureBytes..]);
+    private byte[] Sign(UserEntry user, ReadOnlySpan<byte> token) =>
+        HMACSHA256.HashData([.. user.Hash.Span, .. Scope], token[SignatureBytes..]);
 
-    private static (UserEntry User, byte[] Bytes)? Open(string text, AccessState state)
+    private (UserEntry User, byte[] Bytes)? Open(string text, AccessState state)
     {
         if (text.Length > 2 * (NameAt + Principal.MaxNameBytes) || !Base64Url.IsValid(text)) return null;
         var bytes = Base64Url.DecodeFromChars(text);

@@ -38,6 +38,18 @@ public static class AkkaConfig
         .WithFallback(Embedded("Pool.discovery.conf"))
         .WithFallback(Embedded("Storage.storage.conf"));
 
+    /// <summary>The configuration of a key space's actor system, which has no remoting and no threads of its
+    /// own.</summary>
+    internal static Config OfSpace(NodeSettings settings) => ConfigurationFactory.ParseString($$"""
+        {{General(settings)}}
+        akka.scheduler.implementation = "RecoverKV.Actors.Timers.SharedScheduler, RecoverKV.Actors"
+        # A time slice ends only between two runs of a mailbox.
+        akka.actor.recoverkv-strand.throughput = 4
+        """).WithFallback(SpaceDefaults);
+
+    private static Config SpaceDefaults => field ??= ConfigurationFactory.ParseString(Serialization)
+        .WithFallback(Embedded("Network.network.conf")).WithFallback(Embedded("Storage.storage.conf"));
+
     /// <summary>The configuration of the pool's actor system, which is a node's with Akka.Cluster and another
     /// transport. Of the user's own keys, it takes those of <c>akka.cluster</c>.</summary>
     internal static Config OfPool(NodeSettings settings, IEnumerable<string> roles) => ConfigurationFactory

@@ -30,8 +30,17 @@ internal sealed record EtcdSettings
     /// <summary>The version of etcd that the node reports.</summary>
     public required Version Version { get; init; }
 
+    /// <summary>The host name NAME.DOMAIN selects a key space; empty if host names select none.</summary>
+    public string SpaceDomain { get; init; } = "";
+
+    /// <summary>What this node adds to the port of each key space.</summary>
+    public int SpacePortOffset { get; init; }
+
+    /// <summary>For a key space, the URLs of a node. The advertised ones would lead to the default space.</summary>
+    public Func<string, IReadOnlyList<string>>? SpaceUrls { get; init; }
+
     /// <summary>The URLs that these settings advertise for a node.</summary>
-    public IReadOnlyList<string> UrlsOf(string node) =>
+    public IReadOnlyList<string> UrlsOf(string node) => SpaceUrls?.Invoke(node) ??
         [.. Advertised.Where(at => at.Node.Name == node).Select(at => $"{(Tls ? "https" : "http")}://{at.Endpoint}")];
 
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
@@ -52,6 +61,8 @@ internal sealed record EtcdSettings
                 read, "etcd", "The etcd API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
             IsOptional = read.Choice("etcd.port-in-use", SettingsReader.FailWarn),
             Version = ReadVersion(read),
+            SpaceDomain = read.Host("etcd.space-domain", orEmpty: true).TrimEnd('.').ToLowerInvariant(),
+            SpacePortOffset = read.Int("etcd.space-port-offset", 0, 99),
         };
     }
 

@@ -76,6 +76,9 @@ internal sealed record MemoryBudget(long Limit, int FrameSize)
     /// <summary>The number of connections to one port.</summary>
     public int Connections => (int)Share(256 * KiB, 1024, int.MaxValue);
 
+    /// <summary>The budget whose <see cref="Quota"/> is this one.</summary>
+    public MemoryBudget ForQuota(long quota) => this with { Limit = Math.Min(Limit, Base + quota / 2 * 5) };
+
     /// <param name="read">The settings.</param>
     /// <param name="sharers">How many nodes share the machine.</param>
     /// <param name="frameSize">The largest message.</param>

@@ -20,7 +20,7 @@ public enum Durability
 /// <summary>
 /// The settings of a node, checked; each is explained in hocon/reference.conf. Made by <see cref="Load"/>.
 /// </summary>
-public sealed record NodeSettings
+public sealed partial record NodeSettings
 {
     /// <summary>The name of the actor systems of all nodes: part of their addresses.</summary>
     public const string SystemName = "recoverkv";
@@ -246,6 +246,7 @@ public sealed record NodeSettings
             },
             Memory = memory,
             Quota = quota,
+            HasAutoQuota = read.IsAuto("quota.memory"),
             Checkpoint = new CheckpointSettings(
                 read.Int("checkpoint.writes", 1000, 1_000_000_000),
                 read.Size("checkpoint.bytes", 1024 * 1024, 1024L * 1024 * 1024 * 1024)),

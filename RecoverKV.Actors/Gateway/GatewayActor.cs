@@ -5,6 +5,7 @@ using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Gateway;
@@ -20,6 +21,8 @@ internal sealed class GatewayActor : UntypedActor
     public const string Name = "gateway";
 
     private readonly NodeSettings _settings;
+    private readonly NodeHost _host = NodeHost.Of(Context.System);
+    private readonly SpaceAdmission? _admission;
     private bool _isRestartPlanned;
     private bool _hasFailed;
     private IActorRef? _replica;
@@ -34,20 +37,48 @@ internal sealed class GatewayActor : UntypedActor
     /// <summary>From the replica: it is about to restart although nothing has failed, as when it joins.</summary>
     public sealed record PlannedRestart;
 
+    /// <summary>From the sequencer of a key space: whether a full batch of writes is waiting.</summary>
+    public sealed record Backlog(bool IsPresent);
+
     /// <summary>Made by <see cref="PropsFor"/>.</summary>
     public GatewayActor(NodeSettings settings)
     {
         _settings = settings;
         _initialRoot = InitialRoot.Of(settings);
+        if (_host.Space is { } space)
+            _admission = new SpaceAdmission(space, settings.Memory.WaitingWrites, Context, Dispatch);
     }
 
     /// <summary>The gateway of a node.</summary>
     public static Props PropsFor(NodeSettings settings) => Props.Create(() => new GatewayActor(settings));
 
     /// <inheritdoc/>
-    protected override void OnReceive(object message) => Route(message, Sender);
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case SpaceAdmission.Turn turn:
+                _admission!.Release(turn);
+                break;
+            case SpaceAdmission.Served served:
+                _admission!.Charge(served);
+                break;
+            case Backlog backlog:
+                if (Sender.Equals(_sequencer)) _admission!.SetBacklog(backlog.IsPresent);
+                break;
+            default:
+                if (message is UseSequencer or Terminated) _admission?.SetBacklog(false);
+                Route(message, Sender);
+                break;
+        }
+    }
 
     private void Route(object message, IActorRef sender)
+    {
+        if (_admission?.TryQueue(message, sender) != true) Dispatch(message, sender);
+    }
+
+    private void Dispatch(object message, IActorRef sender)
     {
         switch (message)
         {
@@ -55,11 +86,25 @@ internal sealed class GatewayActor : UntypedActor
                 sender.Tell(new Unsupported(ClientCodec.ManifestOf(message)));
                 break;
             case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest or MembershipRequest
-                or TransactionQuery or CheckpointNode or BackupRequest
-                when AwaitsInitialRoot && IConnection.PrincipalOf(sender) != Principal.Node:
+                or TransactionQuery or CheckpointNode or BackupRequest or PoolRequest
+                when IsClosed && IConnection.PrincipalOf(sender) != Principal.Node:
                 AnswerWithoutReplica(message, sender);
                 break;
-            case ForwardedWrites when _sequencer is not null && !AwaitsInitialRoot:
+            case PoolRequest request when _host.Spaces is { } spaces:
+                spaces.HandleAsync(request, IConnection.PrincipalOf(sender), IConnection.OriginOf(sender)).PipeTo(sender);
+                break;
+            case PoolRequest request:
+                sender.Tell(_host.Space is null
+                    ? new Unsupported(ClientCodec.ManifestOf(request))
+                    : new PoolResult(PoolStatus.Refused, "only a client of the default space manages the pool").To(request));
+                break;
+            case MembershipRequest { Action: not (MembershipAction.List or MembershipAction.RaiseLimits) } change
+                when _host.Space is not null && IConnection.PrincipalOf(sender) != Principal.Node:
+                sender.Tell(new MembershipReply(
+                    change.Id, MembershipStatus.Invalid,
+                    "the pool places the replicas of a key space; its administrator can use `recoverkv space move`"));
+                break;
+            case ForwardedWrites when _sequencer is not null && _admission is null && !IsClosed:
             case WriteBatch when _sequencer is not null:
                 _sequencer.Tell(message, sender);
                 break;
@@ -111,13 +156,14 @@ internal sealed class GatewayActor : UntypedActor
         }
     }
 
-    private bool AwaitsInitialRoot
+    // Whether it serves only nodes, because its first users are being set up.
+    private bool IsClosed
     {
         get
         {
             if (_initialRoot is not null && _initialRoot.NextStep(NodeAccess.Of(Context.System).State) is null)
                 _initialRoot = null;
-            return _initialRoot is not null;
+            return _initialRoot is not null || _host.Space is { IsOpen: false };
         }
     }
 
@@ -144,7 +190,7 @@ internal sealed class GatewayActor : UntypedActor
     {
         if (!stop.Clean)
         {
-            NodeHost.Of(Context.System).Crash();
+            _host.Crash();
             return;
         }
 
@@ -186,6 +232,9 @@ internal sealed class GatewayActor : UntypedActor
                 break;
             case MembershipRequest request:
                 sender.Tell(new MembershipReply(request.Id, MembershipStatus.NotSequencer, OutOfService));
+                break;
+            case PoolRequest request:
+                sender.Tell(new PoolResult(PoolStatus.Retry, OutOfService).To(request));
                 break;
             case TransactionQuery query:
                 sender.Tell(new TransactionReply(query.Id, null));

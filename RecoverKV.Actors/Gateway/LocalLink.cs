@@ -25,12 +25,16 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
     /// <inheritdoc/>
     public bool IsCutOff => current() is { Progress.CutOff.IsCancellationRequested: true };
 
+    /// <summary>False for a short-lived client, which must leave the replica's results to the forwarder.</summary>
+    public bool TakesResults { get; init; } = true;
+
     /// <summary>Starts a forwarder. The node tells it where the other nodes are.</summary>
     public ClientSource StartForwarder() => new(
         [settings.Self.Endpoint],
         new RecoverKvClientOptions
         {
             Tls = settings.Tls.ForClient(),
+            Space = settings.Space?.Name,
             LocalNode = this,
             Delegation = new Delegation(Principal.Node, ClusterSecret.ForDelegation(settings)),
         },
@@ -55,7 +59,7 @@ internal sealed class LocalLink(NodeSettings settings, Func<RecoverKvNode?> curr
             {
                 if (latest.Node == node) return latest.Connection!;
                 latest = (node, node.Connect(Principal.Node, received, takesChanges));
-                node.Progress.ReportTo(writes);
+                if (TakesResults) node.Progress.ReportTo(writes);
                 node.MembershipChanged += view => received(view);
                 _ = node.Completion.ContinueWith(_ => lost(), TaskScheduler.Default);
                 return latest.Connection;

@@ -54,6 +54,12 @@ internal static class LogEvents
     public static readonly LogEventType RootResetDelayed = new(2311, nameof(RootResetDelayed), Warning);
     public static readonly LogEventType RootResetFailed = new(2312, nameof(RootResetFailed), Error);
 
+    // Key spaces
+    public static readonly LogEventType SpaceChanged = new(2400, nameof(SpaceChanged), Information);
+    public static readonly LogEventType SpaceFailed = new(2401, nameof(SpaceFailed), Error);
+    public static readonly LogEventType SpaceDataDeleted = new(2402, nameof(SpaceDataDeleted), Information);
+    public static readonly LogEventType CatalogueFailed = new(2403, nameof(CatalogueFailed), Warning);
+
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);
     public static readonly LogEventType StateTransferAbandoned = new(3001, nameof(StateTransferAbandoned), Information);

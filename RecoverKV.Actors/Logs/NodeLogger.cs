@@ -18,6 +18,7 @@ internal sealed class NodeLogger : Setup
     private readonly LogLevel _minLevel;
     private readonly Func<string, ILogger> _loggerOf;
     private readonly OutputQueue<LoggedEvent> _queue;
+    private string? _space;
 
     /// <param name="node">The node's id.</param>
     /// <param name="level">The value of <c>recoverkv.log-level</c>.</param>
@@ -70,7 +71,17 @@ internal sealed class NodeLogger : Setup
 
     /// <summary>Logs an entry whatever its level. Akka has already filtered its entries by <c>akka.loglevel</c>, which
     /// a user may set apart from <c>log-level</c>.</summary>
-    public void Add(LoggedEvent entry) => _queue.Add(entry);
+    public void Add(LoggedEvent entry) => _queue.Add(_space is null
+        ? entry
+        : entry with { Message = $"space {_space}: {entry.Message}", Fields = [.. entry.Fields, ("space", _space)] });
+
+    /// <summary>The same log, for the events of a key space. Only the original is closed.</summary>
+    public NodeLogger ForSpace(string space)
+    {
+        var log = (NodeLogger)MemberwiseClone();
+        log._space = space;
+        return log;
+    }
 
     /// <summary>Logs why the process is about to exit, even if the queue is full, and closes the log.</summary>
     /// <returns>False if the entry is lost, for example because the process is out of file descriptors.</returns>

@@ -11,7 +11,9 @@ namespace RecoverKV.Actors.Network;
 /// <param name="Request">The verified handshake request.</param>
 /// <param name="Stream">The stream for all further frames.</param>
 /// <param name="Client">What is known about the other side if it is a client.</param>
-internal sealed record AcceptedConnection(HandshakeRequest Request, Stream Stream, ClientCredentials? Client = null);
+/// <param name="Space">Takes a client that has named a key space.</param>
+internal sealed record AcceptedConnection(
+    HandshakeRequest Request, Stream Stream, ClientCredentials? Client = null, ClientListener? Space = null);
 
 /// <summary>
 /// Runs the handshake of an incoming connection: reads its role and checks that the other side may take it.
@@ -49,9 +51,14 @@ internal sealed class ConnectionAcceptor(
             if (refusal is null && request.Role == Role.Client)
             {
                 var client = new ClientCredentials(socket.RemoteEndPoint, secured is not null, secured?.Certificate);
-                var response = new HandshakeResponse(HandshakeRequest.Version, Nonce: client.Nonce);
+                var route = request.Space.Length == 0 ? new SpaceRoute(null, "", "")
+                    : context.Spaces?.Route(request) ?? new SpaceRoute(null, "this node serves only the default space");
+                var response = route.Refusal.Length > 0
+                    ? new HandshakeResponse(0, route.Refusal, Redirect: route.Redirect)
+                    : new HandshakeResponse(HandshakeRequest.Version, Nonce: client.Nonce, Space: request.Space);
                 await Handshake.SendAsync(stream, response.Encode(), limit).ConfigureAwait(false);
-                return accepted = new AcceptedConnection(request, stream, client);
+                if (response.Version == 0) return null;
+                return accepted = new AcceptedConnection(request, stream, client, route.Clients);
             }
 
             if (refusal is null) return accepted = new AcceptedConnection(request, stream);
@@ -136,7 +143,7 @@ internal sealed class ConnectionAcceptor(
             return "this node has too many connections";
         }
 
-        if (request is { Role: Role.Client, IsFront: false } && clients.IsFull && !clients.MakePlace())
+        if (request is { Role: Role.Client, IsFront: false, Space: "" } && clients.IsFull && !clients.MakePlace())
             return "this node has too many connections for its memory (recoverkv.memory-limit)";
         return request.Role == Role.Client
             ? null

@@ -53,6 +53,9 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>What connections are encrypted with; null if they are not.</summary>
     public NodeCredentials? Tls { get; } = credentials ?? NodeCredentials.Of(settings);
 
+    /// <inheritdoc cref="NodeHost.Spaces"/>
+    public ISpaceRouter? Spaces { get; init; }
+
     /// <summary>Resolves the host names of this node and its peers.</summary>
     public NameResolver Resolver { get; init; } = NameResolver.System;
 

@@ -44,7 +44,7 @@ internal static class NodeHandshake
     /// <param name="incoming">The reader of incoming frames.</param>
     /// <param name="context">This node's network context.</param>
     /// <param name="address">The address, for messages.</param>
-    /// <param name="role"><see cref="Role.Probe"/> or <see cref="Role.Pool"/>.</param>
+    /// <param name="role">A role that <see cref="HandshakeRequest.AsksIdentity"/>.</param>
     /// <param name="objectTo">Why the node that answers is rejected; null if it is accepted.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="IOException">Refused, here or there.</exception>
@@ -56,7 +56,8 @@ internal static class NodeHandshake
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
         var response = await ReceiveAsync(stream, incoming, address, cancellation).ConfigureAwait(false);
         var identity = NodeIdentity.Decode(response.Identity) ?? throw new IOException(
-            $"{address} runs an older release that cannot change the membership; upgrade all nodes first");
+            $"{address} runs an older release that "
+            + $"{(role >= Role.Spaces ? "has no key spaces" : "cannot change the membership")}; upgrade all nodes first");
         await ProveAsync(stream, incoming, context, address, request, response, objectTo(identity.Member), cancellation)
             .ConfigureAwait(false);
         return identity;

@@ -53,7 +53,7 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
         return identity;
     }
 
-    /// <summary>Connects to whichever node is at an address. For the pool, that must be the node's own address.
+    /// <summary>Connects to whichever node is at an address. Except for a probe, that must be the node's own address.
     /// </summary>
     public async Task<(PeerConnection Connection, NodeIdentity Identity)> IdentifyAsync(ContactPoint at, Role role)
     {
@@ -61,7 +61,7 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
         var connection = await OpenAsync(at, $"{at}", null, async (stream, incoming, tls, limit) =>
             identity = await NodeHandshake.IdentifyAsync(
                 stream, incoming, context, $"{at}", role,
-                node => role == Role.Pool && !node.IsAt(at.Host, at.Port) ? $"the connection reached {node}"
+                node => role != Role.Probe && !node.IsAt(at.Host, at.Port) ? $"the connection reached {node}"
                     : tls is null ? null
                     : NodeCredentials.Objection(tls, node.Node.Name),
                 limit).ConfigureAwait(false)).ConfigureAwait(false);

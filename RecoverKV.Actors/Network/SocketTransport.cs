@@ -254,10 +254,20 @@ internal sealed class SocketTransport : Transport
         if (accepted is null) return;
         try
         {
-            var (request, stream, client) = accepted;
+            var (request, stream, client, space) = accepted;
             PeerConnector.Prepare(socket);
             var from = (IPEndPoint)socket.RemoteEndPoint!;
-            if (request.Role == Role.Client)
+            if (space is not null)
+            {
+                // A space has its own memory for requests. Its client has waited for the echo of its name.
+                incoming.Dispose();
+                space.Enter(socket, stream, space.NewReader(), request.IsFront, client);
+            }
+            else if (request.Role is Role.Spaces or Role.Tunnel && _context.Spaces is { } spaces)
+            {
+                spaces.Accept(request, new PeerConnection(socket, stream, incoming));
+            }
+            else if (request.Role == Role.Client)
             {
                 _clients.Enter(socket, stream, incoming, request.IsFront, client);
             }

@@ -14,8 +14,9 @@ internal sealed class DiskSpaceMonitor(
     ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, IActorRef self,
     ILoggingAdapter log)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
+    // Each check takes a thread, so the many key spaces of a node check less often than the keeper of the reserve.
+    private readonly TimeSpan _interval = TimeSpan.FromSeconds(room.KeepsReserve ? 0.25 : 2);
+    private readonly TimeSpan _idleInterval = TimeSpan.FromSeconds(room.KeepsReserve ? 2 : 30);
 
     private TimeSpan _begunAt = Times.Never;
     private bool _isLooking;
@@ -33,7 +34,7 @@ internal sealed class DiskSpaceMonitor(
     /// <summary>Begins a check if one is due and none is in progress; <see cref="Seen"/> follows.</summary>
     public void Tick(TimeSpan now, bool isIdle)
     {
-        if (_isLooking || now < _begunAt + (isIdle ? IdleInterval : Interval)) return;
+        if (_isLooking || now < _begunAt + (isIdle ? _idleInterval : _interval)) return;
         (_isLooking, _begunAt) = (true, now);
         var (bytes, hasCheckpoint) = (core.State.FileBytes, core.Checkpoints.SavedUid > Uid.Zero);
         OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file

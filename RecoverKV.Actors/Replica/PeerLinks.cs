@@ -2,6 +2,7 @@ using Akka.Actor;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
 
 namespace RecoverKV.Actors.Replica;
 
@@ -13,6 +14,7 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
 {
     private readonly PeerDirectory _directory = ListenerContext.Of(system)?.Peers ?? new(settings.Members);
     private readonly Dictionary<NodeId, IActorRef> _resolved = [];
+    private readonly ISpaceHost? _space = NodeHost.Of(system).Space;
     private int _version;
 
     /// <summary>For tests: the only nodes that can be reached; null means all.</summary>
@@ -39,10 +41,18 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
         _directory.UseRecorded([.. reached.Select(NodeReport.MemberOf).OfType<Member>()]);
     }
 
-    /// <summary>The replica of a node; null if the link is cut or the address is not known.</summary>
+    /// <summary>Sends a message, unless the link is cut or the address is not known.</summary>
+    public void Send(PeerEnvelope envelope)
+    {
+        var peer = envelope.Header.To;
+        if (!IsOpen(peer)) return;
+        if (_space is null) To(peer)?.Tell(envelope, ActorRefs.NoSender);
+        else _space.Send(_directory.Find(peer.Name), envelope);
+    }
+
+    /// <summary>The default space's replica on a node; null if its address is not known.</summary>
     public IActorRef? To(NodeId peer)
     {
-        if (!IsOpen(peer)) return null;
         if (_directory.Version is var version && version != _version)
         {
             _version = version;

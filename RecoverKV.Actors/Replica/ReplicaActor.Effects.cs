@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
@@ -53,10 +54,14 @@ internal sealed partial class ReplicaActor
                     break;
                 case Effect.AnswerRead read:
                     _callers.Answer(read.Caller, read.Answer);
+                    if (_host.Space is not null)
+                        Charge(read.Caller, read.Answer.Versions.Select(version => version?.Value.Length ?? 0));
                     break;
                 case Effect.AnswerScan scan:
                     var view = scan.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
                     _callers.Send(scan.Caller, _callers.Fit(scan.Reply) with { View = view }, _gateway);
+                    if (_host.Space is not null)
+                        Charge(scan.Caller, scan.Reply.Items.Select(item => item.Version.Value.Length));
                     break;
                 case Effect.AnswerWatch watch:
                     _callers.Answer(watch.Caller, watch.Answer);
@@ -126,8 +131,15 @@ internal sealed partial class ReplicaActor
             _owner.Progress.Forwarder!.Applied(_core.Cluster, results.Select(static write => write.Answer));
     }
 
+    // A response of less than one unit is free, which spares most reads a message.
+    private void Charge(ICaller caller, IEnumerable<int> sizes)
+    {
+        if (sizes.Sum(size => RequestCost.OfResponse(1, size)) is >= 1 and var units)
+            _gateway.Tell(new SpaceAdmission.Served(caller.Share.Principal, units));
+    }
+
     private void Tell(NodeId to, PeerMessage message) =>
-        _links.To(to)?.Tell(new PeerEnvelope(_core.HeaderTo(to, message), message), ActorRefs.NoSender);
+        _links.Send(new PeerEnvelope(_core.HeaderTo(to, message), message));
 
     private void Follow(View view)
     {

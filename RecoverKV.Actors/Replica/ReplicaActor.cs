@@ -58,6 +58,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private ArchiveFeed? _archive;
 
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
+    private readonly NodeHost _host = NodeHost.Of(Context.System);
     private readonly ClientLoad _load = new();
     private readonly Callers _callers;
     private readonly PeerLinks _links;
@@ -172,14 +173,13 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Start(RestoredReplica? restored, string? lostTail)
     {
         _report = new NodeReport(
-            _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System),
-            NodeHost.Of(Context.System));
+            _core, _folder, _settings, ListenerContext.Of(Context.System), NodeMetrics.Of(Context.System), _host);
         _checkpoints = new Checkpointer(
             _core, _folder, _checkpoint, _storeWriter, _gateway, _log, restored?.Base.Applied ?? Uid.Zero,
             restored?.Keys ?? 0);
         var quota = _settings.Quota;
-        _room = new DiskSpaceMonitor(
-            _core, _checkpoints, _folder, new DiskQuota(_folder.Path, quota.Disk, quota.Sharers), Self, _log);
+        var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers) { KeepsReserve = _settings.Space is null };
+        _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, Self, _log);
         _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _load, _log);
         _ticks = new ReplicaTicks(_core, Timers, Now);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
@@ -400,6 +400,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private void Tick(TimeSpan now)
     {
+        if (_host.MemoryQuota() is { } quota) _core.SetMemoryQuota(quota);
         _ticks.Tick(now, _checkpoints.IsSettled);
         _archive?.Tick(now);
         _checkpoints.Tick(now);

@@ -33,6 +33,8 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly LagReporter _lags = new();
     private readonly TimeSpan _heartbeatInterval;
+    private readonly bool _reportsBacklog = NodeHost.Of(Context.System).Space is not null;
+    private bool _hasBacklog;
     private Ticker _ticker = null!;
 
     // The view for redirects to clients. The replica sends a new one with each change of role.
@@ -143,8 +145,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                     _callers.Answer(write.Caller, write.Answer);
                     break;
                 case Effect.Send(var to, var message):
-                    _links.To(to)?.Tell(
-                        new PeerEnvelope(_sequencer.HeaderTo(to, message), message), ActorRefs.NoSender);
+                    _links.Send(new PeerEnvelope(_sequencer.HeaderTo(to, message), message));
                     break;
                 case Effect.ToReplica(var message):
                     if (message is SequencerOutput.Resigned) _view = _view with { Sequencer = null };
@@ -160,5 +161,8 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
 
         _sequencer.Effects.Clear();
         _callers.Flush(_currentView, _gateway);
+        if (!_reportsBacklog || _hasBacklog == _sequencer.HasBacklog) return;
+        _hasBacklog = !_hasBacklog;
+        _gateway.Tell(new GatewayActor.Backlog(_hasBacklog));
     }
 }

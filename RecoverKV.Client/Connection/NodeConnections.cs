@@ -29,6 +29,9 @@ internal sealed class NodeConnections(
 
     internal TlsOptions? Tls => tls;
 
+    /// <inheritdoc cref="HandshakeRequest.Space"/>
+    internal string Space { get; init; } = "";
+
     /// <summary>The credentials of a forwarder; null for other clients.</summary>
     internal Delegation? Forwarder { get; private set; }
 

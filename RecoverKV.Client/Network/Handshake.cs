@@ -19,6 +19,12 @@ internal enum Role
 
     /// <summary>A node of the pool: its frames are those of Akka.Remote, for the pool's actor system.</summary>
     Pool = 5,
+
+    /// <summary>A node of the pool: its frames are the messages of key spaces, and calls about them.</summary>
+    Spaces = 6,
+
+    /// <summary>A node that forwards the HTTP/2 calls of a key space of which it has no replica.</summary>
+    Tunnel = 7,
 }
 
 /// <summary>
@@ -33,9 +39,10 @@ internal enum Role
 /// <param name="Nonce">Between nodes: random bytes that the receiver's proof must cover.</param>
 /// <param name="Port">For a <see cref="PriorityConnection"/>: the source port of its main connection.</param>
 /// <param name="IsFront">Whether the client is a front of a node, which has counted the requests already.</param>
+/// <param name="Space">The key space of a client; empty for the default space.</param>
 internal sealed record HandshakeRequest(
     Role Role, int Oldest = HandshakeRequest.Version, int Newest = HandshakeRequest.Version, string From = "",
-    string To = "", ReadOnlyMemory<byte> Nonce = default, int Port = 0, bool IsFront = false)
+    string To = "", ReadOnlyMemory<byte> Nonce = default, int Port = 0, bool IsFront = false, string Space = "")
 {
     /// <summary>The version that this program speaks.</summary>
     internal const int Version = 3;
@@ -46,7 +53,7 @@ internal sealed record HandshakeRequest(
     private const string Protocol = "recoverkv";
 
     /// <summary>Whether the sender knows only an address, and learns from the response which node is there.</summary>
-    internal bool AsksIdentity => Role is Role.Probe or Role.Pool;
+    internal bool AsksIdentity => Role >= Role.Probe;
 
     internal byte[] Encode()
     {
@@ -62,13 +69,14 @@ internal sealed record HandshakeRequest(
         writer.Int(8, Port);
         writer.Bool(9, IsFront);
         if (AsksIdentity) writer.Int(10, (int)Role);
+        writer.String(11, Space);
         return writer.ToArray();
     }
 
     /// <summary>Null if the frame is none.</summary>
     internal static HandshakeRequest? Decode(byte[] frame)
     {
-        string protocol = "", from = "", to = "";
+        string protocol = "", from = "", to = "", space = "";
         long role = 0, newerRole = 0, oldest = 0, newest = 0, port = 0;
         var isFront = false;
         ReadOnlyMemory<byte> nonce = default;
@@ -89,6 +97,7 @@ internal sealed record HandshakeRequest(
                     case 8: port = reader.Int(); break;
                     case 9: isFront = reader.Bool(); break;
                     case 10: newerRole = reader.Int(); break;
+                    case 11: space = reader.String(); break;
                     default: reader.Skip(); break;
                 }
             }
@@ -99,10 +108,10 @@ internal sealed record HandshakeRequest(
         }
 
         if (role is < (int)Role.Client or > (int)Role.Lane) return null;
-        if (role == (int)Role.Client && newerRole is (int)Role.Probe or (int)Role.Pool) role = newerRole;
+        if (role == (int)Role.Client && newerRole is >= (int)Role.Probe and <= (int)Role.Tunnel) role = newerRole;
         return protocol == Protocol && port is >= 0 and < 65536
             && oldest is >= 0 and <= int.MaxValue && newest is >= 0 and <= int.MaxValue
-            ? new HandshakeRequest((Role)role, (int)oldest, (int)newest, from, to, nonce, (int)port, isFront)
+            ? new HandshakeRequest((Role)role, (int)oldest, (int)newest, from, to, nonce, (int)port, isFront, space)
             : null;
     }
 }
@@ -114,9 +123,12 @@ internal sealed record HandshakeRequest(
 /// supports logins.</param>
 /// <param name="Proof">Between nodes: proof that the sender knows the cluster's secret.</param>
 /// <param name="Identity">Who the sender is, if the request asks for that. The proof covers it.</param>
+/// <param name="Space">The key space of the request. An older node ignores that, and would serve the default
+/// space.</param>
+/// <param name="Redirect">With a refusal: the addresses of nodes that have that space, separated by commas.</param>
 internal sealed record HandshakeResponse(
     int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default,
-    ReadOnlyMemory<byte> Identity = default)
+    ReadOnlyMemory<byte> Identity = default, string Space = "", string Redirect = "")
 {
     /// <summary>The refusal that a node of a release without this handshake is taken to have given.</summary>
     internal const string OlderRelease =
@@ -134,6 +146,8 @@ internal sealed record HandshakeResponse(
         writer.Bytes(3, Nonce.Span);
         writer.Bytes(4, Proof.Span);
         writer.Bytes(5, Identity.Span);
+        writer.String(6, Space);
+        writer.String(7, Redirect);
         return writer.ToArray();
     }
 
@@ -141,7 +155,7 @@ internal sealed record HandshakeResponse(
     internal static HandshakeResponse? Decode(byte[] frame)
     {
         if (Disassociate.SequenceEqual(frame)) return new HandshakeResponse(0, OlderRelease);
-        var refusal = "";
+        string refusal = "", space = "", redirect = "";
         long version = 0;
         ReadOnlyMemory<byte> nonce = default, proof = default, identity = default;
         try
@@ -156,6 +170,8 @@ internal sealed record HandshakeResponse(
                     case 3: nonce = reader.Bytes(); break;
                     case 4: proof = reader.Bytes(); break;
                     case 5: identity = reader.Bytes(); break;
+                    case 6: space = reader.String(); break;
+                    case 7: redirect = reader.String(); break;
                     default: reader.Skip(); break;
                 }
             }
@@ -166,7 +182,8 @@ internal sealed record HandshakeResponse(
         }
 
         return version is >= 0 and <= int.MaxValue
-            ? new HandshakeResponse((int)version, LogSanitizer.Clean(refusal, 300), nonce, proof, identity)
+            ? new HandshakeResponse(
+                (int)version, LogSanitizer.Clean(refusal, 300), nonce, proof, identity, space, redirect)
             : null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
 namespace RecoverKV.Client.Network;
@@ -15,12 +16,19 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     /// <summary>How much it does before other work of the pool gets its turn.</summary>
     internal const int Turn = 64;
 
+    // A quarter of a millisecond. A request of a quiet space waits for several slices on its way.
+    private static readonly long TimeSlice = Stopwatch.Frequency / 4000;
+
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _queue = new();
     private int _taken;
 
     /// <summary>Whether <see cref="ExecuteHere"/> may use its caller's thread. Turn it off for work that can take long,
     /// because that thread may serve other sockets too.</summary>
     internal bool BorrowsThreads { get; set; } = true;
+
+    /// <summary>Whether it shares the threads fairly with the strands of other key spaces: it borrows none, and ends
+    /// its turn after a time slice.</summary>
+    internal bool IsTimeSliced { get; set; }
 
     /// <summary>Runs it after what was given before.</summary>
     internal void Execute(IThreadPoolWorkItem run)
@@ -37,7 +45,7 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     {
         _queue.Enqueue(run);
         if (!Take()) return;
-        if (BorrowsThreads) Work(isWanted);
+        if (BorrowsThreads && !IsTimeSliced) Work(isWanted);
         else Schedule();
     }
 
@@ -53,10 +61,11 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
 
     private void Work(Func<bool>? isWanted)
     {
+        var end = IsTimeSliced ? Stopwatch.GetTimestamp() + TimeSlice : 0;
         for (var done = 0; done < Turn && _queue.TryDequeue(out var run); done++)
         {
             run.Execute();
-            if (isWanted?.Invoke() is true) break;
+            if (isWanted?.Invoke() is true || end != 0 && Stopwatch.GetTimestamp() >= end) break;
         }
 
         // Whoever adds something from here on takes the strand himself; what was added before is seen below.

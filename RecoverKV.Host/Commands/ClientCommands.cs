@@ -23,6 +23,8 @@ internal static class ClientCommands
         MemberCommands.Create(context),
         SequencerCommands.Create(context),
         LimitsCommands.Create(context),
+        SpaceCommands.Create(context),
+        PoolCommands.Create(context),
         UserCommands.Create(context),
         RoleCommands.Create(context),
         AuthCommands.Create(context),

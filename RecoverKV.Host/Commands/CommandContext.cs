@@ -63,6 +63,7 @@ internal sealed class CommandContext
         command.Add(Contact);
         command.Add(seconds);
         command.Add(Zone);
+        SpaceOption.AddTo(command);
         var tls = new TlsArguments(command);
         var user = new UserArguments(command, Terminal);
         command.SetAction(async (parsed, cancellation) =>
@@ -73,6 +74,16 @@ internal sealed class CommandContext
             await using var client = await ConnectAsync(parsed, parsed.GetValue(seconds), tls, login, cancellation);
             return await run(client, cancellation);
         });
+        return command;
+    }
+
+    /// <summary>A command that manages the pool, and so always uses the default space.</summary>
+    public Command NewPoolCommand(string name, string description, Func<ParseResult, StoreCall> read)
+    {
+        var command = NewCommand(name, description, read);
+        if (command.Options.FirstOrDefault(option => option.Name == SpaceOption.Name) is { } space)
+            command.Options.Remove(space);
+        command.Add(JsonOutput.NewOption());
         return command;
     }
 
@@ -89,6 +100,7 @@ internal sealed class CommandContext
             ConnectTimeout = timeout,
             Tls = tls.Read(parsed),
             Zone = zone,
+            Space = SpaceOption.Read(parsed),
         };
         var contact = Contacts.Given(parsed, Contact, tls) ?? Contacts.Default.Split(',');
         var connecting = RecoverKvClient.ConnectAsync(contact, login.ApplyTo(options), cancellation);

@@ -29,6 +29,7 @@ internal static class HelpTopics
         new("Import and export", "load", "dump", "import"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "archive", "restore", "rescue"),
         new("Change a running cluster", "member", "sequencer", "limits"),
+        new("Serve many tenants", "space", "pool"),
         new("Control access", "user", "role", "auth"),
         new("Test and benchmark", "bench", "check", "stop", "partition"),
         new("Get help", "help", "completion"),
@@ -48,6 +49,7 @@ internal static class HelpTopics
     [
         ("RECOVERKV_PROFILE", "The default for --profile."),
         ("RECOVERKV_CONTACT", "The default for --contact."),
+        ("RECOVERKV_SPACE", "The default for --space."),
         ("RECOVERKV_ARCHIVE_KEY_FILE", "The default for --key-file."),
         ("RECOVERKV_CACERT", "The default for --cacert."),
         ("RECOVERKV_CERT", "The default for --cert."),
@@ -679,6 +681,6 @@ internal static class HelpTopics
             """,
             "recoverkv completion bash > /etc/bash_completion.d/recoverkv",
             "recoverkv completion zsh > /usr/local/share/zsh/site-functions/_recoverkv"),
-        _ => null,
+        var other => SpaceTopics.Of(other),
     };
 }

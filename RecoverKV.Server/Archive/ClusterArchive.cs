@@ -14,8 +14,6 @@ namespace RecoverKV.Server.Archive;
 /// <param name="keys">Gives the current keys.</param>
 internal sealed class ClusterArchive(IObjectStore store, string space, Guid cluster, Func<KeyRing> keys)
 {
-    public const string DefaultSpace = "default";
-
     private readonly string _root = $"{space}/{cluster:D}/";
 
     public Guid Cluster => cluster;

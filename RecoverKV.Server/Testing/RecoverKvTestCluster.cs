@@ -134,6 +134,7 @@ public sealed class RecoverKvTestCluster : IAsyncDisposable
                   # Tests often overload their machine, which is no reason to move the sequencer.
                   tolerated-delay = 1s
                   etcd { enabled = on, port = {{Port(i, 1)}}, advertise = [{{Addresses(1)}}] }
+                  etcd.space-port-offset = {{i}}
                   http.port = {{Port(i, 2)}}
                   actors.port = {{Port(i, 3)}}
                   grpc { host = 127.0.0.1, port = {{Port(i, 4)}} }

@@ -65,6 +65,10 @@ internal sealed class Sequencer
         && !view.Followers.HasLearner && !view.View.IsJoint
         && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_replica.IsLeaving;
 
+    /// <summary>Whether a full batch of writes waits for its uids.</summary>
+    public bool HasBacklog =>
+        _queue.Count >= _context.Options.BatchRequests || _queue.Bytes >= _context.Options.BatchBytes;
+
     private Admission.Conditions Conditions => new(_latest!.Epoch, _active, _replica, Blocked);
 
     // Why no write can be committed for now, if disks are the reason.

@@ -13,13 +13,16 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     private long _maxCheckpoint = long.MaxValue;
     private TimeSpan? _tooTightUntil;
 
+    /// <summary>The memory quota, which the host may change.</summary>
+    public long Memory { get; set; } = context.Options.MemoryQuota;
+
     /// <summary>Whether the disk has no space, or too little for a recent write. Checkpoints and compaction then free
     /// what they can.</summary>
     public bool IsDiskFull => _diskFull is not null || context.Now < _tooTightUntil;
 
     /// <summary>The space now.</summary>
     public SpaceReport Report => new(
-        context.Self.Node, machine.Usage, context.Options.MemoryQuota, _maxCheckpoint, _diskFull,
+        context.Self.Node, machine.Usage, Memory, _maxCheckpoint, _diskFull,
         _recentWrites.MayFreeSpace(context.Now), context.Options.HistoryBesideQuota);
 
     /// <summary>The host has measured the disk.</summary>

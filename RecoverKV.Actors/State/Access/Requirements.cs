@@ -35,7 +35,7 @@ internal static class Requirements
         WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest
             or AccessRequest { Question: AccessQuestion.User or AccessQuestion.Role } => Requirement.Permissions,
         BackupRequest or CheckpointNode => Requirement.Backup,
-        MembershipRequest or AccessRequest or StopNode or PartitionNode => Requirement.Root,
+        MembershipRequest or AccessRequest or StopNode or PartitionNode or PoolRequest => Requirement.Root,
         _ => Requirement.Unknown,
     };
 

@@ -22,6 +22,9 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     private readonly string _reserve = Path.Combine(folder, ReserveName);
     private string? _full;
 
+    /// <summary>False for a key space, which shares the reserve file of its node.</summary>
+    public bool KeepsReserve { get; init; } = true;
+
     /// <summary>How large the file of a checkpoint may become with the room that there was at the last look.</summary>
     public long MaxBytes { get; private set; } = long.MaxValue;
 
@@ -39,7 +42,7 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     {
         var volume = new DriveInfo(folder);
         var reserve = Math.Clamp(Math.Min(quota ?? long.MaxValue, volume.TotalSize) / 64, MinReserve, MaxReserve);
-        var free = KeepReserve(reserve, volume.AvailableFreeSpace);
+        var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
         var (used, file, log) = Used();
         // It may write all into its log, beside the file, which then grows.
         var needed = reserve + Math.Max(0, most - log) + Math.Max(0, most - file);

@@ -14,19 +14,21 @@ internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequis
     /// <inheritdoc/>
     public override ExecutorService Produce(string id) => new DiskThread(id);
 
-    private sealed class DiskThread : ExecutorService
+    private sealed class DiskThread(string id) : ExecutorService(id)
     {
-        private readonly Queue<IRunnable> _work = new();
-        private bool _isShutDown;
+        // The thread ends after this time without work, so that an idle key space has none.
+        private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
 
-        public DiskThread(string id)
-            : base(id) => new Thread(Work) { IsBackground = true, Name = id }.Start();
+        private readonly Queue<IRunnable> _work = new();
+        private bool _isShutDown, _hasThread;
 
         public override void Execute(IRunnable run)
         {
             lock (_work)
             {
                 if (_isShutDown) throw new RejectedExecutionException($"{Id} is shut down");
+                if (!_hasThread) new Thread(Work) { IsBackground = true, Name = Id }.UnsafeStart();
+                _hasThread = true;
                 _work.Enqueue(run);
                 Monitor.Pulse(_work);
             }
@@ -47,13 +49,14 @@ internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequis
             while (Next() is { } run) run.Run();
         }
 
-        // Null at the end, when all is done.
+        // Null when the thread should end.
         private IRunnable? Next()
         {
             lock (_work)
             {
-                while (_work.Count == 0 && !_isShutDown) Monitor.Wait(_work);
-                return _work.TryDequeue(out var run) ? run : null;
+                if (_work.Count == 0 && !_isShutDown) Monitor.Wait(_work, IdleTime);
+                _hasThread = _work.TryDequeue(out var run);
+                return run;
             }
         }
     }

@@ -55,7 +55,7 @@ internal sealed class NewPasswordArguments
     }
 
     // Nobody would know to type such a character at a login.
-    private static string Clean(string password) => StrayCharacters.Find(password) is { } stray
+    public static string Clean(string password) => StrayCharacters.Find(password) is { } stray
         ? throw new UsageException($"the new password {stray}; remove it, or type the password at the prompt")
         : password;
 }

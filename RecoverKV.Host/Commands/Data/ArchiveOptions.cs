@@ -37,6 +37,7 @@ internal sealed class ArchiveOptions
     {
         _pathStyle.AcceptOnlyFromAmong("on", "off");
         foreach (var option in All) command.Add(option);
+        SpaceOption.AddTo(command);
     }
 
     public Option[] All => [_keyFile, _cluster, _endpoint, _region, _credentials, _pathStyle, _metadata];
@@ -55,13 +56,13 @@ internal sealed class ArchiveOptions
         {
             var keys = KeyRing.Load(parsed.GetValue(_keyFile) ?? Variable(KeyVariable));
             using var store = IObjectStore.Open(location);
-            var space = ClusterArchive.DefaultSpace;
+            var space = SpaceOption.Read(parsed) ?? Client.SpaceName.Default;
             var clusters = await ClusterArchive.ClustersAsync(store, space, cancellation);
             if (clusters.Count == 0)
                 throw new CommandFailedException(
-                    location.Bucket is null && Directory.Exists(location.Path)
+                    location.Bucket is null && space == Client.SpaceName.Default && Directory.Exists(location.Path)
                         ? $"{location} is a directory, not a backup file, and it has no archive"
-                        : $"there is no archive at {location}");
+                        : $"there is no archive of the key space {space} at {location}");
             var wanted = parsed.GetValue(_cluster) ?? "";
             var chosen = clusters.FindAll(id => $"{id:D}".StartsWith(wanted, StringComparison.OrdinalIgnoreCase));
             if (chosen.Count == 0)

@@ -20,7 +20,7 @@ public sealed class PoolSpec : MultiNodeSpec
         }
         """;
 
-    private static PoolSystem PoolOf(TestNode node) => node.Run!.Pool.Membership.System!;
+    private static PoolSystem PoolOf(TestNode node) => node.Run!.Pool!.Membership.System!;
 
     private static Task<Statuses> OnePoolAsync(TestCluster cluster, params TestNode[] nodes) => cluster.WaitUntilAsync(
         "one pool has exactly these nodes, all reachable",

@@ -20,7 +20,7 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
     [
         typeof(ReadReplies), typeof(WriteReplies), typeof(ScanReply), typeof(WatchReplies), typeof(LeaseReply),
         typeof(ClusterView), typeof(NodeStatus), typeof(BackupPart), typeof(AdminReply), typeof(MembershipReply),
-        typeof(AccessReply), typeof(LoginReply), typeof(Unsupported),
+        typeof(AccessReply), typeof(LoginReply), typeof(Unsupported), typeof(PoolReply),
     ];
 
     private static readonly Type[] Open =
@@ -60,7 +60,8 @@ public sealed class NativeRulesSpec(NativeRulesSpec.SecuredNode node) : IClassFi
             .ToList();
         Assert.All(
             requests, type => Assert.NotEqual(Requirement.Unknown, Requirements.Of(Blank<IClientMessage>(type))));
-        Assert.Empty(requests.Except(Open).Except(Protected.Select(request => request.GetType())));
+        // That one needs a whole server, so SpaceIsolationSpec tries it.
+        Assert.Equal([typeof(PoolRequest)], requests.Except(Open).Except(Protected.Select(r => r.GetType())));
         Assert.All(Replies, type => Assert.Equal(Requirement.Unknown, Requirements.Of(Blank<IClientMessage>(type))));
     }
 

@@ -150,6 +150,8 @@ internal static class ClientMessageGen
             [typeof(MembershipReply)] = Of(
                 Gen.Select(Number, Gen.Enum<MembershipStatus>(), MaybeText, MaybeView, Error)
                     .Select((i, s, r, v, e) => new MembershipReply(i, s, r, v) { Error = e })),
+            [typeof(PoolRequest)] = Of(Gen.Select(Number, Bytes).Select((i, b) => new PoolRequest(i, b))),
+            [typeof(PoolReply)] = Of(Gen.Select(Number, Bytes).Select((i, b) => new PoolReply(i, b))),
             [typeof(LoginRequest)] = Of(
                 Gen.Select(Text, Text, Text, Principal.Null(), Bytes).Select(
                     (n, p, t, a, b) => new LoginRequest { Name = n, Password = p, Token = t, ActsAs = a, Proof = b })),

@@ -1,0 +1,63 @@
+namespace RecoverKV.Actors.Configuration;
+
+/// <summary>The key space that a replica belongs to, if that is not the default space.</summary>
+/// <param name="Name">Its name, which a later space may have again.</param>
+/// <param name="Id">Its id in the catalogue.</param>
+/// <param name="Node">The settings of the node that runs the replica.</param>
+internal sealed record SpaceIdentity(string Name, Guid Id, NodeSettings Node);
+
+// A replica of a key space runs with settings that are derived from its node's.
+public sealed partial record NodeSettings
+{
+    /// <summary>Null for the default space.</summary>
+    internal SpaceIdentity? Space { get; private init; }
+
+    /// <summary>Whether the default space has whatever memory the other spaces leave.</summary>
+    internal bool HasAutoQuota { get; private init; }
+
+    /// <summary>The settings of this node's replica of a key space. Its buffers, history and journal are those of a
+    /// node whose memory limit yields its quota.</summary>
+    /// <param name="name">The name of the space.</param>
+    /// <param name="id">Its id.</param>
+    /// <param name="data">The replica's directory.</param>
+    /// <param name="quota">Its memory quota.</param>
+    /// <param name="founders">The nodes that form the space; none if the replica may only join it.</param>
+    /// <param name="etcdUrls">Gives the URLs at which this node serves it to etcd's clients.</param>
+    internal NodeSettings ForSpace(
+        string name, Guid id, string data, long quota, List<Member> founders, Func<IReadOnlyList<string>> etcdUrls)
+    {
+        var (memory, isJoining) = (Memory.ForQuota(quota), founders.Count == 0);
+        var members = isJoining ? [Self] : founders;
+        var history = Math.Min(Protocol.HistoryBytes, quota / 4);
+        return this with
+        {
+            Space = new SpaceIdentity(name, id, this),
+            Data = data,
+            Members = members,
+            Listed = [],
+            Memory = memory,
+            Quota = Quota with { Memory = quota, Disk = null },
+            Checkpoint = Checkpoint with { Bytes = Math.Min(Checkpoint.Bytes, 2 * quota) },
+            Chaos = false,
+            ChaosSecret = "",
+            Auth = Auth with { InitialRoot = "" },
+            Etcd = Etcd with { SpaceUrls = node => node == Self.Node.Name ? etcdUrls() : [] },
+            Pool = Pool with { IsJoining = isJoining, IsSpare = false, IsObserver = false },
+            Protocol = new SizeLimits(Protocol.MaxKeyBytes, Protocol.MaxValueBytes).ApplyTo(Protocol, members) with
+            {
+                Nodes = [.. members.Select(member => member.Node)],
+                Addresses = members.ToDictionary(member => member.Node, member => member.Endpoint),
+                IsJoining = isJoining,
+                MemoryQuota = quota,
+                HistoryBytes = history,
+                HistoryBesideQuota = Protocol.HistoryBesideQuota - 2 * (Protocol.HistoryBytes - history),
+                LogBytesKept = Math.Min(Protocol.LogBytesKept, 2 * quota),
+                LogBytesInMemory = Math.Min(Protocol.LogBytesInMemory, memory.Log),
+                WaitingBytes = Math.Min(Protocol.WaitingBytes, memory.WaitingWrites),
+                WaitingReadBytes = Math.Min(Protocol.WaitingReadBytes, memory.WaitingReads),
+                CatchUpBytes = memory.CatchUp,
+                WatchBytes = memory.Watches,
+            },
+        };
+    }
+}

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using Akka.Actor;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Gateway;
+
+/// <summary>
+/// Passes the reads and writes of a key space through a <see cref="FairQueue{T}"/>. It releases a little at a time, and
+/// lets the replica work in between, so that a backlog builds up here and not in a mailbox. Clients retry what it
+/// refuses. Used by the gateway only.
+/// </summary>
+/// <param name="space">Has the limits.</param>
+/// <param name="maxBytes">About the most bytes that wait.</param>
+/// <param name="gateway">The gateway's context.</param>
+/// <param name="serve">Takes an admitted request with its sender.</param>
+internal sealed class SpaceAdmission(
+    ISpaceHost space, long maxBytes, IActorContext gateway, Action<object, IActorRef> serve)
+{
+    private const int UnitsPerTurn = 256;
+    private const string Busy = "the key space is busy, or has reached a rate limit";
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
+
+    private readonly FairQueue<(object Request, IActorRef Sender)> _queue = new(maxBytes);
+    private bool _isTurnDue, _isTimerSet, _hasBacklog;
+
+    /// <summary>From the gateway to itself.</summary>
+    public sealed record Turn(bool IsTimer);
+
+    /// <summary>From the replica: what a response has cost.</summary>
+    public sealed record Served(Principal Principal, double Units);
+
+    private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
+
+    /// <summary>Returns false for a request that is exempt.</summary>
+    public bool TryQueue(object request, IActorRef sender)
+    {
+        var principal = IConnection.PrincipalOf(sender);
+        if (principal == Principal.Node || request is not (WriteBatch or ReadBatch or ScanRequest)) return false;
+        foreach (var piece in Split(request, space.Limits))
+        {
+            if (RequestCost.Of(piece) is not { } cost) serve(piece, sender);
+            else if (!_queue.TryAdd(Now, principal, (piece, sender), cost)) Refuse((piece, sender));
+        }
+
+        RequestTurn();
+        return true;
+    }
+
+    public void Charge(Served served) => _queue.Charge(Now, served.Principal, served.Units, space.Limits);
+
+    /// <summary>Writes are held back while the sequencer has a backlog.</summary>
+    public void SetBacklog(bool hasBacklog)
+    {
+        _hasBacklog = hasBacklog;
+        if (!hasBacklog) RequestTurn();
+    }
+
+    public void Release(Turn turn)
+    {
+        if (turn.IsTimer) _isTimerSet = false;
+        else _isTurnDue = false;
+        var (now, limits, units) = (Now, space.Limits, 0.0);
+        while (units < UnitsPerTurn && _queue.Take(now, limits, !_hasBacklog) is var ((request, sender), cost))
+        {
+            serve(request, sender);
+            units += cost;
+        }
+
+        _queue.Expire(now, Refuse);
+        if (units >= UnitsPerTurn) RequestTurn();
+        if (_queue.IsEmpty || _isTurnDue || _isTimerSet) return;
+        _isTimerSet = true;
+        gateway.System.Scheduler.ScheduleTellOnce(Pause, gateway.Self, new Turn(IsTimer: true), ActorRefs.NoSender);
+    }
+
+    // A whole batch could take several seconds' worth of a limit, and so keep the other users waiting.
+    private static IEnumerable<object> Split(object request, RateLimits limits)
+    {
+        if (limits == default) return [request];
+        var size = 1 + (limits.Space > 0 ? limits.Space : limits.User) / 100;
+        return request switch
+        {
+            WriteBatch batch => batch.Requests.GroupBy(RequestCost.IsExempt).SelectMany(writes => writes.Chunk(size))
+                .Select(writes => batch with { Requests = writes }),
+            ReadBatch batch => batch.Reads.Chunk(size).Select(reads => batch with { Reads = reads }),
+            _ => [request],
+        };
+    }
+
+    private static void Refuse((object Request, IActorRef Sender) waiting) => waiting.Sender.Tell(waiting.Request switch
+    {
+        WriteBatch batch => new WriteReplies(
+            [.. batch.Requests.Select(w => new WriteAnswer(w.Session, w.Number, WriteStatus.Busy, 0, [], Busy))]),
+        ReadBatch batch => new ReadReplies([.. batch.Reads.Select(r => new ReadAnswer(r.Id, ReadStatus.Busy, []))]),
+        var scan => new ScanReply(((ScanRequest)scan).Id, ReadStatus.Busy, [], default),
+    });
+
+    private void RequestTurn()
+    {
+        if (_isTurnDue || _queue.IsEmpty) return;
+        _isTurnDue = true;
+        Strands.TellAfterWaitingWork(gateway.System, gateway.Self, new Turn(IsTimer: false));
+    }
+}

@@ -1,0 +1,41 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Actors;
+
+/// <summary>What becomes of a client's connection.</summary>
+/// <param name="Clients">Takes it; null if it is refused.</param>
+/// <param name="Refusal">The reason for a refusal.</param>
+/// <param name="Redirect">See <see cref="HandshakeResponse.Redirect"/>.</param>
+internal readonly record struct SpaceRoute(ClientListener? Clients, string Refusal = "", string Redirect = "");
+
+/// <summary>What the node's port and the default space pass on to the other key spaces. Thread-safe.</summary>
+internal interface ISpaceRouter
+{
+    /// <summary>Decides on a client that names a space.</summary>
+    SpaceRoute Route(HandshakeRequest request);
+
+    /// <summary>Takes the authenticated connection of a node with <see cref="Role.Spaces"/> or
+    /// <see cref="Role.Tunnel"/>.</summary>
+    void Accept(HandshakeRequest request, PeerConnection connection);
+
+    /// <summary>Checks and carries out a client's command, on another thread.</summary>
+    Task<PoolReply> HandleAsync(PoolRequest request, Principal principal, string origin);
+}
+
+/// <summary>What the replica of a key space needs from its node. Thread-safe, and nothing blocks.</summary>
+internal interface ISpaceHost
+{
+    /// <summary>False while the space is being created, and serves only nodes.</summary>
+    bool IsOpen { get; }
+
+    /// <summary>The present limits.</summary>
+    RateLimits Limits { get; }
+
+    /// <summary>Sends a message to another replica, at its address in the view if there is one.</summary>
+    void Send(Member? to, PeerEnvelope envelope);
+}

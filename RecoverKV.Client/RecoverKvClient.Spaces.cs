@@ -1,0 +1,156 @@
+using RecoverKV.Client.Connection;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Threading;
+
+namespace RecoverKV.Client;
+
+// Key spaces and the pool. All of this needs a client of the default space, with the role root there.
+public sealed partial class RecoverKvClient
+{
+    /// <summary>Creates a key space, and waits until it accepts writes. Connect to it with
+    /// <see cref="RecoverKvClientOptions.Space"/>.</summary>
+    /// <param name="name">1 to 63 lower-case letters, digits and inner hyphens.</param>
+    /// <param name="options">Its settings.</param>
+    /// <param name="administrator">Its first user. If the default space has authentication enabled, the default is the
+    /// name in this client's certificate. Otherwise the space has no users.</param>
+    /// <param name="cancellationToken">Ends the wait, but not the creation.</param>
+    /// <exception cref="SpaceException">It was refused.</exception>
+    public async Task<SpaceInfo> CreateSpaceAsync(
+        string name, SpaceOptions? options = null, SpaceAdministrator? administrator = null,
+        CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewSpace(PoolAction.Create, name, options, administrator), cancellationToken)
+            .ConfigureAwait(false)).Spaces![0];
+
+    /// <summary>Creates a key space from a backup, and waits until all its replicas have the data.</summary>
+    /// <param name="name">The name of the new space.</param>
+    /// <param name="backup">A file from <c>recoverkv backup</c>.</param>
+    /// <param name="bumpRevision">What to add to the revision and the uid; 0 keeps them and the key history.</param>
+    /// <param name="options">Its settings.</param>
+    /// <param name="administrator">A user to give the role root. As in <see cref="CreateSpaceAsync"/>, but there is no
+    /// default if the backup has authentication enabled.</param>
+    /// <param name="cancellationToken">Cancels the restore.</param>
+    /// <exception cref="SpaceException">It was refused.</exception>
+    public async Task<SpaceInfo> RestoreSpaceAsync(
+        string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
+        SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(backup);
+        ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision);
+        var begin = NewSpace(PoolAction.BeginRestore, name, options, administrator) with { Bump = bumpRevision };
+        await SendAsync(begin, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var (buffer, offset) = (new byte[Math.Clamp(View.FrameBytes / 4, 16 * 1024, 1024 * 1024)], 0L);
+            while (await backup.ReadAtLeastAsync(buffer, buffer.Length, false, cancellationToken).ConfigureAwait(false)
+                is > 0 and var count)
+            {
+                var upload = Step(PoolAction.Upload) with { Data = buffer[..count], Offset = offset };
+                await SendAsync(upload, cancellationToken).ConfigureAwait(false);
+                offset += count;
+            }
+
+            return (await SendAsync(Step(PoolAction.FinishRestore), cancellationToken).ConfigureAwait(false)).Spaces![0];
+        }
+        catch
+        {
+            // With its id, this deletes the space only while it is being created.
+            await ((Task)SendAsync(Step(PoolAction.Delete), CancellationToken.None))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        PoolCommand Step(PoolAction action) => begin with { Action = action, Token = Guid.NewGuid() };
+    }
+
+    /// <summary>All key spaces but the default one, ordered by name.</summary>
+    public async Task<IReadOnlyList<SpaceInfo>> ListSpacesAsync(CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewCommand(PoolAction.List), cancellationToken).ConfigureAwait(false)).Spaces!;
+
+    /// <summary>One key space.</summary>
+    /// <exception cref="SpaceException">It does not exist.</exception>
+    public async Task<SpaceInfo> GetSpaceAsync(string name, CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewCommand(PoolAction.List, name), cancellationToken).ConfigureAwait(false)).Spaces![0];
+
+    /// <summary>Changes the settings that are not null. Replicas are added or removed in the background.</summary>
+    /// <exception cref="SpaceException">It was refused.</exception>
+    public async Task<SpaceInfo> UpdateSpaceAsync(
+        string name, SpaceOptions options, CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewCommand(PoolAction.Update, name) with { Options = options }, cancellationToken)
+            .ConfigureAwait(false)).Spaces![0];
+
+    /// <summary>Begins to move a replica. The space is <see cref="SpaceState.Moving"/> until that is done.</summary>
+    /// <param name="name">The space.</param>
+    /// <param name="from">The node that loses its replica.</param>
+    /// <param name="to">The node that gets one; null lets the pool choose.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="SpaceException">It was refused.</exception>
+    public async Task<SpaceMove> MoveSpaceAsync(
+        string name, string from, string? to = null, CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewCommand(PoolAction.Move, name) with { Node = from, To = to }, cancellationToken)
+            .ConfigureAwait(false)).Moves![0];
+
+    /// <summary>Deletes a key space with all its data. Its archive stays.</summary>
+    /// <param name="name">The space.</param>
+    /// <param name="confirmation">Its name again.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="SpaceException">It was refused.</exception>
+    public async Task DeleteSpaceAsync(string name, string confirmation, CancellationToken cancellationToken = default)
+    {
+        if (name != confirmation)
+            throw new SpaceException(SpaceError.Invalid, "To delete a key space with all its data, repeat its name.");
+        await SendAsync(NewCommand(PoolAction.Delete, name), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The nodes of the pool, with the memory that they have for key spaces.</summary>
+    public async Task<IReadOnlyList<PoolNodeInfo>> ListPoolNodesAsync(CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewCommand(PoolAction.List), cancellationToken).ConfigureAwait(false)).Nodes!;
+
+    /// <summary>Begins to move all replicas off a node, except that of the default space, and places no new ones there.
+    /// A dry run only returns the moves.</summary>
+    /// <exception cref="SpaceException">The other nodes cannot take them all.</exception>
+    public async Task<IReadOnlyList<SpaceMove>> DrainNodeAsync(
+        string node, bool dryRun = false, CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewCommand(PoolAction.Drain) with { Node = node, IsDryRun = dryRun }, cancellationToken)
+            .ConfigureAwait(false)).Moves!;
+
+    /// <summary>Allows new replicas on a drained node.</summary>
+    public Task UndrainNodeAsync(string node, CancellationToken cancellationToken = default) =>
+        SendAsync(NewCommand(PoolAction.Undrain) with { Node = node }, cancellationToken);
+
+    /// <summary>Begins to spread the replicas evenly over zones and nodes. A dry run only returns the moves.</summary>
+    public async Task<IReadOnlyList<SpaceMove>> RebalanceAsync(
+        bool dryRun = false, CancellationToken cancellationToken = default) =>
+        (await SendAsync(NewCommand(PoolAction.Rebalance) with { IsDryRun = dryRun }, cancellationToken)
+            .ConfigureAwait(false)).Moves!;
+
+    private static PoolCommand NewCommand(PoolAction action) => new(action, Guid.NewGuid());
+
+    private static PoolCommand NewCommand(PoolAction action, string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return SpaceName.Check(name) is { } problem
+            ? throw new SpaceException(SpaceError.Invalid, $"{problem}.")
+            : NewCommand(action) with { Space = name };
+    }
+
+    private static PoolCommand NewSpace(
+        PoolAction action, string name, SpaceOptions? options, SpaceAdministrator? administrator)
+    {
+        if (administrator?.Password is { } given) RecoverKvClientOptions.CheckPassword(given);
+        return NewCommand(action, name) with
+        {
+            SpaceId = Guid.NewGuid(),
+            Options = options,
+            Administrator = administrator?.Name,
+            PasswordHash = administrator?.Password is { } password ? PasswordHash.Create(password) : null,
+        };
+    }
+
+    private Task<PoolResult> SendAsync(PoolCommand command, CancellationToken cancellation)
+    {
+        // A hash signs tokens, so it is as secret as its password.
+        if (command.PasswordHash is not null) _options.CheckPasswordTargets(Map.Table!.Called.Select(n => n.Where));
+        return ClientCall.Run(
+            () => new PoolRequests(Map, Requests, _clock, _options.Deadline).SendAsync(command, cancellation));
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Client;
+
+/// <summary>What a <see cref="PoolCommand"/> asks for. The numbers are part of the wire format.</summary>
+internal enum PoolAction
+{
+    List = 0,
+    Create = 1,
+    Update = 2,
+    Move = 3,
+    Delete = 4,
+    Drain = 5,
+    Undrain = 6,
+    Rebalance = 7,
+
+    /// <summary>Reserves a space. <see cref="Upload"/> and <see cref="FinishRestore"/> follow.</summary>
+    BeginRestore = 8,
+    Upload = 9,
+    FinishRestore = 10,
+}
+
+/// <summary>The body of a <see cref="PoolRequest"/>. A field that is absent is null or 0.</summary>
+/// <param name="Action">What it asks for.</param>
+/// <param name="Token">The same in each retry, so that the command takes effect once.</param>
+/// <param name="Space">The name of a space.</param>
+internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space = null)
+{
+    /// <summary>The id of a space that is being created.</summary>
+    public Guid SpaceId { get; init; }
+
+    public SpaceOptions? Options { get; init; }
+
+    public string? Administrator { get; init; }
+
+    public byte[]? PasswordHash { get; init; }
+
+    /// <summary>The node to drain, or to move a replica from.</summary>
+    public string? Node { get; init; }
+
+    public string? To { get; init; }
+
+    public bool IsDryRun { get; init; }
+
+    /// <summary>A part of a backup, and its position in the file.</summary>
+    public byte[]? Data { get; init; }
+
+    public long Offset { get; init; }
+
+    public long Bump { get; init; }
+}
+
+/// <summary>The numbers are part of the wire format.</summary>
+internal enum PoolStatus
+{
+    Done = 0,
+
+    /// <summary>The command is running; ask again.</summary>
+    Pending = 1,
+
+    /// <summary>This node cannot change the catalogue now; ask the sequencer again.</summary>
+    Retry = 2,
+    Refused = 3,
+}
+
+/// <summary>The body of a <see cref="PoolReply"/>.</summary>
+internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? Text = null)
+{
+    public SpaceError Error { get; init; }
+
+    public AccessError AccessError { get; init; }
+
+    public IReadOnlyList<SpaceInfo>? Spaces { get; init; }
+
+    public IReadOnlyList<PoolNodeInfo>? Nodes { get; init; }
+
+    public IReadOnlyList<SpaceMove>? Moves { get; init; }
+
+    internal PoolReply To(PoolRequest request) =>
+        new(request.Id, JsonSerializer.SerializeToUtf8Bytes(this, PoolJson.Default.PoolResult));
+}
+
+/// <summary>These messages are rare, and JSON needs neither a hand-written codec nor a dependency.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(PoolCommand))]
+[JsonSerializable(typeof(PoolResult))]
+internal sealed partial class PoolJson : JsonSerializerContext;

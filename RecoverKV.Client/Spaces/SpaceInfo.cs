@@ -1,0 +1,107 @@
+namespace RecoverKV.Client;
+
+/// <summary>The condition of a key space.</summary>
+public enum SpaceState
+{
+    /// <summary>All its replicas serve.</summary>
+    Ready = 0,
+
+    /// <summary>It is being created or restored, and serves no client yet.</summary>
+    Creating = 1,
+
+    /// <summary>It serves, while a replica is being added or removed, or waits for that.</summary>
+    Moving = 2,
+
+    /// <summary>It serves, but one of its replicas does not.</summary>
+    Degraded = 3,
+
+    /// <summary>It has no sequencer.</summary>
+    Unavailable = 4,
+}
+
+/// <summary>A key space. The figures are 0 if none of its replicas has responded.</summary>
+public sealed class SpaceInfo
+{
+    /// <summary>Its name.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>Its condition.</summary>
+    public SpaceState State { get; init; }
+
+    /// <summary>Its cluster id.</summary>
+    public Guid Cluster { get; init; }
+
+    /// <summary>Its settings. None of them is null.</summary>
+    public SpaceOptions Options { get; init; } = new();
+
+    /// <summary>How much of its quota it uses.</summary>
+    public long UsedBytes { get; init; }
+
+    /// <summary>The number of its keys.</summary>
+    public long Keys { get; init; }
+
+    /// <summary>Its revision.</summary>
+    public long Revision { get; init; }
+
+    /// <summary>Whether its clients must authenticate.</summary>
+    public bool IsAuthEnabled { get; init; }
+
+    /// <summary>Its replicas, including those that are being added or removed.</summary>
+    public IReadOnlyList<SpaceReplicaInfo> Replicas { get; init; } = [];
+}
+
+/// <summary>A replica of a key space.</summary>
+public sealed class SpaceReplicaInfo
+{
+    /// <summary>Its node.</summary>
+    public string Node { get; init; } = "";
+
+    /// <summary>Whether it serves clients.</summary>
+    public bool IsServing { get; init; }
+
+    /// <summary>Whether it is the space's sequencer.</summary>
+    public bool IsSequencer { get; init; }
+
+    /// <summary>Whether it is going to be removed.</summary>
+    public bool IsLeaving { get; init; }
+
+    /// <summary>What is wrong with it; null if nothing is.</summary>
+    public string? Problem { get; init; }
+}
+
+/// <summary>A node of the pool.</summary>
+public sealed class PoolNodeInfo
+{
+    /// <summary>Its id.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>Its address, as "host:port".</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>Its zone; empty if it has none.</summary>
+    public string Zone { get; init; } = "";
+
+    /// <summary>The memory that it has for key spaces; 0 if it has not responded.</summary>
+    public long CapacityBytes { get; init; }
+
+    /// <summary>The quotas of its replicas, with their overhead.</summary>
+    public long ReservedBytes { get; init; }
+
+    /// <summary>The number of its replicas, without that of the default space.</summary>
+    public int Replicas { get; init; }
+
+    /// <summary>How many of those are sequencers.</summary>
+    public int Sequencers { get; init; }
+
+    /// <summary>Whether it gets no replicas.</summary>
+    public bool IsDrained { get; init; }
+
+    /// <summary>Why it has not responded; null if it has.</summary>
+    public string? Problem { get; init; }
+}
+
+/// <summary>The move of one replica.</summary>
+/// <param name="Space">The key space.</param>
+/// <param name="From">The node that loses its replica.</param>
+/// <param name="To">The node that gets one.</param>
+public sealed record SpaceMove(string Space, string From, string To);

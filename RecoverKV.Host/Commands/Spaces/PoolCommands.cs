@@ -1,0 +1,67 @@
+using System.CommandLine;
+using RecoverKV.Client;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>pool list|drain|undrain|rebalance</c></summary>
+internal static class PoolCommands
+{
+    public static Command Create(CommandContext context) => new("pool", "Show, drain and rebalance the nodes of key spaces")
+    {
+        List(context),
+        Planned(context, "drain", "Move all replicas of key spaces off a node", Arguments.Node()),
+        Undrain(context),
+        Planned(context, "rebalance", "Spread the replicas evenly over zones and nodes", null),
+    };
+
+    private static Command List(CommandContext context) =>
+        context.NewPoolCommand("list", "List the nodes with their replicas and memory", parsed => async (client, end) =>
+        {
+            SpaceText.Print(context.Terminal, parsed, await client.ListPoolNodesAsync(end));
+            return ExitCode.Done;
+        });
+
+    private static Command Undrain(CommandContext context)
+    {
+        var node = Arguments.Node();
+        var command = context.NewPoolCommand("undrain", "Allow replicas on a drained node", parsed => async (client, end) =>
+        {
+            var name = parsed.GetRequiredValue(node);
+            await client.UndrainNodeAsync(name, end);
+            JsonOutput.Print(context.Terminal, parsed, $"{name} takes replicas again", json => json.WriteString("node", name));
+            return ExitCode.Done;
+        });
+        command.Add(node);
+        return command;
+    }
+
+    // With a node it drains that, and otherwise it rebalances.
+    private static Command Planned(CommandContext context, string name, string description, Argument<string>? node)
+    {
+        var (terminal, waiting) = (context.Terminal, new MoveWaiter(context.Terminal));
+        var apply = Arguments.Flag("--yes", "Carry the plan out. Without this option it is only shown.");
+        var command = context.NewPoolCommand(name, description, parsed => async (client, end) =>
+        {
+            var (drained, isDryRun) = (node is null ? null : parsed.GetRequiredValue(node), !parsed.GetValue(apply));
+            var moves = await (drained is null
+                ? client.RebalanceAsync(isDryRun, end)
+                : client.DrainNodeAsync(drained, isDryRun, end));
+            SpaceText.Print(terminal, parsed, moves);
+            if ((await client.ReadViewAsync(Client.Contracts.ReadConsistency.Stale, end)).AllNodes.Any(n => n.Node == drained))
+                terminal.Error.WriteLine(
+                    $"{Failures.Prefix}{drained} also has a replica of the default space; see `recoverkv member replace`");
+            if (!isDryRun)
+                return await waiting.WaitAsync(parsed, client, IsMoved, end);
+            if (moves.Count > 0 || drained is not null)
+                terminal.Error.WriteLine($"{Failures.Prefix}this is only the plan; add --yes to carry it out");
+            return ExitCode.Done;
+
+            bool IsMoved(SpaceInfo space) =>
+                moves.Any(move => move.Space == space.Name) || space.Replicas.Any(replica => replica.Node == drained);
+        });
+        if (node is not null) command.Add(node);
+        command.Add(apply);
+        command.Add(waiting.NoWait);
+        return command;
+    }
+}

@@ -1,0 +1,126 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using RecoverKV.Client;
+using RecoverKV.Server;
+using RecoverKV.Server.Monitoring;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary>Key spaces, nodes and moves as text and as JSON.</summary>
+internal static class SpaceText
+{
+    public static string Name(SpaceState state) => state.ToString().ToLowerInvariant();
+
+    public static void Print(Terminal terminal, ParseResult parsed, SpaceInfo space)
+    {
+        var options = space.Options;
+        string[] lines =
+        [
+            $"name             {space.Name}", $"state            {Name(space.State)}",
+            $"cluster          {space.Cluster}", $"keys             {space.Keys} at revision {space.Revision}",
+            $"memory           {Size(space.UsedBytes)} of {Size(options.QuotaBytes)}",
+            $"authentication   {(space.IsAuthEnabled ? "enabled" : "disabled")}",
+            $"etcd port        {OrNone(options.EtcdPort)}", $"rate limit       {OrNone(options.RateLimit)}",
+            $"user rate limit  {OrNone(options.UserRateLimit)}",
+            .. space.Replicas.Select(replica => $"replica          {replica.Node}, "
+                + (replica.IsSequencer ? "sequencer" : replica.IsServing ? "serving" : "not serving")
+                + (replica.IsLeaving ? ", leaving" : "")),
+        ];
+        var notes = Notes(space.Replicas.Select(replica => (replica.Node, replica.Problem)));
+        Print(terminal, parsed, [space], $"{string.Join('\n', lines)}\n{notes}", Write);
+
+        static string OrNone(int? number) => number > 0 ? $"{number}" : "none";
+    }
+
+    public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<SpaceInfo> spaces) => Print(
+        terminal, parsed, spaces,
+        spaces.Count == 0 ? "There is only the default space.\n" : TextTable.Format(
+            [
+                TextColumn.Words("space", spaces, s => s.Name), TextColumn.Words("state", spaces, s => Name(s.State)),
+                TextColumn.Numbers("keys", spaces, s => s.Keys), TextColumn.Words("used", spaces, s => Size(s.UsedBytes)),
+                TextColumn.Words("quota", spaces, s => Size(s.Options.QuotaBytes)),
+                TextColumn.Words("auth", spaces, s => s.IsAuthEnabled ? "on" : "off"),
+                TextColumn.Words(
+                    "nodes", spaces, s => string.Join(',', s.Replicas.Select(r => r.Node + (r.IsSequencer ? "*" : "")))),
+            ],
+            "nodes", "auth", "quota", "used", "keys"),
+        Write);
+
+    public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<PoolNodeInfo> nodes) => Print(
+        terminal, parsed, nodes,
+        TextTable.Format(
+            [
+                TextColumn.Words("node", nodes, n => n.Name),
+                TextColumn.Words("zone", nodes, n => n.Zone.Length > 0 ? n.Zone : "-"),
+                TextColumn.Words("state", nodes, n => n.Problem is not null ? "down" : n.IsDrained ? "drained" : "up"),
+                TextColumn.Numbers("replicas", nodes, n => n.Replicas),
+                TextColumn.Numbers("sequencers", nodes, n => n.Sequencers),
+                TextColumn.Words("reserved", nodes, n => Size(n.ReservedBytes)),
+                TextColumn.Words("capacity", nodes, n => n.Problem is null ? Size(n.CapacityBytes) : "-"),
+            ],
+            "zone", "sequencers")
+        + Notes(nodes.Select(n => (n.Name, n.Problem ?? (n.ReservedBytes > n.CapacityBytes ? "it is overcommitted" : null)))),
+        (json, node) =>
+        {
+            json.WriteString("node", node.Name);
+            json.WriteString("address", node.Address);
+            json.WriteString("zone", node.Zone.Length > 0 ? node.Zone : null);
+            json.WriteNumber("replicas", node.Replicas);
+            json.WriteNumber("sequencers", node.Sequencers);
+            json.WriteNumber("reservedBytes", node.ReservedBytes);
+            json.WriteNumber("capacityBytes", node.CapacityBytes);
+            json.WriteBoolean("isDrained", node.IsDrained);
+            json.WriteString("problem", node.Problem);
+        });
+
+    public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<SpaceMove> moves) => Print(
+        terminal, parsed, moves,
+        moves.Count == 0
+            ? "No replica needs to move.\n"
+            : string.Concat(moves.Select(move => $"{move.Space}: {move.From} -> {move.To}\n")),
+        (json, move) =>
+        {
+            json.WriteString("space", move.Space);
+            json.WriteString("from", move.From);
+            json.WriteString("to", move.To);
+        });
+
+    public static void Write(Utf8JsonWriter json, SpaceInfo space)
+    {
+        json.WriteString("space", space.Name);
+        json.WriteString("state", Name(space.State));
+        json.WriteString("store", space.Cluster);
+        json.WriteNumber("keys", space.Keys);
+        json.WriteNumber("revision", space.Revision);
+        json.WriteNumber("usedBytes", space.UsedBytes);
+        json.WriteNumber("quotaBytes", space.Options.QuotaBytes ?? 0);
+        json.WriteBoolean("isAuthEnabled", space.IsAuthEnabled);
+        json.WriteNumber("etcdPort", space.Options.EtcdPort ?? 0);
+        json.WriteNumber("rateLimit", space.Options.RateLimit ?? 0);
+        json.WriteNumber("userRateLimit", space.Options.UserRateLimit ?? 0);
+        json.WriteObjects("replicas", space.Replicas, replica =>
+        {
+            json.WriteString("node", replica.Node);
+            json.WriteBoolean("isServing", replica.IsServing);
+            json.WriteBoolean("isSequencer", replica.IsSequencer);
+            json.WriteBoolean("isLeaving", replica.IsLeaving);
+            json.WriteString("problem", replica.Problem);
+        });
+    }
+
+    private static void Print<T>(
+        Terminal terminal, ParseResult parsed, IReadOnlyList<T> items, string text, Action<Utf8JsonWriter, T> fields)
+    {
+        if (!JsonOutput.IsRequested(parsed)) terminal.Out.Write(text);
+        else foreach (var item in items) JsonOutput.Write(terminal, json => fields(json, item));
+    }
+
+    private static string Notes(IEnumerable<(string Node, string? Problem)> nodes) => string.Concat(
+        nodes.Where(node => node.Problem is not null).Select(
+            (node, i) => (i == 0 ? "\n" : "") + TextTable.Wrap(FailureText.OneLine($"{node.Node}: {node.Problem}"))));
+
+    private static string Size(long? bytes) => bytes >= 1L << 30
+        ? string.Create(CultureInfo.InvariantCulture, $"{bytes / 1073741824.0:0.#}GiB")
+        : string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:0.#}MiB");
+}

@@ -1,0 +1,79 @@
+namespace RecoverKV.Host.Help;
+
+/// <summary>The long help texts of <c>space</c> and <c>pool</c>.</summary>
+internal static class SpaceTopics
+{
+    public static HelpTopic? Of(string path) => path switch
+    {
+        "space" => new(
+            """
+            A key space is an independent store on the nodes of the pool, with its own keys, revisions, leases, users
+            and quota. Other commands use it with --space. These commands need the role root in the default space.
+            """,
+            "recoverkv space create team-a",
+            "recoverkv put greeting hello --space team-a"),
+        "space create" => new(
+            """
+            A name has 1 to 63 lower-case letters, digits and inner hyphens. The pool places the replicas in different
+            zones, on the nodes with the most free memory. The command returns when the space accepts writes.
+            """,
+            "recoverkv space create team-a --quota 256MiB --admin alice",
+            "recoverkv space create k8s-1 --etcd-port 23790"),
+        "space list" => new(
+            """
+            The state is ready, creating, moving, degraded (a replica does not serve) or unavailable (there is no
+            quorum). A * marks the sequencer.
+            """,
+            "recoverkv space list"),
+        "space show" => new(
+            """
+            `status --space NAME` has more about the replicas, and also works while the default space is down.
+            """,
+            "recoverkv space show team-a"),
+        "space set" => new(
+            """
+            No restart is needed. Replicas are added and removed in the background. A quota below the present use keeps
+            the data, and rejects writes that add more.
+            """,
+            "recoverkv space set team-a --quota 2GiB --rate-limit 5000"),
+        "space move" => new(
+            """
+            The new replica catches up before the old one is removed, so revisions, leases and watches continue.
+            """,
+            "recoverkv space move team-a node1 node4"),
+        "space delete" => new(
+            """
+            A node that is down deletes its replica when it returns. The space's archive stays.
+            """,
+            "recoverkv space delete team-a --confirm team-a"),
+        "pool" => new(
+            """
+            The pool consists of the members of the default space and the spares. To grow it, start another spare.
+            """,
+            "recoverkv pool list"),
+        "pool list" => new(
+            """
+            A replica reserves the quota of its space, and 4MiB more.
+            """,
+            "recoverkv pool list"),
+        "pool drain" => new(
+            """
+            The node gets no new replicas until `pool undrain`. Four spaces move at a time. It also works for a node
+            that is down.
+            """,
+            "recoverkv pool drain node1",
+            "recoverkv pool drain node1 --yes"),
+        "pool undrain" => new(
+            """
+            This moves nothing. `pool rebalance` does.
+            """,
+            "recoverkv pool undrain node1"),
+        "pool rebalance" => new(
+            """
+            Run it after adding a node. Four spaces move at a time.
+            """,
+            "recoverkv pool rebalance",
+            "recoverkv pool rebalance --yes"),
+        _ => null,
+    };
+}

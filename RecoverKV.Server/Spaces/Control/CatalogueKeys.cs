@@ -1,0 +1,100 @@
+using System.Text.Json;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Control;
+
+/// <summary>
+/// The catalogue in the default space: one reserved key for each record, and one with the version, on which every
+/// change is conditional. The keys have the cluster id in their names, so a restored copy does not take over the
+/// original's spaces. If they are missing, as after a deletion of all keys, the nodes' copies replace them. Not
+/// thread-safe.
+/// </summary>
+internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
+{
+    private readonly string _prefix = $"\0grpc-pool/{cluster:N}/";
+
+    // The version in the default space, and the revision at which it was written.
+    private (long Version, long Revision) _stored;
+
+    public Guid Cluster => cluster;
+
+    private Key VersionKey => $"{_prefix}version";
+
+    private int RecordsPerWrite =>
+        Math.Clamp(host.Settings.ProtocolOptions(Guid.Empty, 1, 0).MaxTransactionOperations - 1, 1, 32);
+
+    /// <summary>Brings this node's copy up to date.</summary>
+    /// <exception cref="RecoverKvException">The default space is not available.</exception>
+    public async Task LoadAsync(CancellationToken stop)
+    {
+        // Without the forwarder, which a cluster without spaces need not start.
+        var page = await host.Default.Gateway.ScanAsync(
+            Principal.Node, new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: KeyRange.Only(VersionKey)));
+        if (page?.Status != ReadStatus.Done) throw new NotDoneException("the default space is not available");
+        if (page.Items is not [var item])
+        {
+            _stored = default;
+            return;
+        }
+
+        if (Decode<CatalogueDelta>(item.Version.Value).Version == _stored.Version && _stored.Revision > 0) return;
+        var client = await host.Default.ClientAsync(Principal.Node, stop);
+        var items = (await client.RangeAsync(KeyRange.Prefix(_prefix), stop)).Items.ToLookup(i => i.Key == VersionKey);
+        if (items[true].ToList() is not [var head]) throw Conflict();
+        var stored = Decode<CatalogueDelta>(head.Value);
+        await host.Catalogue.MergeAsync(stored with { Records = [.. items[false].Select(i => Decode<CatalogueRecord>(i.Value))] });
+        if (host.Catalogue.Current.Pool != stored.Pool)
+            throw new NotDoneException($"{host.Catalogue.Root} belongs to another pool; move it away");
+        _stored = (stored.Version, head.ModRevision);
+    }
+
+    /// <summary>Writes what only the nodes' copies have.</summary>
+    public async Task RepairAsync(CancellationToken stop)
+    {
+        var missing = host.Catalogue.Current.After(_stored.Version);
+        var chunks = missing.Records.Chunk(RecordsPerWrite).ToList();
+        foreach (var records in chunks)
+            await WriteAsync(missing with { Records = records }, isComplete: records == chunks[^1], stop);
+    }
+
+    /// <summary>Changes the catalogue. A long list takes several versions.</summary>
+    /// <exception cref="RecoverKvException">That failed, or another controller was first.</exception>
+    public async Task CommitAsync(IEnumerable<CatalogueRecord> changes, CancellationToken stop)
+    {
+        foreach (var records in changes.Chunk(RecordsPerWrite))
+        {
+            var delta = host.Catalogue.Current.Next(cluster, records);
+            if (delta.Since != _stored.Version) throw Conflict();
+            await WriteAsync(delta, isComplete: true, stop);
+            await host.Catalogue.MergeAsync(delta);
+        }
+    }
+
+    private static T Decode<T>(ReadOnlyMemory<byte> json) => JsonSerializer.Deserialize<T>(json.Span, NodeCall.Json)!;
+
+    private static TransactionOperation Put<T>(Key key, T value) =>
+        Operation.Put(key, JsonSerializer.SerializeToUtf8Bytes(value, NodeCall.Json));
+
+    private NotDoneException Conflict()
+    {
+        _stored = default;
+        return new NotDoneException("the catalogue was changed concurrently");
+    }
+
+    private async Task WriteAsync(CatalogueDelta delta, bool isComplete, CancellationToken stop)
+    {
+        var client = await host.Default.ClientAsync(Principal.Node, stop);
+        var result = await client.Transaction().IfUnchanged(VersionKey, _stored.Revision)
+            .Then(delta.Records.Select(record => Put(
+                _prefix + (record is SpaceRecord space ? $"space/{space.Id:N}" : $"node/{((NodeRecord)record).Name}"),
+                record)))
+            .Then(isComplete ? [Put(VersionKey, delta with { Since = 0, Records = [] })] : [])
+            .CommitAsync(stop);
+        if (!result.Succeeded) throw Conflict();
+        if (isComplete) _stored = (delta.Version, result.Revision);
+    }
+}

@@ -1,0 +1,150 @@
+using System.Diagnostics;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Pool;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Control;
+
+/// <summary>Changes the catalogue while this node is the sequencer of the default space: for commands, and as the
+/// <see cref="Reconciler"/> decides. No space depends on it to serve. Thread-safe.</summary>
+internal sealed class PoolController : IAsyncDisposable
+{
+    private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(500), Idle = TimeSpan.FromSeconds(3);
+
+    // A slow sequencer hands over by itself, which the pool must not undo at once.
+    private static readonly TimeSpan HandoverInterval = TimeSpan.FromMinutes(5);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly Dictionary<string, long> _handedOverAt = [];
+    private readonly Wakeup _wakeup = new();
+    private readonly SpaceHost _host;
+    private readonly Action<LoggedEvent> _log;
+    private readonly Task _running;
+    private (CatalogueKeys Keys, Surveyor Surveyor)? _tenure;
+    private ClusterView? _checked;
+
+    public PoolController(SpaceHost host, Action<LoggedEvent> log)
+    {
+        (_host, _log, Stopping) = (host, log, _stop.Token);
+        _running = Task.Run(RunAsync);
+    }
+
+    public CancellationToken Stopping { get; }
+
+    /// <summary>Surveys the pool, and commits the changes that follow from that.</summary>
+    /// <returns>The pool after the nodes have got them.</returns>
+    /// <exception cref="RecoverKvException">This node cannot change the catalogue now, or the edit has refused.</exception>
+    public async Task<PoolSurvey> EditAsync(Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit)
+    {
+        await _turn.WaitAsync(Stopping);
+        try
+        {
+            var (keys, surveyor) = await LoadAsync() ?? throw new NotDoneException("this node is not the sequencer");
+            var survey = await surveyor.RunAsync(Stopping);
+            await keys.RepairAsync(Stopping);
+            var (changes, catalogue) = (edit(survey).ToList(), survey.Catalogue);
+            if (catalogue.Version == 0 && changes.Count == 0) return survey;
+            // Nodes first, because the records of spaces refer to them.
+            changes.InsertRange(0, [.. survey.Nodes.Values.Select(node => node.Record).Where(node =>
+                node != catalogue.Nodes.GetValueOrDefault(node.Name)
+                && !changes.OfType<NodeRecord>().Any(other => other.Name == node.Name))]);
+            if (changes.Count == 0) return survey;
+            await keys.CommitAsync(changes, Stopping);
+            foreach (var space in changes.OfType<SpaceRecord>()) Log(space);
+            if (changes.Exists(record => record is SpaceRecord { Planned: not null })) _wakeup.Signal();
+            return await surveyor.RunAsync(Stopping);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private void Log(SpaceRecord space) => _log(new LoggedEvent(
+        LogEvents.SpaceChanged,
+        $"space {space.Name}: {space.Phase.ToString().ToLowerInvariant()}"
+        + (space.Nodes.Length > 0 ? $" on {string.Join(", ", space.Nodes)}" : "")
+        + (space.Leaving.Length > 0 ? $"; leaving {string.Join(", ", space.Leaving)}" : "")
+        + (space.Planned is { } planned ? $"; will move to {string.Join(", ", planned)}" : ""),
+        ("space", space.Name)));
+
+    // Null unless this node is the sequencer.
+    private async Task<(CatalogueKeys Keys, Surveyor Surveyor)?> LoadAsync()
+    {
+        await _host.Loaded.WaitAsync(Stopping);
+        var (view, status) = (_host.Default.View, await _host.Default.Gateway.StatusAsync());
+        if (status is not { IsSequencer: true, Cluster: var cluster })
+        {
+            if (status?.Sequencer is { } sequencer && sequencer != _host.Self) (_checked, _tenure) = (view, null);
+            return null;
+        }
+
+        if (_tenure?.Keys.Cluster != cluster) _tenure = (new CatalogueKeys(_host, cluster), new Surveyor(_host, cluster));
+        await _tenure.Value.Keys.LoadAsync(Stopping);
+        _checked = view;
+        return _tenure;
+    }
+
+    private async Task RunAsync()
+    {
+        var problems = new RepeatedProblem(LogEvents.CatalogueFailed, _log);
+        for (var (pause, failures) = (Idle, 0); ;)
+        {
+            await _wakeup.PauseAsync(pause, Stopping);
+            try
+            {
+                (pause, failures) = (await IsInChargeAsync() && await ReconcileAsync() ? Busy : Idle, 0);
+            }
+            catch (Exception e) when (!Stopping.IsCancellationRequested)
+            {
+                // A fail-over of the default space interrupts a round.
+                if (++failures > 3 && _host.Catalogue.Current.Version > 0)
+                    problems.Report($"Cannot manage the key spaces (will retry): {e.Message}");
+            }
+        }
+    }
+
+    // A cluster without spaces looks for a catalogue only once in each view.
+    private async Task<bool> IsInChargeAsync()
+    {
+        if (_host.Catalogue.Current.Version == 0 && ReferenceEquals(_host.Default.View, _checked)) return false;
+        await _turn.WaitAsync(Stopping);
+        try
+        {
+            return await LoadAsync() is not null && _host.Catalogue.Current.Version > 0;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    // Returns whether there is more to do.
+    private async Task<bool> ReconcileAsync()
+    {
+        var survey = await EditAsync(found => Reconciler.Decide(found, _host.Settings.Pool.AutoReplaceAfter));
+        foreach (var (name, at) in _handedOverAt)
+        {
+            if (Stopwatch.GetElapsedTime(at) > HandoverInterval) _handedOverAt.Remove(name);
+        }
+
+        var (spaces, moves) = (survey.Catalogue.Spaces, Reconciler.Handovers(survey, s => !_handedOverAt.ContainsKey(s.Name)));
+        foreach (var move in moves) _handedOverAt[move.Space] = Stopwatch.GetTimestamp();
+        await Task.WhenAll(moves.Select(
+            move => _host.CallAsync(move.From, new NodeCall.HandOver(spaces[move.Space].Id, move.To), Stopping)));
+        return moves.Count > 0 || spaces.Values.Any(space => space is not { Planned: null, Leaving: [] });
+    }
+}

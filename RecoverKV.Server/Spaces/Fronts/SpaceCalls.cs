@@ -1,0 +1,192 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client;
+using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Http.WebConsole;
+using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+using RecoverKV.Server.Web;
+
+namespace RecoverKV.Server.Spaces.Fronts;
+
+/// <summary>The API that an HTTP call is for. The names are part of the wire format.</summary>
+internal enum SpaceApi
+{
+    Etcd,
+    Console,
+}
+
+/// <summary>Serves the HTTP calls of a key space from this node's replica, or forwards each to a node that has one. A
+/// client's connection therefore outlasts a move. Thread-safe.</summary>
+internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
+{
+    // In milliseconds. A member stays for longer than this after it is known to be leaving.
+    private const long TargetAge = 500;
+
+    private readonly ConditionalWeakTable<SpaceReplica, Apis> _apis = [];
+    private readonly ConcurrentDictionary<Guid, Route> _routes = [];
+    private readonly Lazy<TunnelClient> _client = new(() => new TunnelClient(host));
+    private readonly Lock _gate = new();
+    private TunnelServer? _server;
+
+    private sealed class Route
+    {
+        public Task<string?> Target { get; set; } = Task.FromResult<string?>(null);
+        public long FoundAt { get; set; }
+        public int Calls { get; set; }
+    }
+
+    private sealed class Apis(SpaceReplica replica)
+    {
+        public Lazy<EtcdApi> Etcd { get; } = new(() => new EtcdApi(replica.Store, null, replica.Stopping));
+
+        public Lazy<Routes> Console { get; } = new(() =>
+        {
+            var routes = new Routes("this node's console is off, or has no such page");
+            if (replica.Store.Settings.Http is not { Enabled: true, Console: not Actors.Configuration.ConsoleAccess.Off })
+                return routes;
+            var console = new ConsoleRoutes(routes, replica.Store, replica.Stopping);
+            replica.Stopping.Register(() => _ = console.DisposeAsync().AsTask());
+            return routes;
+        });
+    }
+
+    /// <summary>Serves a call for the space with this name. It never falls back to the default space.</summary>
+    public async Task ServeAsync(string name, SpaceApi api, HttpContext http)
+    {
+        await host.Loaded.WaitAsync(http.RequestAborted);
+        for (var end = Environment.TickCount64 + 5000; ; await Task.Delay(50, http.RequestAborted))
+        {
+            if (!host.Catalogue.Current.Spaces.TryGetValue(name, out var space))
+            {
+                // Not NotFound: a new node has yet to get the catalogue, and clients should try another endpoint.
+                await RefuseAsync(http, SpaceName.Check(name) ?? $"{SpaceName.Unknown} {name}");
+                return;
+            }
+
+            if (await TryServeAsync(space, api, http)) return;
+            if (Environment.TickCount64 < end) continue;
+            await RefuseAsync(http, $"no node serves the key space {name}");
+            return;
+        }
+    }
+
+    /// <summary>Takes the connection of a node that forwards calls.</summary>
+    public void Accept(PeerConnection connection)
+    {
+        lock (_gate)
+        {
+            (_server ??= new TunnelServer(host.Default.Budget, (space, api, http) => host.Find(space) is { } replica
+                ? ServeAsync(replica, api, http)
+                : RefuseAsync(http, $"{host.Self} no longer has this key space"))).Accept(connection);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (_client.IsValueCreated) _client.Value.Dispose();
+        if (_server is not null) await _server.DisposeAsync();
+    }
+
+    private static Task RefuseAsync(HttpContext http, string reason)
+    {
+        var (response, isGrpc) = (http.Response, GrpcRoutes.IsGrpc(http.Request));
+        var (status, message) = ($"{(int)StatusCode.Unavailable}", Uri.EscapeDataString(reason));
+        if (!response.HasStarted)
+        {
+            response.Clear();
+            if (!isGrpc) return ConsoleJson.WriteErrorAsync(http, StatusCodes.Status503ServiceUnavailable, reason);
+            (response.ContentType, response.Headers.GrpcStatus, response.Headers.GrpcMessage) =
+                ("application/grpc", status, message);
+        }
+        else if (isGrpc && response.SupportsTrailers())
+        {
+            response.AppendTrailer("grpc-status", status);
+            response.AppendTrailer("grpc-message", message);
+        }
+        else
+        {
+            http.Abort();
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private Task ServeAsync(SpaceReplica replica, SpaceApi api, HttpContext http)
+    {
+        var apis = _apis.GetValue(replica, static key => new Apis(key));
+        return api == SpaceApi.Etcd ? apis.Etcd.Value.ServeAsync(http) : apis.Console.Value.ServeAsync(http);
+    }
+
+    private async Task<bool> TryServeAsync(SpaceRecord space, SpaceApi api, HttpContext http)
+    {
+        var local = host.Find(space.Id) is { IsMember: true, Store.IsRunning: true } member ? member : null;
+        if (local is null || !space.Nodes.Contains(host.Self))
+        {
+            var route = _routes.GetOrAdd(space.Id, static _ => new Route());
+            if (await TargetOf(space, route) is { } target && target != host.Self)
+            {
+                await ForwardAsync(space, route, target, api, http);
+                return true;
+            }
+        }
+
+        if (local is not null) await ServeAsync(local, api, http);
+        return local is not null;
+    }
+
+    private async Task ForwardAsync(SpaceRecord space, Route route, string target, SpaceApi api, HttpContext http)
+    {
+        bool isFull;
+        lock (_gate) isFull = ++route.Calls > host.Settings.Memory.ForQuota(space.Quota).Calls;
+        try
+        {
+            if (isFull) await RefuseAsync(http, $"the key space {space.Name} has too many calls for its quota");
+            else await _client.Value.ForwardAsync(host.Catalogue.Find(target)!, space.Id, api, http);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
+        {
+            if (http.RequestAborted.IsCancellationRequested) return;
+            route.FoundAt = 0;
+            await RefuseAsync(http, $"the connection to {target} failed: {e.GetBaseException().Message}");
+        }
+        finally
+        {
+            lock (_gate) route.Calls--;
+        }
+    }
+
+    private Task<string?> TargetOf(SpaceRecord space, Route route)
+    {
+        lock (_gate)
+        {
+            var (last, now) = (route.Target, Environment.TickCount64);
+            if (!last.IsCompleted || now - route.FoundAt < TargetAge) return last;
+            route.FoundAt = now;
+            return route.Target = Task.Run(async () => await LocateAsync(space, await last));
+        }
+    }
+
+    // It stays with one node if it can, so that a serializable read sees the client's own writes.
+    private async Task<string?> LocateAsync(SpaceRecord space, string? last)
+    {
+        if (last is not null && await AskAsync(last) is (_, Service.Full)) return last;
+        string? leaving = null;
+        await foreach (var asked in Task.WhenEach(space.Nodes.Shuffle().Concat(space.Leaving).Select(AskAsync)))
+        {
+            var (node, service) = await asked;
+            if (service == Service.Full) return node;
+            if (service == Service.Leaving) leaving ??= node;
+        }
+
+        return leaving;
+
+        async Task<(string, Service)> AskAsync(string node) => (node, (await host.CallAsync(
+            host.Catalogue.Find(node)!, new NodeCall.Locate(space.Id), TimeSpan.FromSeconds(1), default)).Service);
+    }
+}

@@ -1,0 +1,148 @@
+using System.Diagnostics;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Pool;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>
+/// Keeps this node's replica of one space running, and makes the space's membership changes while it is the sequencer.
+/// It deletes the replica only when the space is deleted, or when the space's own sequencer says that this node is no
+/// member. A failure affects no other space.
+/// </summary>
+internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
+{
+    private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(250), Idle = TimeSpan.FromSeconds(10);
+
+    // For how long a member stays after the last change, so that every node routes new calls to the others first.
+    private static readonly TimeSpan Changeover = TimeSpan.FromSeconds(1.5);
+
+    private readonly Action<LoggedEvent> _log = logger.For("spaces");
+    private readonly Stopwatch _sinceChange = Stopwatch.StartNew();
+    private (long Wish, long View, int Members) _seen;
+    private volatile SpaceReplica? _replica;
+
+    public Wakeup Wakeup { get; } = new();
+
+    /// <summary>Null while it is not running.</summary>
+    public SpaceReplica? Replica => _replica;
+
+    /// <summary>Why it is not running.</summary>
+    public string Problem { get; private set; } = "it is starting";
+
+    public SpaceRecord Record => host.Catalogue.Current.ById[id];
+
+    private string Data => host.Catalogue.DirectoryOf(Record);
+
+    /// <summary>Ends when the replica is deleted, or the node stops.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var failures = new RepeatedProblem(LogEvents.SpaceFailed, _log);
+        while (!stop.IsCancellationRequested)
+        {
+            var pause = Idle;
+            try
+            {
+                if (await TryRetireAsync(stop)) return;
+                pause = await StepAsync(stop);
+            }
+            catch (Exception e)
+            {
+                Problem = FailureText.Describe(e);
+                if (!stop.IsCancellationRequested) failures.Report($"{Problem} (will retry)");
+            }
+
+            await Wakeup.PauseAsync(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (_replica is { } replica && host.StopsGracefully)
+            await replica.LeaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await StopAsync();
+    }
+
+    private async Task<TimeSpan> StepAsync(CancellationToken stop)
+    {
+        if (_replica is { Node.Completion: { IsCompleted: true } ended })
+        {
+            await StopAsync();
+            await ended;
+        }
+
+        var space = Record;
+        if (space.Phase == SpacePhase.Restoring && space.Nodes[0] == host.Self && !Directory.Exists(Data))
+        {
+            Problem = "it is waiting for the backup";
+            return Busy;
+        }
+
+        var replica = _replica ??= await StartAsync(stop);
+        var catalogue = host.Catalogue.Current;
+        // Clients prefer the replicas of their zone.
+        replica.Node.Network.Pool =
+        [
+            .. space.Nodes.Select(name => catalogue.Nodes[name]).Where(node => node.Zone.Length > 0)
+                .Select(node => new PoolMember(node.Name, node.Address, node.Zone, "", true, false)),
+        ];
+        if (replica.Node.View is not { Epoch: > 0 } view) return Busy;
+        if (space.Phase == SpacePhase.Founding || Reconciler.NextChange(catalogue, space, view) is null)
+            return space.Nodes.Contains(host.Self) ? Idle : Busy;
+        await ChangeMembersAsync(replica, space, stop);
+        return Busy;
+    }
+
+    private async Task<SpaceReplica> StartAsync(CancellationToken stop)
+    {
+        await host.Starts.WaitAsync(stop);
+        try
+        {
+            var replica = await SpaceReplica.StartAsync(host, Record, logger);
+            replica.Node.MembershipChanged += _ => Wakeup.Signal();
+            _ = replica.Node.Completion.ContinueWith(_ => Wakeup.Signal(), TaskScheduler.Default);
+            return replica;
+        }
+        finally
+        {
+            host.Starts.Release();
+        }
+    }
+
+    private async Task StopAsync()
+    {
+        if (Interlocked.Exchange(ref _replica, null) is { } replica) await replica.DisposeAsync();
+    }
+
+    private async Task ChangeMembersAsync(SpaceReplica replica, SpaceRecord space, CancellationToken stop)
+    {
+        var led = await replica.ListAsync();
+        var view = led ?? replica.Node.View!;
+        if (_seen != (_seen = (space.Version, view.MembershipVersion, view.Nodes.Count))) _sinceChange.Restart();
+        if (led is null || Reconciler.NextChange(host.Catalogue.Current, space, led) is not { } change) return;
+        if (change.Action != MembershipAction.Remove || _sinceChange.Elapsed >= Changeover)
+            await replica.Node.Gateway.SendAsync(change, stop);
+    }
+
+    private async Task<bool> TryRetireAsync(CancellationToken stop)
+    {
+        if (!await IsUnwantedAsync(stop)) return false;
+        await StopAsync();
+        // While it ran, a sequencer with an old catalogue could have made it a member again.
+        if (!await IsUnwantedAsync(stop)) return false;
+        await OwnThread.Run(() => SpaceFiles.Delete(Data));
+        _log(new LoggedEvent(
+            LogEvents.SpaceDataDeleted,
+            $"Deleted {Data}, because the {(Record.Phase == SpacePhase.Deleted ? "space is deleted" : "replica has moved")}"));
+        return true;
+    }
+
+    private async Task<bool> IsUnwantedAsync(CancellationToken stop)
+    {
+        var space = Record;
+        if (space.Phase == SpacePhase.Deleted) return true;
+        if (space.Nodes.Contains(host.Self) || space.Leaving.Contains(host.Self)) return false;
+        var responses = await Task.WhenAll(space.Nodes.Select(node => host.CallAsync(node, new NodeCall.ListNodes(id), stop)));
+        return Array.Exists(responses, response => response.Nodes?.Contains(host.Self) == false);
+    }
+}

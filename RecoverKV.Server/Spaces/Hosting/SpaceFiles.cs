@@ -1,0 +1,62 @@
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>Creates and deletes the data directory of a replica, each in one step. The work in between is done in a
+/// directory beside it.</summary>
+internal static class SpaceFiles
+{
+    private const string BackupName = "backup.rkv";
+
+    /// <summary>Whether anything of a replica is on the disk.</summary>
+    public static bool Exist(string data) => Directory.Exists(data) || Directory.Exists(ScratchOf(data));
+
+    public static void Delete(string data)
+    {
+        var scratch = ScratchOf(data);
+        if (Directory.Exists(scratch)) Directory.Delete(scratch, recursive: true);
+        if (!Directory.Exists(data)) return;
+        Directory.Move(data, scratch);
+        Directory.Delete(scratch, recursive: true);
+    }
+
+    /// <summary>Writes a part of the backup for <see cref="Restore"/>.</summary>
+    public static void Receive(string data, SpaceRecord space, long offset, byte[] part)
+    {
+        // A backup also has the key history, the sessions and free pages.
+        if (offset + part.Length > 3 * space.Quota + 128 * 1024 * 1024)
+            throw new SpaceException(SpaceError.NoCapacity, "the backup is too large for the quota of the space");
+        DurableFiles.CreateFolder(ScratchOf(data));
+        var path = Path.Combine(ScratchOf(data), BackupName);
+        using var file = File.Exists(path) ? File.OpenWrite(path) : PrivateFile.Create(path);
+        file.Position = offset;
+        file.Write(part);
+    }
+
+    /// <summary>Makes the received backup the data of a new cluster, with this node as its only member.</summary>
+    public static void Restore(string data, NodeSettings settings, long bump)
+    {
+        if (Directory.Exists(data)) return;
+        var (scratch, path) = (ScratchOf(data), Path.Combine(ScratchOf(data), BackupName));
+        try
+        {
+            var info = File.Exists(path) ? Backup.Verify(path) : throw new BadBackupException("the backup is empty");
+            if (info.FrameSize > settings.FrameSize)
+                throw new BadBackupException($"the backup needs a recoverkv.frame-size of {info.FrameSize} bytes");
+            Backup.Restore(path, info, scratch, [$"{settings.Self}"], bump);
+        }
+        catch (BadBackupException e)
+        {
+            throw new SpaceException(SpaceError.Invalid, e.Message.Replace(path, "the file", StringComparison.Ordinal));
+        }
+
+        Directory.Move(Path.Combine(scratch, settings.Self.Node.Name), data);
+        DurableFiles.FlushFolder(Path.GetDirectoryName(data)!);
+        Directory.Delete(scratch, recursive: true);
+    }
+
+    private static string ScratchOf(string data) => $"{data}.partial";
+}

@@ -1,0 +1,86 @@
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>Makes a new space ready for clients, on its first node. Every step can be repeated.</summary>
+internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+
+    private SpaceRecord Space => host.Catalogue.Current.ById.GetValueOrDefault(call.Space) is { Phase: not SpacePhase.Deleted } space
+        ? space
+        : throw new SpaceException(SpaceError.NotFound, $"{host.Self} does not know the space, or it has been deleted");
+
+    /// <summary>For how long it may take. A restore has time to copy a full space at 1 MB/s.</summary>
+    public static TimeSpan TimeFor(SpaceRecord space) =>
+        TimeSpan.FromSeconds(30 + (space.Phase == SpacePhase.Restoring ? Math.Min(space.Quota / 1e6, 86_400) : 0));
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        if (Space.Phase == SpacePhase.Open) return;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(TimeFor(Space));
+        if (Space.Phase == SpacePhase.Restoring)
+            await OwnThread.Run(() => SpaceFiles.Restore(host.Catalogue.DirectoryOf(Space), host.Settings, call.Bump));
+        while (host.Find(Space.Id)?.Service != Service.Full) await Task.Delay(Poll, limit.Token);
+        var replica = host.Find(Space.Id)!;
+        if ((await replica.ReportAsync()).UsedBytes is var used && used > Space.Quota)
+            throw new SpaceException(SpaceError.NoCapacity, $"the data needs a quota of {(used >> 20) + 1}MiB");
+
+        // Not the store's forwarder, whose thread and connections an unused space would keep.
+        var settings = replica.Store.Settings;
+        var options = new RecoverKvClientOptions
+        {
+            Space = Space.Name,
+            Tls = settings.Tls.ForClient(),
+            LocalNode = new Actors.Gateway.LocalLink(settings, () => replica.Node) { TakesResults = false },
+            Delegation = new Delegation(Principal.Node, Actors.Network.ClusterSecret.ForDelegation(settings)),
+        };
+        await using var connection = await RecoverKvClient.ConnectAsync(settings.Self.Endpoint, options, limit.Token);
+        var client = connection.ActingFor(Principal.Node);
+        await SecureAsync(client, limit.Token);
+        await AwaitMembersAsync(client, limit.Token);
+    }
+
+    private async Task SecureAsync(RecoverKvClient client, CancellationToken cancellation)
+    {
+        if (call.Administrator is null && (!call.NeedsAuth || await client.IsAuthEnabledAsync(cancellation))) return;
+        var name = call.Administrator ?? call.Creator ?? throw new SpaceException(
+            SpaceError.Invalid, "the pool has authentication enabled, so the space needs an administrator (--admin)");
+        var users = await client.ListUsersAsync(cancellation);
+        foreach (var user in new[] { Principal.Root, name }.Distinct())
+        {
+            var (isNew, hash) = (!users.Contains(user), user == name ? call.Hash : null);
+            var action = isNew ? AccessAction.AddUser : AccessAction.SetPassword;
+            if (isNew || hash is not null)
+                await client.ExecuteAsync(new ChangeAccess(action) { User = user, Hash = hash }, cancellation);
+            await client.GrantRoleAsync(user, Principal.Root, cancellation);
+        }
+
+        await client.EnableAuthAsync(cancellation);
+    }
+
+    // Once a space is open, its replicas start as joining nodes, so each must have a view with a roster by then.
+    private async Task AwaitMembersAsync(RecoverKvClient client, CancellationToken cancellation)
+    {
+        var view = await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation);
+        if (view.MembershipVersion == 0)
+        {
+            // Adding a member again records the roster.
+            await client.AddMemberAsync(host.Self, host.Settings.Self.Endpoint, 0, cancellation);
+            view = await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation);
+        }
+
+        for (var pause = Poll; ; pause = TimeSpan.FromMilliseconds(Math.Min(2 * pause.TotalMilliseconds, 250)))
+        {
+            var ready = (await client.GetStatusAsync(cancellation)).Nodes
+                .Where(node => node is { IsServing: true, Figures.Standing: NodeStanding.Member } && node.Epoch >= view.Epoch);
+            if (!Space.Nodes.Except(ready.Select(node => node.Node)).Any()) return;
+            await Task.Delay(pause, cancellation);
+        }
+    }
+}

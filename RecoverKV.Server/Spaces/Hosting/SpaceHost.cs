@@ -1,0 +1,169 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+using RecoverKV.Server.Store;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>Runs the replicas that the catalogue gives this node. It does nothing in a pool that has never had a key
+/// space. Thread-safe.</summary>
+internal sealed class SpaceHost : IAsyncDisposable
+{
+    private const long MinDefaultQuota = 16 * 1024 * 1024;
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), FetchInterval = TimeSpan.FromSeconds(15);
+
+    private readonly ConcurrentDictionary<Guid, (ReplicaRunner Runner, Task Run)> _runners = [];
+    private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Wakeup _wakeup = new();
+    private readonly Lazy<SpaceLinks> _links;
+    private readonly NodeCalls _calls;
+    private readonly NodeLogger _log;
+    private readonly Task _running;
+    private long _reserved;
+
+    public SpaceHost(NodeStore node, NodeLogger log)
+    {
+        (Default, _log, Catalogue) = (node, log, new LocalCatalogue(node.Settings, log.For("spaces")));
+        _calls = new NodeCalls(this, _stop.Token);
+        _links = new(() => new SpaceLinks(
+            new ListenerContext(Settings, node.Credentials), (space, envelope) => Find(space)?.Node.Deliver(envelope),
+            _calls.ServeAsync));
+        Catalogue.Changed += _wakeup.Signal;
+        _running = Task.Run(() => RunAsync(_stop.Token));
+    }
+
+    /// <summary>The default space.</summary>
+    public NodeStore Default { get; }
+
+    public NodeSettings Settings => Default.Settings;
+
+    public string Self => Settings.Self.Node.Name;
+
+    public LocalCatalogue Catalogue { get; }
+
+    /// <summary>Completes when the catalogue has been read from the disk.</summary>
+    public Task Loaded => _loaded.Task;
+
+    public SpaceLinks Links => _links.Value;
+
+    public IEnumerable<ReplicaRunner> Runners => _runners.Select(entry => entry.Value.Runner);
+
+    /// <summary>Replicas start two at a time, so that those that run already keep their leases.</summary>
+    public SemaphoreSlim Starts { get; } = new(2);
+
+    /// <summary>Why the port of a space is closed on this node.</summary>
+    public ConcurrentDictionary<Guid, string> PortProblems { get; } = [];
+
+    public bool StopsGracefully { get; private set; }
+
+    /// <summary>What the other spaces leave of the automatic quota of the default space; null if that is as
+    /// configured.</summary>
+    public long? DefaultQuota => Settings.HasAutoQuota && Catalogue.Current.Version > 0
+        ? Math.Max(MinDefaultQuota, Settings.Quota.Memory - Volatile.Read(ref _reserved))
+        : null;
+
+    /// <summary>The memory for key spaces. With an automatic quota, the default space keeps twice what it uses.</summary>
+    public long CapacityBeside(long defaultBytes) => Math.Max(0, Settings.Memory.Quota
+        - (Settings.HasAutoQuota ? Math.Max(MinDefaultQuota, 2 * defaultBytes) : Settings.Quota.Memory));
+
+    /// <summary>The running replica of a space; null if there is none.</summary>
+    public SpaceReplica? Find(Guid space) => _runners.TryGetValue(space, out var entry) ? entry.Runner.Replica : null;
+
+    /// <summary>Calls a node of the catalogue.</summary>
+    public Task<NodeResponse> CallAsync(string node, NodeCall call, CancellationToken stop) =>
+        CallAsync(Catalogue.Find(node)!, call, CallTimeout, stop);
+
+    /// <summary>Calls a node, which may be this one. A failure is in the response.</summary>
+    public async Task<NodeResponse> CallAsync(Member node, NodeCall call, TimeSpan timeout, CancellationToken stop)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(timeout);
+        try
+        {
+            if (node.Node.Name == Self) return await _calls.ServeAsync(call).WaitAsync(limit.Token);
+            var bytes = await Links.CallAsync(node, JsonSerializer.SerializeToUtf8Bytes(call, NodeCall.Json), limit.Token);
+            return JsonSerializer.Deserialize<NodeResponse>(bytes.Span, NodeCall.Json)!;
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException or JsonException)
+        {
+            var cause = e is OperationCanceledException ? "it did not respond in time" : e.Message;
+            return new NodeResponse($"cannot reach {node}: {cause}", SpaceError.Unavailable);
+        }
+    }
+
+    /// <summary>Stops all replicas. Gracefully, their sequencers hand over first.</summary>
+    public async Task StopAsync(bool isGraceful)
+    {
+        StopsGracefully = isGraceful;
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_runners.Values.Select(entry => entry.Run));
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync(isGraceful: false);
+        if (_links.IsValueCreated) Links.Dispose();
+        _stop.Dispose();
+    }
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        // The default space locks the data directory first.
+        await Default.Started.WaitAsync(stop);
+        Catalogue.Load();
+        _loaded.SetResult();
+        for (var (seen, fetchedAt) = (0L, 0L); ;)
+        {
+            // Also before the first start, because a space may have been deleted while this node was away.
+            if (Stopwatch.GetElapsedTime(Math.Max(fetchedAt, _calls.SyncedAt)) >= FetchInterval || fetchedAt == 0)
+            {
+                fetchedAt = Stopwatch.GetTimestamp();
+                await FetchAsync(stop);
+            }
+
+            var catalogue = Catalogue.Current;
+            if (catalogue.Version > 0) Follow(catalogue, seen, stop);
+            seen = catalogue.Version;
+            await _wakeup.PauseAsync(seen == 0 ? Timeout.InfiniteTimeSpan : FetchInterval, stop);
+        }
+    }
+
+    private async Task FetchAsync(CancellationToken stop)
+    {
+        var catalogue = Catalogue.Current;
+        var peers = catalogue.Nodes.Keys.Where(node => node != Self).Shuffle().Take(8);
+        await Task.WhenAll(peers.Select(async node => await Catalogue.MergeAsync((await CallAsync(
+            Catalogue.Find(node)!, new NodeCall.Fetch(catalogue.Version), TimeSpan.FromSeconds(2), stop)).Delta)));
+    }
+
+    private void Follow(Catalogue catalogue, long seen, CancellationToken stop)
+    {
+        foreach (var (id, _) in _runners.Where(entry => entry.Value.Run.IsCompleted)) _runners.TryRemove(id, out _);
+        foreach (var space in catalogue.ById.Values)
+        {
+            if (_runners.TryGetValue(space.Id, out var entry))
+            {
+                if (space.Version > seen) entry.Runner.Wakeup.Signal();
+            }
+            else if (space.Nodes.Contains(Self) || space.Version > seen && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
+            {
+                var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name));
+                var run = Task.Run(() => runner.RunAsync(stop), CancellationToken.None);
+                _runners[space.Id] = (runner, run);
+                _ = run.ContinueWith(_ => _wakeup.Signal(), TaskScheduler.Default);
+            }
+        }
+
+        Volatile.Write(ref _reserved, catalogue.Spaces.Values.Where(s => s.Hosts.Contains(Self)).Sum(s => s.Cost));
+        Strands.Of(Default.Current!.System).IsTimeSliced = !_runners.IsEmpty;
+    }
+}

@@ -1,0 +1,71 @@
+using RecoverKV.Actors;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
+using RecoverKV.Server.Spaces.Control;
+using RecoverKV.Server.Spaces.Fronts;
+using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Store;
+
+namespace RecoverKV.Server.Spaces;
+
+/// <summary>A node's part in all key spaces but the default one: its replicas, the routing of clients, and the
+/// controller. It outlives restarts of the default space. Thread-safe.</summary>
+internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
+{
+    private readonly PoolController _controller;
+    private readonly PoolCommands _commands;
+    private readonly Lazy<SpaceCalls> _calls;
+
+    public KeySpaces(NodeStore node, NodeLogger log)
+    {
+        Host = new SpaceHost(node, log);
+        _controller = new PoolController(Host, log.For("spaces"));
+        _commands = new PoolCommands(Host, _controller);
+        _calls = new(() => new SpaceCalls(Host));
+    }
+
+    public SpaceHost Host { get; }
+
+    /// <summary>Serves the HTTP calls of all spaces.</summary>
+    public SpaceCalls Calls => _calls.Value;
+
+    /// <inheritdoc/>
+    public SpaceRoute Route(HandshakeRequest request)
+    {
+        var name = request.Space;
+        if (SpaceName.Check(name) is { } problem) return new SpaceRoute(null, problem);
+        if (!Host.Catalogue.Current.Spaces.TryGetValue(name, out var space))
+            return new SpaceRoute(null, Host.Loaded.IsCompleted ? $"{SpaceName.Unknown} {name}" : NodeStatus.Starting);
+        if (Host.Find(space.Id) is { Store.IsRunning: true, Node: { View.Epoch: > 0, Clients: { } clients } })
+            return clients.IsFull && !request.IsFront && !clients.MakePlace()
+                ? new SpaceRoute(null, $"the key space {name} has too many connections for its quota")
+                : new SpaceRoute(clients);
+        // A front knows the members. The list must fit into a handshake.
+        var (others, length) = (request.IsFront ? [] : space.Nodes.Shuffle().Concat(space.Leaving), 0);
+        var addresses = others.Where(node => node != Host.Self).Select(node => Host.Catalogue.Find(node)!.Endpoint)
+            .TakeWhile(address => (length += address.Length + 1) < 800);
+        return new SpaceRoute(null, $"{Host.Self} runs no replica of {name}", string.Join(',', addresses));
+    }
+
+    /// <inheritdoc/>
+    public void Accept(HandshakeRequest request, PeerConnection connection)
+    {
+        if (request.Role == Role.Spaces) Host.Links.Accept(request.From, connection);
+        else Calls.Accept(connection);
+    }
+
+    /// <inheritdoc/>
+    public Task<PoolReply> HandleAsync(PoolRequest request, Principal principal, string origin) =>
+        Task.Run(async () => (await _commands.HandleAsync(request.Body, principal, origin)).To(request));
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _controller.DisposeAsync();
+        await Host.DisposeAsync();
+        if (_calls.IsValueCreated) await Calls.DisposeAsync();
+    }
+}

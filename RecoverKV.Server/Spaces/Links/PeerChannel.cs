@@ -1,0 +1,149 @@
+using System.Buffers.Binary;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Server.Spaces.Links;
+
+/// <summary>The first byte of a frame on a connection with <see cref="Role.Spaces"/>.</summary>
+internal enum FrameKind : byte
+{
+    /// <summary>A sign of life, in either direction.</summary>
+    Ping = 0,
+
+    /// <summary>The id of a space (16 bytes), the length of a manifest (1), the manifest, and a peer message.</summary>
+    Message = 1,
+
+    /// <summary>A number (8 bytes) and JSON. The response has the same number.</summary>
+    Call = 2,
+}
+
+/// <summary>An outgoing connection to another node. It connects when it has something to send, and loses frames when it
+/// breaks, as the protocol expects. Thread-safe.</summary>
+/// <param name="peer">The node.</param>
+/// <param name="connect">Opens a connection.</param>
+/// <param name="maxBytes">The most bytes that wait to be sent.</param>
+internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>> connect, long maxBytes) : ILinkListener
+{
+    public const int CallHeader = 1 + sizeof(long);
+
+    // In milliseconds. A partition leaves TCP waiting for minutes, so a silent connection is given up.
+    private const long RetryPause = 100, Silence = 4000, Unused = 30_000;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<long, TaskCompletionSource<byte[]>> _calls = [];
+    private List<(byte[] Head, ReadOnlyMemory<byte> Body)>? _waiting;
+    private FrameLink? _link;
+    private long _waitingBytes, _retryAt, _heardAt, _lastCall, _usedAt = Environment.TickCount64;
+    private string _failure = "";
+    private bool _isClosed;
+
+    public static byte[] Ping { get; } = [(byte)FrameKind.Ping];
+
+    public void Send(byte[] head, ReadOnlyMemory<byte> body) => TrySend(head, body);
+
+    /// <exception cref="IOException">The connection failed.</exception>
+    public async Task<ReadOnlyMemory<byte>> CallAsync(byte[] body, CancellationToken cancellation)
+    {
+        var (number, head) = (Interlocked.Increment(ref _lastCall), new byte[CallHeader]);
+        head[0] = (byte)FrameKind.Call;
+        BinaryPrimitives.WriteInt64LittleEndian(head.AsSpan(1), number);
+        var reply = new TaskCompletionSource<byte[]>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate) _calls[number] = reply;
+        try
+        {
+            if (!TrySend(head, body)) throw new IOException(_failure);
+            return (await reply.Task.WaitAsync(cancellation)).AsMemory(CallHeader);
+        }
+        finally
+        {
+            lock (_gate) _calls.Remove(number);
+        }
+    }
+
+    /// <summary>Call it once a second. Returns false if the channel is no longer in use.</summary>
+    public bool Sweep(long now)
+    {
+        var (link, silence) = (_link, now - Volatile.Read(ref _heardAt));
+        if (silence > Silence) link?.Close();
+        else link?.Write(Ping);
+        lock (_gate) return _calls.Count > 0 || now - _usedAt < Unused;
+    }
+
+    public void Close()
+    {
+        lock (_gate) (_isClosed, _failure) = (true, "the connection was closed");
+        _link?.End();
+    }
+
+    void ILinkListener.Received(byte[] frame)
+    {
+        Volatile.Write(ref _heardAt, Environment.TickCount64);
+        if (frame is not ({ Length: >= CallHeader } and [(byte)FrameKind.Call, ..])) return;
+        lock (_gate) _calls.GetValueOrDefault(BinaryPrimitives.ReadInt64LittleEndian(frame.AsSpan(1)))?.TrySetResult(frame);
+    }
+
+    void ILinkListener.StillComing() => Volatile.Write(ref _heardAt, Environment.TickCount64);
+
+    void ILinkListener.Ended() => Fail("the connection was closed");
+
+    private bool TrySend(byte[] head, ReadOnlyMemory<byte> body)
+    {
+        FrameLink link;
+        lock (_gate)
+        {
+            _usedAt = Environment.TickCount64;
+            if (_link is null) return TryQueue(head, body);
+            link = _link;
+        }
+
+        return link.Write(head, body);
+    }
+
+    private bool TryQueue(byte[] head, ReadOnlyMemory<byte> body)
+    {
+        if (_isClosed || _usedAt < _retryAt || _waitingBytes > maxBytes / 2) return false;
+        if (_waiting is null)
+        {
+            _waiting = [];
+            _ = Task.Run(ConnectAsync);
+        }
+
+        _waiting.Add((head, body));
+        _waitingBytes += head.Length + body.Length;
+        return true;
+    }
+
+    private async Task ConnectAsync()
+    {
+        try
+        {
+            var (socket, stream, incoming) = await connect(peer);
+            var link = new FrameLink(socket, stream, new Strand(), incoming, waiting: maxBytes);
+            incoming.Trust(ClientLimits.FrameBytesMost);
+            lock (_gate)
+            {
+                foreach (var (head, body) in _waiting!) link.Write(head, body);
+                (_heardAt, _link, _waiting, _waitingBytes) = (Environment.TickCount64, link, null, 0);
+                if (_isClosed) link.End();
+            }
+
+            link.Start(this);
+        }
+        catch (Exception e) when (PeerConnector.IsFailure(e))
+        {
+            Fail(e is OperationCanceledException ? "the connection timed out" : e.Message);
+        }
+    }
+
+    private void Fail(string reason)
+    {
+        lock (_gate)
+        {
+            (_link, _waiting, _waitingBytes) = (null, null, 0);
+            (_failure, _retryAt) = (reason, Environment.TickCount64 + RetryPause);
+            foreach (var call in _calls.Values) call.TrySetException(new IOException(reason));
+        }
+    }
+}

@@ -1,0 +1,157 @@
+using System.Collections.Concurrent;
+using System.Text;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Client.Connection;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Server.Spaces.Links;
+
+/// <summary>
+/// The connections between the key spaces of this node and those of others. The small messages of all spaces share one
+/// connection to each peer. A space with large messages gets one of its own for its data, so that it cannot delay the
+/// heartbeats of any. Calls between nodes have a third. Thread-safe.
+/// </summary>
+internal sealed class SpaceLinks : IDisposable
+{
+    private const int Small = 4096, IdBytes = 16;
+    private const long Silence = 15_000;
+
+    private readonly ConcurrentDictionary<(Member Peer, Guid Lane), PeerChannel> _channels = [];
+    private readonly ConcurrentDictionary<Incoming, bool> _incoming = [];
+    private readonly Action<Guid, PeerEnvelope> _deliver;
+    private readonly Func<ReadOnlyMemory<byte>, Task<byte[]>> _serve;
+    private readonly PeerConnector _connector;
+    private readonly long _maxBytes;
+    private readonly Timer _sweeps;
+    private volatile bool _isDisposed;
+
+    /// <param name="context">The node's credentials.</param>
+    /// <param name="deliver">Takes a message for a space. It must not block.</param>
+    /// <param name="serve">Responds to a call. It must not throw.</param>
+    public SpaceLinks(
+        ListenerContext context, Action<Guid, PeerEnvelope> deliver, Func<ReadOnlyMemory<byte>, Task<byte[]>> serve)
+    {
+        (_deliver, _serve, _maxBytes) = (deliver, serve, context.Settings.Memory.PeerLink);
+        _connector = new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
+        _sweeps = new Timer(_ => Sweep(), null, 1000, 1000);
+    }
+
+    private static Guid SharedLane => Guid.Empty;
+
+    private static Guid CallLane => Guid.AllBitsSet;
+
+    /// <summary>Sends a message of a space, of which at most so many bytes may wait.</summary>
+    public void Send(Member to, Guid space, PeerEnvelope envelope, long maxBytes)
+    {
+        var (manifest, body) = (PeerCodec.Manifest(envelope.Message), PeerCodec.Encode(envelope));
+        var head = new byte[2 + IdBytes + manifest.Length];
+        (head[0], head[1 + IdBytes]) = ((byte)FrameKind.Message, (byte)manifest.Length);
+        space.TryWriteBytes(head.AsSpan(1));
+        Encoding.ASCII.GetBytes(manifest, head.AsSpan(2 + IdBytes));
+        // Small batches follow large ones, so that they do not overtake them.
+        var isData = body.Length > Small || envelope.Message is Append or Commit && _channels.ContainsKey((to, space));
+        ChannelTo(to, isData ? space : SharedLane, isData ? maxBytes : _maxBytes).Send(head, body);
+    }
+
+    /// <inheritdoc cref="PeerChannel.CallAsync"/>
+    public Task<ReadOnlyMemory<byte>> CallAsync(Member to, byte[] body, CancellationToken cancellation) =>
+        ChannelTo(to, CallLane, _maxBytes).CallAsync(body, cancellation);
+
+    /// <summary>Opens a connection on which both nodes have authenticated.</summary>
+    public async Task<PeerConnection> ConnectAsync(Member to, Role role)
+    {
+        if (_isDisposed) throw new IOException("the node is stopping");
+        var (connection, identity) = await _connector.IdentifyAsync(new ContactPoint(to.Host, to.Port), role);
+        if (identity.Member.Node == to.Node) return connection;
+        await connection.Stream.DisposeAsync();
+        throw new IOException($"the connection reached {identity.Member}");
+    }
+
+    public void Accept(string from, PeerConnection connection)
+    {
+        var (socket, stream, reader) = connection;
+        // Large messages are decoded here, which must not hold up the thread that reads all sockets.
+        var link = new FrameLink(socket, stream, new Strand { IsTimeSliced = true }, reader, waiting: _maxBytes);
+        reader.Trust(ClientLimits.FrameBytesMost + Small);
+        var incoming = new Incoming(this, link, from);
+        _incoming[incoming] = true;
+        if (_isDisposed) link.Close();
+        link.Start(incoming);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _sweeps.Dispose();
+        foreach (var channel in _channels.Values) channel.Close();
+        foreach (var incoming in _incoming.Keys) incoming.Link.Close();
+    }
+
+    private PeerChannel ChannelTo(Member to, Guid lane, long maxBytes) => _channels.TryGetValue((to, lane), out var known)
+        ? known
+        : _channels.GetOrAdd((to, lane), new PeerChannel(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes));
+
+    private void Sweep()
+    {
+        var now = Environment.TickCount64;
+        foreach (var (key, channel) in _channels)
+        {
+            if (!channel.Sweep(now) && _channels.TryRemove(key, out _)) channel.Close();
+        }
+
+        foreach (var (incoming, _) in _incoming)
+        {
+            if (now - incoming.AnsweredAt > Silence) incoming.Link.Close();
+        }
+    }
+
+    private sealed class Incoming(SpaceLinks links, FrameLink link, string from) : ILinkListener
+    {
+        public FrameLink Link => link;
+
+        public long AnsweredAt { get; private set; } = Environment.TickCount64;
+
+        public void Received(byte[] frame)
+        {
+            StillComing();
+            if (frame is { Length: >= PeerChannel.CallHeader } and [(byte)FrameKind.Call, ..]) _ = RespondAsync(frame);
+            else if (frame is { Length: > 2 + IdBytes } and [(byte)FrameKind.Message, ..]) Deliver(frame);
+        }
+
+        // Any traffic gets a sign of life, because a ping may wait behind large frames.
+        public void StillComing()
+        {
+            if (Environment.TickCount64 - AnsweredAt < 500) return;
+            AnsweredAt = Environment.TickCount64;
+            link.Write(PeerChannel.Ping);
+        }
+
+        public void Ended() => links._incoming.TryRemove(this, out _);
+
+        private async Task RespondAsync(byte[] frame)
+        {
+            var response = await Task.Run(() => links._serve(frame.AsMemory(PeerChannel.CallHeader)));
+            link.Write(frame.AsSpan(0, PeerChannel.CallHeader), response);
+        }
+
+        private void Deliver(byte[] frame)
+        {
+            var bodyAt = Math.Min(2 + IdBytes + frame[1 + IdBytes], frame.Length);
+            try
+            {
+                var manifest = Encoding.ASCII.GetString(frame.AsSpan((2 + IdBytes)..bodyAt));
+                var envelope = PeerCodec.Decode(manifest, frame[bodyAt..]);
+                if (envelope.Header.From.Node.Name == from) links._deliver(new Guid(frame.AsSpan(1, IdBytes)), envelope);
+            }
+            catch (FormatException)
+            {
+                // It counts as lost. Closing the connection would disturb the other spaces.
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+
+namespace RecoverKV.Server.Spaces.Planning;
+
+/// <summary>An entry of the catalogue. Its JSON is a stored format.</summary>
+[JsonDerivedType(typeof(SpaceRecord), "space")]
+[JsonDerivedType(typeof(NodeRecord), "node")]
+internal abstract record CatalogueRecord
+{
+    /// <summary>The version of the catalogue that last changed it.</summary>
+    public long Version { get; init; }
+}
+
+/// <summary>The numbers are part of the stored format.</summary>
+internal enum SpacePhase
+{
+    /// <summary>Its nodes form an empty cluster. In no other phase may they do that.</summary>
+    Founding = 0,
+
+    /// <summary>Its first node gets a backup, and the others join.</summary>
+    Restoring = 1,
+    Open = 2,
+
+    /// <summary>The record stays, so that a node that was away deletes its replica.</summary>
+    Deleted = 3,
+}
+
+/// <summary>What is wished for a key space. Its own view decides who its members are.</summary>
+/// <param name="Id">Tells it from earlier spaces of the same name.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Phase">Its phase.</param>
+/// <param name="Quota">Its memory quota.</param>
+/// <param name="Nodes">The nodes that should be its members.</param>
+internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long Quota, string[] Nodes) : CatalogueRecord
+{
+    /// <summary>The memory of a replica without data.</summary>
+    public const long Overhead = 4 * 1024 * 1024;
+
+    /// <summary>Nodes that may still be members.</summary>
+    public string[] Leaving { get; init; } = [];
+
+    /// <summary>What <see cref="Nodes"/> becomes when it is this space's turn to move; null if nothing waits.</summary>
+    public string[]? Planned { get; init; }
+
+    public int EtcdPort { get; init; }
+
+    public int RateLimit { get; init; }
+
+    public int UserRateLimit { get; init; }
+
+    /// <summary>The token of the last command that changed it.</summary>
+    public Guid ChangedBy { get; init; }
+
+    /// <summary>Its nodes once all moves are done.</summary>
+    internal string[] Target => Planned ?? Nodes;
+
+    /// <summary>The nodes that have a replica, or will.</summary>
+    internal IEnumerable<string> Hosts => Nodes.Union(Leaving).Union(Target);
+
+    /// <summary>What a replica reserves of its node's memory.</summary>
+    internal long Cost => Quota + Overhead;
+}
+
+/// <summary>A node that has been in the pool. Replicas find each other by these while the pool is down.</summary>
+internal sealed record NodeRecord(string Name, string Address, string Zone, bool IsDrained = false) : CatalogueRecord;
+
+/// <summary>The records of a catalogue that have changed after one version.</summary>
+internal sealed record CatalogueDelta(Guid Pool, long Since, long Version, CatalogueRecord[] Records);
+
+/// <summary>The key spaces and nodes of a pool. The default space orders its changes, and every node keeps a copy.
+/// Records are never removed, so two copies merge by taking the later version of each. Immutable.</summary>
+internal sealed record Catalogue
+{
+    public static Catalogue Empty { get; } = new();
+
+    /// <summary>The id of the cluster in which it was begun. It outlasts a restore of the default space.</summary>
+    public Guid Pool { get; private init; }
+
+    public long Version { get; private init; }
+
+    /// <summary>The spaces that are not deleted, by name.</summary>
+    public ImmutableSortedDictionary<string, SpaceRecord> Spaces { get; private init; } =
+        ImmutableSortedDictionary.Create<string, SpaceRecord>(StringComparer.Ordinal);
+
+    /// <summary>All spaces that there have been.</summary>
+    public ImmutableDictionary<Guid, SpaceRecord> ById { get; private init; } = [];
+
+    public ImmutableDictionary<string, NodeRecord> Nodes { get; private init; } = [];
+
+    public CatalogueDelta After(long version) => new(
+        Pool, version, Version,
+        version >= Version
+            ? []
+            : [.. ById.Values.Concat<CatalogueRecord>(Nodes.Values).Where(record => record.Version > version)]);
+
+    /// <summary>The change that makes the next version.</summary>
+    public CatalogueDelta Next(Guid cluster, IEnumerable<CatalogueRecord> records) => new(
+        Version == 0 ? cluster : Pool, Version, Version + 1,
+        [.. records.Select(record => record with { Version = Version + 1 })]);
+
+    /// <summary>Returns this catalogue if the delta has nothing new, leaves a gap, or is of another pool.</summary>
+    public Catalogue With(CatalogueDelta delta)
+    {
+        if (delta.Since > Version || delta.Version <= Version || Version > 0 && delta.Pool != Pool) return this;
+        var (spaces, byId, nodes) = (Spaces.ToBuilder(), ById.ToBuilder(), Nodes.ToBuilder());
+        foreach (var record in delta.Records.OrderBy(record => record.Version))
+        {
+            if (record is NodeRecord node && !(nodes.GetValueOrDefault(node.Name)?.Version > node.Version))
+                nodes[node.Name] = node;
+            if (record is not SpaceRecord space || byId.GetValueOrDefault(space.Id)?.Version > space.Version) continue;
+            byId[space.Id] = space;
+            if (space.Phase != SpacePhase.Deleted) spaces[space.Name] = space;
+            else if (spaces.GetValueOrDefault(space.Name)?.Id == space.Id) spaces.Remove(space.Name);
+        }
+
+        return new Catalogue
+        {
+            Pool = delta.Pool,
+            Version = delta.Version,
+            Spaces = spaces.ToImmutable(),
+            ById = byId.ToImmutable(),
+            Nodes = nodes.ToImmutable(),
+        };
+    }
+}

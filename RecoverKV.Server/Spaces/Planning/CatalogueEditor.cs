@@ -1,0 +1,188 @@
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Client;
+using RecoverKV.Client.Network;
+
+namespace RecoverKV.Server.Spaces.Planning;
+
+/// <summary>Turns one command into changes of the catalogue, or refuses it with a <see cref="SpaceException"/>. It has
+/// no clock or I/O.</summary>
+internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
+{
+    private const long MiB = 1024 * 1024, MinQuota = 16 * MiB, MaxQuota = 1024 * 1024 * MiB, DefaultQuota = 1024 * MiB;
+
+    private readonly Placement _placement = new(survey, command.Action == PoolAction.Drain ? command.Node : null);
+    private readonly SpaceOptions _options = command.Options ?? new SpaceOptions();
+
+    public List<SpaceMove> Moves => _placement.Moves;
+
+    /// <summary>The space that the command names.</summary>
+    public SpaceRecord Space => survey.Catalogue.Spaces.GetValueOrDefault(Name)
+        ?? throw new SpaceException(SpaceError.NotFound, $"{SpaceName.Unknown} \"{Name}\"");
+
+    private string Name => SpaceName.Check(command.Space ?? "") is { } problem ? throw Invalid(problem)
+        : command.Space == SpaceName.Default
+            ? throw Invalid("the default space is managed with `recoverkv member` and the nodes' settings")
+        : command.Space!;
+
+    private SpaceRecord OpenSpace => Space.Phase == SpacePhase.Open
+        ? Space
+        : throw new SpaceException(SpaceError.Unavailable, $"the key space {Name} is still being created");
+
+    /// <summary>The changed records; none if an earlier sequencer has carried the command out.</summary>
+    public List<CatalogueRecord> Edit()
+    {
+        if (command.Space is not null
+            && survey.Catalogue.ById.Values.FirstOrDefault(space => space.ChangedBy == command.Token) is { } done)
+        {
+            if (command.Action == PoolAction.Move) Moves.Add(new SpaceMove(Name, command.Node!, done.Target[^1]));
+            return [];
+        }
+
+        List<CatalogueRecord> records = command.Action switch
+        {
+            PoolAction.Create => [Create(SpacePhase.Founding)],
+            PoolAction.BeginRestore => [Create(SpacePhase.Restoring)],
+            PoolAction.Update => [Update(OpenSpace)],
+            PoolAction.Move => Move(OpenSpace),
+            PoolAction.Delete => Delete(),
+            PoolAction.Drain => Drain(NodeOf(command.Node)),
+            PoolAction.Undrain => [NodeOf(command.Node).Record with { IsDrained = false }],
+            PoolAction.Rebalance => Rebalance(),
+            _ => throw new SpaceException(SpaceError.NeedsUpgrade, "the sequencer does not know this command"),
+        };
+        return records.ConvertAll(record => record is SpaceRecord space ? space with { ChangedBy = command.Token } : record);
+    }
+
+    private static SpaceException Invalid(string text) => new(SpaceError.Invalid, text);
+
+    private static string Show(long bytes) => $"{Math.Max(bytes, 0) / MiB} MiB";
+
+    private SurveyedNode NodeOf(string? name) => survey.Nodes.GetValueOrDefault(name ?? "") ?? throw Invalid(
+        $"the pool has no node \"{LogSanitizer.Clean(name ?? "", 40)}\"; see `recoverkv pool list`");
+
+    private SpaceRecord Create(SpacePhase phase)
+    {
+        if (survey.Catalogue.Spaces.ContainsKey(Name) || survey.Catalogue.ById.ContainsKey(command.SpaceId))
+            throw new SpaceException(SpaceError.InUse, $"the key space {Name} already exists");
+        var space = WithOptions(new SpaceRecord(command.SpaceId, Name, phase, DefaultQuota, []));
+        // Nodes that are down count, so that an outage does not lower the default.
+        var size = survey.Nodes.Values.Count(node => node.TakesReplicas);
+        // The first of them becomes the sequencer.
+        return space with { Nodes = [.. Resize(space, _options.Replicas ?? Math.Min(3, size)).OrderBy(survey.SequencersOn)] };
+    }
+
+    private SpaceRecord Update(SpaceRecord old)
+    {
+        var space = WithOptions(old);
+        foreach (var node in space.Quota > old.Quota ? space.Hosts : [])
+        {
+            if (!survey.Responds(node))
+                throw new SpaceException(SpaceError.Unavailable, $"{node} is down, so its memory cannot be checked");
+            if (_placement.FreeOn(node) < space.Quota - old.Quota)
+                throw new SpaceException(
+                    SpaceError.NoCapacity,
+                    $"{node} has the memory for a quota of {Show(old.Quota + _placement.FreeOn(node))} at most");
+        }
+
+        return _options.Replicas is { } count && count != space.Target.Length
+            ? space with { Planned = [.. Resize(space, count)] }
+            : space;
+    }
+
+    private SpaceRecord WithOptions(SpaceRecord space)
+    {
+        if (_options.Replicas is < 1 or > RosterEditor.MaxNodes)
+            throw Invalid($"expected 1 to {RosterEditor.MaxNodes} replicas, got {_options.Replicas}");
+        if (_options.QuotaBytes is < MinQuota or > MaxQuota)
+            throw Invalid($"expected a quota from 16MiB to 1TiB, got {_options.QuotaBytes} bytes");
+        if (_options.RateLimit < 0 || _options.UserRateLimit < 0) throw Invalid("a rate limit cannot be negative");
+        if (_options.EtcdPort is not (null or 0)) CheckPort(space, _options.EtcdPort.Value);
+        return space with
+        {
+            Quota = _options.QuotaBytes ?? space.Quota,
+            EtcdPort = _options.EtcdPort ?? space.EtcdPort,
+            RateLimit = _options.RateLimit ?? space.RateLimit,
+            UserRateLimit = _options.UserRateLimit ?? space.UserRateLimit,
+        };
+    }
+
+    // Nodes on one machine use consecutive ports, with room for further nodes. An overlap would lead the clients of one
+    // space to another.
+    private void CheckPort(SpaceRecord space, int port)
+    {
+        var reports = survey.Nodes.Values.Select(node => node.Report).OfType<NodeReport>().ToList();
+        var width = reports.Max(report => report.PortOffset) is > 0 and var offset ? offset / 10 * 10 + 10 : 1;
+        if (port < 1024 || port > 65536 - width) throw Invalid($"expected a port from 1024 to {65536 - width}, got {port}");
+        if (reports.SelectMany(report => report.Ports).Any(own => own >= port && own < port + width))
+            throw new SpaceException(SpaceError.InUse, $"port {port} collides with one of the nodes' own ports");
+        if (survey.Catalogue.Spaces.Values.FirstOrDefault(s => s.Id != space.Id && Math.Abs(s.EtcdPort - port) < width)
+            is { } other)
+        {
+            throw new SpaceException(
+                SpaceError.InUse,
+                $"the key space {other.Name} has port {other.EtcdPort}"
+                + (width > 1 ? $", and ports must be {width} apart because nodes share a machine" : ""));
+        }
+    }
+
+    private List<string> Resize(SpaceRecord space, int count)
+    {
+        List<string> nodes = [.. space.Target];
+        while (nodes.Count > count) nodes.Remove(_placement.Worst(nodes));
+        while (nodes.Count < count)
+        {
+            nodes.Add(_placement.Choose(space, nodes) ?? throw new SpaceException(
+                SpaceError.NoCapacity,
+                $"{count} replicas need {count} nodes with {Show(space.Cost)} of unreserved memory each, but the pool "
+                + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); see `recoverkv pool list`"));
+        }
+
+        return nodes;
+    }
+
+    private List<CatalogueRecord> Move(SpaceRecord space)
+    {
+        var from = NodeOf(command.Node).Name;
+        if (!space.Target.Contains(from))
+            throw Invalid($"{Name} has no replica on {from}; its nodes are {string.Join(", ", space.Target)}");
+        if (command.To is not null && NodeOf(command.To) is var to)
+        {
+            if (space.Target.Contains(to.Name)) throw Invalid($"{Name} already has a replica on {to.Name}");
+            if (!to.IsCandidate)
+                throw new SpaceException(
+                    SpaceError.Unavailable,
+                    $"{to.Name} takes no replicas: {to.Problem ?? "it is drained, or is neither a member nor a spare"}");
+            if (!_placement.Fits(space, to.Name))
+                throw new SpaceException(
+                    SpaceError.NoCapacity,
+                    $"{to.Name} has {Show(_placement.FreeOn(to.Name))} unreserved, but {Name} needs {Show(space.Cost)}");
+        }
+
+        return _placement.TryMove(space, from, command.To) ? [.. _placement.Changed] : throw NoNodeFor(space);
+    }
+
+    private List<CatalogueRecord> Delete() =>
+        command.SpaceId != Guid.Empty && (Space.Id != command.SpaceId || Space.Phase == SpacePhase.Open)
+            ? []
+            : [new SpaceRecord(Space.Id, Name, SpacePhase.Deleted, 0, [])];
+
+    private List<CatalogueRecord> Drain(SurveyedNode node)
+    {
+        foreach (var space in survey.Catalogue.Spaces.Values.OrderByDescending(space => space.Quota))
+        {
+            if (space.Target.Contains(node.Name) && !_placement.TryMove(space, node.Name)) throw NoNodeFor(space);
+        }
+
+        return [node.Record with { IsDrained = true }, .. _placement.Changed];
+    }
+
+    private List<CatalogueRecord> Rebalance()
+    {
+        _placement.Rebalance();
+        return [.. _placement.Changed];
+    }
+
+    private static SpaceException NoNodeFor(SpaceRecord space) => new(
+        SpaceError.NoCapacity,
+        $"no other node can take a replica of {space.Name}, which needs {Show(space.Cost)}; add a node to the pool");
+}

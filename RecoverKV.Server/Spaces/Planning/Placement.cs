@@ -1,0 +1,108 @@
+using RecoverKV.Client;
+
+namespace RecoverKV.Server.Spaces.Planning;
+
+/// <summary>Chooses nodes for replicas: first by zone, then by the share of their memory that is reserved. It remembers
+/// its own choices, so one instance makes one plan. Deterministic, and not thread-safe.</summary>
+internal sealed class Placement
+{
+    private readonly Dictionary<string, Node> _nodes;
+    private readonly Node[] _candidates;
+    private readonly Dictionary<Guid, SpaceRecord> _changed = [];
+    private readonly Catalogue _catalogue;
+
+    /// <param name="survey">The pool.</param>
+    /// <param name="excluded">A node that gets nothing.</param>
+    public Placement(PoolSurvey survey, string? excluded = null)
+    {
+        _catalogue = survey.Catalogue;
+        _nodes = survey.Nodes.Values.ToDictionary(
+            node => node.Name, node => new Node(node.Name, node.Record.Zone, node.Report?.Capacity ?? 0));
+        _candidates =
+        [
+            .. _nodes.Values.Where(node => node.Name != excluded && survey.Nodes[node.Name].IsCandidate)
+                .OrderBy(node => node.Name, StringComparer.Ordinal),
+        ];
+        foreach (var space in _catalogue.Spaces.Values) Count(space, 1);
+    }
+
+    private sealed record Node(string Name, string Zone, long Capacity)
+    {
+        /// <summary>Includes replicas that are leaving, because moves run in any order.</summary>
+        public long Reserved { get; set; }
+
+        /// <summary>What it will have once all moves are done.</summary>
+        public long Load { get; set; }
+
+        public double ShareWith(long bytes) => (double)(Load + bytes) / Math.Max(Capacity, 1);
+    }
+
+    /// <summary>How many nodes take replicas.</summary>
+    public int Candidates => _candidates.Length;
+
+    /// <summary>The records that the plan changes.</summary>
+    public IEnumerable<SpaceRecord> Changed => _changed.Values;
+
+    public List<SpaceMove> Moves { get; } = [];
+
+    public long FreeOn(string node) => _nodes[node].Capacity - _nodes[node].Reserved;
+
+    public bool Fits(SpaceRecord space, string node) => FreeOn(node) >= space.Cost || space.Hosts.Contains(node);
+
+    /// <summary>The best node beside those that stay; null if none has the memory.</summary>
+    public string? Choose(SpaceRecord space, IReadOnlyCollection<string> staying)
+    {
+        var zones = staying.Select(node => _nodes[node].Zone).ToArray();
+        return _candidates
+            .Where(node => !staying.Contains(node.Name) && !space.Target.Contains(node.Name) && Fits(space, node.Name))
+            .MinBy(node => (Crowding(node, zones), node.ShareWith(space.Cost)))?.Name;
+    }
+
+    /// <summary>The replica that a space can best do without.</summary>
+    public string Worst(IReadOnlyCollection<string> nodes) => nodes.MaxBy(name => (
+        !_candidates.Any(node => node.Name == name), Crowding(name, nodes), _nodes[name].ShareWith(0)))!;
+
+    /// <summary>Plans to move a replica. Returns false if no node can take it.</summary>
+    public bool TryMove(SpaceRecord space, string from, string? to = null)
+    {
+        space = _changed.GetValueOrDefault(space.Id, space);
+        string[] staying = [.. space.Target.Where(node => node != from)];
+        if ((to ?? Choose(space, staying)) is not { } target) return false;
+        Count(space, -1);
+        Count(_changed[space.Id] = space with { Planned = [.. staying, target] }, 1);
+        Moves.Add(new SpaceMove(space.Name, from, target));
+        return true;
+    }
+
+    /// <summary>Plans the moves that spread a space over more zones, or that leave the receiving node less full than
+    /// the giving one was. A replica moves once at most.</summary>
+    public void Rebalance()
+    {
+        var remaining = _catalogue.Spaces.Values.Where(space => space.Phase == SpacePhase.Open)
+            .OrderByDescending(space => space.Quota).SelectMany(space => space.Target.Select(node => (node, space)))
+            .GroupBy(replica => replica.node, replica => replica.space)
+            .ToDictionary(spaces => spaces.Key, spaces => new Queue<SpaceRecord>(spaces));
+        while (_candidates.Where(node => remaining.GetValueOrDefault(node.Name)?.Count > 0)
+            .MaxBy(node => node.ShareWith(0)) is { } from)
+        {
+            var space = remaining[from.Name].Dequeue();
+            space = _changed.GetValueOrDefault(space.Id, space);
+            string[] staying = [.. space.Target.Where(node => node != from.Name)];
+            if (Choose(space, staying) is not { } to) continue;
+            // Half a replica of margin, because the capacities of equal nodes differ slightly.
+            var after = (Crowding(to, staying), _nodes[to].ShareWith(space.Cost + space.Cost / 2));
+            if (after.CompareTo((Crowding(from.Name, staying), from.ShareWith(0))) < 0) TryMove(space, from.Name, to);
+        }
+    }
+
+    private static int Crowding(Node node, string[] zones) => zones.AsSpan().Count(node.Zone);
+
+    private int Crowding(string node, IEnumerable<string> others) =>
+        Crowding(_nodes[node], [.. others.Select(other => _nodes[other].Zone)]);
+
+    private void Count(SpaceRecord space, int sign)
+    {
+        foreach (var node in space.Hosts) _nodes[node].Reserved += sign * space.Cost;
+        foreach (var node in space.Target) _nodes[node].Load += sign * space.Cost;
+    }
+}
