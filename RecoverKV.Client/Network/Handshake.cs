@@ -70,7 +70,9 @@ internal sealed record HandshakeRequest(
         writer.Bool(9, IsFront);
         if (AsksIdentity) writer.Int(10, (int)Role);
         writer.String(11, Space);
-        return writer.ToArray();
+        var frame = writer.ToArray();
+        // The low byte of the length is sent first, and a node takes 0x16 for the start of TLS. Field 15 is padding.
+        return (byte)frame.Length == 0x16 ? [.. frame, 15 << 3, 0] : frame;
     }
 
     /// <summary>Null if the frame is none.</summary>
