@@ -41,6 +41,7 @@ public sealed partial class RecoverKvClient
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
         (_core.Map.AskContacts, _core.Map.LocalNode) = (AskContacts, local);
+        _core.Map.ReliesOnLocalNode = local is not null && options.SpaceOnWire.Length > 0;
         if (options.Zone is not null || local is not null)
             _core.Map.Preference = new ReadPreference(options.Zone, local?.Address);
         _core.Map.LoginFailure = () => _connections.ForwarderFailure ?? _connections.Login?.Failure;
@@ -148,10 +149,10 @@ public sealed partial class RecoverKvClient
         _connections.Keep(configured);
     }
 
-    /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>
     private bool LacksSpace(ContactPoint node) =>
         _connections.Failure(node)?.Contains(SpaceName.Unknown, StringComparison.Ordinal) == true;
 
+    /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>
     private void Received(IClientMessage message, ContactPoint from)
     {
         var route = Map.Find(from);

@@ -48,6 +48,7 @@ public sealed partial record NodeSettings
                 Nodes = [.. members.Select(member => member.Node)],
                 Addresses = members.ToDictionary(member => member.Node, member => member.Endpoint),
                 IsJoining = isJoining,
+                IdleRoundsPerSlice = 50,
                 MemoryQuota = quota,
                 HistoryBytes = history,
                 HistoryBesideQuota = Protocol.HistoryBesideQuota - 2 * (Protocol.HistoryBytes - history),

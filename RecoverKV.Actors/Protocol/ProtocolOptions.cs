@@ -167,6 +167,9 @@ public sealed record ProtocolOptions
     /// CPU that makes ticks pile up in front of the heartbeats.</summary>
     internal bool StepsOnTick { get; init; } = true;
 
+    /// <summary>R11: while nothing is written, one heartbeat round in this many compares digests.</summary>
+    internal int IdleRoundsPerSlice { get; init; } = 1;
+
     /// <summary>Whether the core runs the <see cref="Sequencer"/> itself. Otherwise the host runs it, and carries
     /// <see cref="Effect.ToSequencer"/> and <see cref="Effect.ToReplica"/> between the two.</summary>
     internal bool EmbedsSequencer { get; init; } = true;

@@ -33,7 +33,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly LagReporter _lags = new();
     private readonly TimeSpan _heartbeatInterval;
-    private readonly bool _reportsBacklog = NodeHost.Of(Context.System).Space is not null;
+    private readonly bool _isOfSpace = NodeHost.Of(Context.System).Space is not null;
     private bool _hasBacklog;
     private Ticker _ticker = null!;
 
@@ -62,7 +62,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
             .WithDispatcher(AkkaConfig.StrandDispatcher);
 
     /// <inheritdoc/>
-    protected override void PreStart() => _ticker = new Ticker(Timers, _heartbeatInterval, Now);
+    protected override void PreStart() => _ticker = new Ticker(Timers, _heartbeatInterval, Now, _isOfSpace);
 
     /// <inheritdoc/>
     protected override void PostStop() => _refusals.Tick(TimeSpan.MaxValue);
@@ -90,7 +90,8 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 break;
             case Ticker.Tick:
                 _sequencer.Tick(now, isHeartbeatDue: _ticker.IsIdle);
-                _ticker.Review(now, _sequencer.IsSettled);
+                // One dead node must not keep all key spaces awake.
+                _ticker.Review(now, _isOfSpace ? _sequencer.IsQuiet : _sequencer.IsSettled);
                 _callers.Tick(now);
                 _refusals.Tick(now);
                 if (_lags.Next(now, _sequencer) is { } lags) _replica.Tell(lags, Self);
@@ -161,7 +162,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
 
         _sequencer.Effects.Clear();
         _callers.Flush(_currentView, _gateway);
-        if (!_reportsBacklog || _hasBacklog == _sequencer.HasBacklog) return;
+        if (!_isOfSpace || _hasBacklog == _sequencer.HasBacklog) return;
         _hasBacklog = !_hasBacklog;
         _gateway.Tell(new GatewayActor.Backlog(_hasBacklog));
     }

@@ -11,20 +11,25 @@ internal sealed class Ticker
     /// <summary>The time between ticks while there is work.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
+    // A failed node gives all key spaces work at once, and their ticks must leave CPU time for the elections.
+    private static readonly TimeSpan SpaceInterval = TimeSpan.FromMilliseconds(50);
+
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
 
     private readonly ITimerScheduler _timers;
-    private readonly TimeSpan _idleInterval;
+    private readonly TimeSpan _interval, _idleInterval;
     private TimeSpan _workedAt;
 
     /// <summary>Starts to tick.</summary>
     /// <param name="timers">The actor's timers.</param>
     /// <param name="idleInterval">The time between ticks while there is no work.</param>
     /// <param name="now">The local clock.</param>
-    public Ticker(ITimerScheduler timers, TimeSpan idleInterval, TimeSpan now)
+    /// <param name="isOfSpace">Whether the actor belongs to a key space other than the default one.</param>
+    public Ticker(ITimerScheduler timers, TimeSpan idleInterval, TimeSpan now, bool isOfSpace)
     {
         (_timers, _idleInterval, _workedAt) = (timers, idleInterval, now);
-        Start(Interval);
+        _interval = isOfSpace && idleInterval >= 2 * SpaceInterval ? SpaceInterval : Interval;
+        Start(_interval);
     }
 
     /// <summary>The message.</summary>
@@ -43,7 +48,7 @@ internal sealed class Ticker
         _workedAt = now;
         if (!IsIdle) return;
         IsIdle = false;
-        Start(Interval);
+        Start(_interval);
     }
 
     /// <summary>Called after each tick.</summary>

@@ -47,7 +47,11 @@ internal sealed class ClusterMap
     /// wait for months, so its clients are idle too.</summary>
     internal bool IsIdle =>
         !_wanted && _table is { } table && (table.Sequencer is not null || table.IsWaiting)
-        && !Array.Exists(table.Called, node => node.IsProbed);
+        && !Array.Exists(table.Called, node => NeedsProbe(node, table));
+
+    /// <summary>Whether this is one of a node's many forwarders, which take their views from that node while it has a
+    /// sequencer. Otherwise a dead node would keep them all busy.</summary>
+    internal bool ReliesOnLocalNode { get; set; }
 
     /// <summary>R12: says that most nodes are of another store than this client found, so that no call of it can be
     /// done any more; null: they are not, as far as is known.</summary>
@@ -194,7 +198,7 @@ internal sealed class ClusterMap
         if (_table is not { } table) return;
         foreach (var node in table.Called)
         {
-            if (!node.IsProbed || now < node.NextProbe) continue;
+            if (!NeedsProbe(node, table) || now < node.NextProbe) continue;
             node.NextProbe = now + Timing.Probe;
             Ask(node, now);
         }
@@ -208,6 +212,14 @@ internal sealed class ClusterMap
         if (now < _nextPoll) return;
         if (!_wanted && now < _nextPoll + Timing.IdlePoll) return;
         _nextPoll = now + Timing.Poll + _random.Next(Timing.Poll + 1);
+        if (ReliesOnLocalNode && !LocalNode!.IsCutOff
+            && Array.Find(table.Nodes, node => node.Where == LocalNode.Address) is { IsThere: true } local)
+        {
+            _wanted = false;
+            Ask(local, now);
+            return;
+        }
+
         Interlocked.CompareExchange(ref _askContactsAt, now + Timing.ContactFallback, 0);
         // Two of them: one may be dead, or on the wrong side of a partition.
         var nodes = table.Nodes;
@@ -216,6 +228,9 @@ internal sealed class ClusterMap
         if (_wanted && nodes.Length > 1) Ask(nodes[(first + 1 + _random.Next(nodes.Length - 1)) % nodes.Length], now);
         _wanted = false;
     }
+
+    private bool NeedsProbe(NodeRoute node, RouteTable table) =>
+        node.IsProbed && (!ReliesOnLocalNode || table.InSync.Contains(node));
 
     // The answer bears the id, so that one knows when it was asked.
     private void Ask(NodeRoute node, long now) => _send(node, new ClusterViewRequest(now));

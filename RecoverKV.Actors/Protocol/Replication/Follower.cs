@@ -62,7 +62,7 @@ internal sealed class Follower(
                 break;
             case Heartbeat heartbeat:
                 leadership.Forward(context.Self, Take(heartbeat));
-                leadership.ChooseSliceAfter(heartbeat);
+                leadership.ChooseSliceAfter(heartbeat, context.Options.IdleRoundsPerSlice);
                 break;
         }
     }

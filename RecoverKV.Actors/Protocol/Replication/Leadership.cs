@@ -17,6 +17,7 @@ internal sealed class Leadership(
     private Epoch? _firstEpoch;
     private ReplicaStatus _reported;
     private StateSlice? _comparedSlice;
+    private Uid _comparedAt;
 
     /// <summary>Whether this node leads the accepted view.</summary>
     public bool IsLeading { get; private set; }
@@ -115,9 +116,11 @@ internal sealed class Leadership(
     }
 
     /// <summary>R11: chooses the slice that the round after this one compares.</summary>
-    public void ChooseSliceAfter(Heartbeat heartbeat)
+    public void ChooseSliceAfter(Heartbeat heartbeat, int idleRoundsPerSlice)
     {
         _comparedSlice = heartbeat.Slice ?? _comparedSlice;
+        if (heartbeat.Committed == _comparedAt && heartbeat.Round % idleRoundsPerSlice != 0) return;
+        _comparedAt = heartbeat.Committed;
         if (NextSlice() is { } slice) tell(new SequencerInput.NextSlice(slice));
     }
 

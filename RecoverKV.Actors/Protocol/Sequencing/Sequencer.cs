@@ -60,9 +60,11 @@ internal sealed class Sequencer
 
     /// <summary>Whether there is nothing to do but to send heartbeats: all members are in-sync and have every
     /// write, and no learner waits for its promotion.</summary>
-    public bool IsSettled =>
-        _active is { IsOpen: true } view && view.Followers.InSync.Length == view.View.Members.Length
-        && !view.Followers.HasLearner && !view.View.IsJoint
+    public bool IsSettled => IsQuiet && _active!.Followers.InSync.Length == _active.View.Members.Length;
+
+    /// <summary>The same, but members may be out of sync.</summary>
+    public bool IsQuiet =>
+        _active is { IsOpen: true } view && !view.Followers.HasLearner && !view.View.IsJoint
         && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_replica.IsLeaving;
 
     /// <summary>Whether a full batch of writes waits for its uids.</summary>

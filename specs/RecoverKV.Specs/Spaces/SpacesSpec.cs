@@ -1,4 +1,5 @@
 using RecoverKV.Client;
+using RecoverKV.Client.Network;
 using RecoverKV.Specs.Client;
 using RecoverKV.Specs.Monitoring;
 
@@ -53,6 +54,35 @@ public sealed class SpacesSpec
 
         await pool.UntilEmptyAsync("node1");
     }
+
+    [Fact]
+    public async Task A_stored_pool_of_format_1_opens_at_another_address()
+    {
+        using var folder = new TemporaryFolder();
+        await System.IO.Compression.ZipFile.ExtractToDirectoryAsync(
+            Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Spaces", "format-1.zip"), folder.Path);
+        var data = $"data = \"{folder.Path.Replace('\\', '/')}\"";
+        var file = new Server.Spaces.Hosting.LocalCatalogue(
+            Actors.Configuration.NodeSettings.FromText($"recoverkv.{data}"), problem => Assert.Fail($"{problem}"));
+        file.Load();
+        Assert.Equal(["a", "deleted"], file.Current.ById.Values.Select(space => space.Name).Order());
+
+        await using var pool = await TestPool.StartAsync(1, 0, data);
+
+        var options = Assert.Single(await pool.Admin.ListSpacesAsync()).Options;
+        Assert.Equal((32 * TestPool.MiB, 500), (options.QuotaBytes, options.RateLimit));
+        var client = await pool.ConnectAsync("a");
+        Assert.Equal(("a", "default"), ((await client.GetAsync("k")).Text, (await pool.Admin.GetAsync("k")).Text));
+        Assert.Equal(3, (await client.PutAsync("k", "v")).Revision);
+    }
+
+    [Fact]
+    public void No_name_makes_the_handshake_look_like_TLS() => Assert.All(Enumerable.Range(1, 63), length =>
+    {
+        var frame = new HandshakeRequest(Role.Client, Space: new string('a', length)).Encode();
+        Assert.NotEqual(0x16, frame.Length);
+        Assert.Equal(length, HandshakeRequest.Decode(frame)!.Space.Length);
+    });
 
     [Fact]
     public async Task A_node_that_ignores_the_name_of_a_space_gets_no_request()

@@ -1,0 +1,173 @@
+#!/usr/bin/env python3
+"""Measures key spaces on three nodes, on loopback. It needs Linux.
+
+Usage: specs/space-figures.py RECOVERKV many|etcd|flood|default [RECOVERKV_WITHOUT_SPACES]"""
+import concurrent.futures
+import http.client
+import json
+import os
+import pathlib
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+PROGRAM, PORT, SPACES = sys.argv[1], 19300, 100
+work = pathlib.Path(tempfile.mkdtemp(prefix="recoverkv-figures-"))
+processes = []
+
+
+def spawn(*arguments):
+    with open(work / "log", "a") as log:
+        processes.append(subprocess.Popen(list(map(str, arguments)), stdout=log, stderr=log))
+    return processes[-1]
+
+
+def run(*arguments, port=PORT):
+    contact = ",".join(f"127.0.0.1:{port + i}" for i in range(3))
+    command = [PROGRAM, *map(str, arguments), "--contact", contact]
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def node(i, port=PORT, program=PROGRAM):
+    members, config = [f"n{n}@127.0.0.1:{port + n}" for n in range(3)], work / f"{port + i}.conf"
+    domain = ", space-domain = kv.test" if program == PROGRAM else ""
+    config.write_text(
+        f'recoverkv {{ node = n{i}, members = {json.dumps(members)}, data = "{work}/{port + i}"\n'
+        f"etcd {{ enabled = on, port = {port + 5 + i}{domain} }} }}")
+    return spawn(program, "node", "--config", config)
+
+
+def pool(port=PORT, program=PROGRAM):
+    nodes = [node(i, port, program) for i in range(3)]
+    run("put", "ready", "yes", "--timeout", 60, port=port)
+    time.sleep(2)
+    return nodes
+
+
+def put(space, port=PORT + 5):
+    """Writes through etcd's API, and tries again until that succeeds."""
+    end = time.monotonic() + 60
+    while time.monotonic() < end:
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
+        try:
+            connection.request("POST", "/v3/kv/put", '{"key": "aw==", "value": "dg=="}', {"Host": f"{space}.kv.test"})
+            if connection.getresponse().status == 200:
+                return
+        except OSError:
+            pass
+        finally:
+            connection.close()
+        time.sleep(0.05)
+    raise TimeoutError(space)
+
+
+def idle(label, group, scale=1):
+    def field(process, file, index):
+        return int(pathlib.Path(f"/proc/{process.pid}/{file}").read_text().split()[index])
+
+    def cpu():
+        return sum(field(p, "stat", 13) + field(p, "stat", 14) for p in group) / os.sysconf("SC_CLK_TCK")
+
+    time.sleep(15)
+    begun = cpu()
+    time.sleep(10)
+    # Without the pages of files, which processes share.
+    memory = sum(field(p, "statm", 1) - field(p, "statm", 2) for p in group) * os.sysconf("SC_PAGE_SIZE")
+    print(f"{label}: {scale * (cpu() - begun) / 10:.2f} cores, {scale * memory >> 20} MiB", flush=True)
+
+
+def fail_over(nodes, victim, spaces):
+    port = PORT + 5 + (1 if victim == 0 else 0)
+    with concurrent.futures.ThreadPoolExecutor(len(spaces)) as threads:
+        list(threads.map(lambda space: put(space, port), spaces))
+        nodes[victim].kill()
+        begun = time.monotonic()
+        list(threads.map(lambda space: put(space, port), spaces))
+    print(f"kill -9: {len(spaces)} take writes after {time.monotonic() - begun:.2f} s", flush=True)
+
+
+def create(space, quota="16MiB"):
+    begun = time.monotonic()
+    run("space", "create", space, "--quota", quota)
+    put(space)
+    return time.monotonic() - begun
+
+
+def many():
+    nodes, spaces = pool(), [f"s{i}" for i in range(SPACES)]
+    times = [create(spaces[0])]
+    victim = int(run("space", "list").split("*")[0][-1])
+    fail_over(nodes, victim, spaces[:1])
+    nodes[victim] = node(victim)
+    put(spaces[0], PORT + 5 + victim)
+    time.sleep(2)
+    times += [create(space) for space in spaces[1:]]
+    print(f"create and write: median {statistics.median(times):.2f} s, maximum {max(times):.2f} s", flush=True)
+    idle(f"{SPACES} spaces", nodes)
+    print(run("pool", "list"))
+    fail_over(nodes, 2, spaces)
+    idle("with a dead node", nodes[:2])
+
+
+def etcd():
+    def url(port):
+        return f"http://127.0.0.1:{port}"
+
+    for port in range(PORT + 100, PORT + 200, 10):
+        for i in range(3):
+            spawn("etcd", "--name", i, "--data-dir", work / f"{port + i}",
+                  "--listen-peer-urls", url(port + i), "--initial-advertise-peer-urls", url(port + i),
+                  "--listen-client-urls", url(port + 5 + i), "--advertise-client-urls", url(port + 5 + i),
+                  "--initial-cluster", ",".join(f"{n}={url(port + n)}" for n in range(3)))
+        put("etcd", port + 5)
+    idle("10 etcd clusters, times 10", processes, 10)
+    for process in processes[2::3]:
+        process.kill()
+    idle("with a dead node", processes[0::3] + processes[1::3], 10)
+
+
+def bench(*options, keys=1000, seconds=4, port=PORT):
+    report = run("bench", "mixed", "--keys", keys, "--warmup", 1, "--duration", seconds, "--json", "-", *options,
+                 port=port)
+    return max(json.loads(report)["operations"], key=lambda figures: figures["perSecond"])
+
+
+def flood():
+    def quiet():
+        return bench("--space", "quiet", "--reads", 0, "--callers", 1, keys=10)["latency"]["p99"]
+
+    pool()
+    for space in "quiet", "noisy":
+        create(space, "256MiB")
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+        for turn in range(4):
+            alone = quiet()
+            noisy = threads.submit(bench, "--space", "noisy", "--reads", 0, "--callers", 1024, seconds=7)
+            time.sleep(1)
+            beside, rate = quiet(), noisy.result()["perSecond"]
+            epoch = json.loads(run("status", "--space", "quiet", "--json"))["nodes"][0]["epoch"]
+            print(turn or "warm-up", f"p99 {alone} alone, {beside} beside {rate:.0f} puts/s; epoch {epoch}", flush=True)
+
+
+def default():
+    pool()
+    pool(PORT + 10, sys.argv[3])
+    for turn in range(4):
+        for reads in 0, 1:
+            rates = [round(bench("--reads", reads, port=port)["perSecond"]) for port in (PORT, PORT + 10)]
+            print(turn or "warm-up", "gets" if reads else "puts", rates, f"{rates[0] / rates[1]:.2f}", flush=True)
+
+
+try:
+    {"many": many, "etcd": etcd, "flood": flood, "default": default}[sys.argv[2]]()
+except Exception:
+    print((work / "log").read_text()[-4000:], file=sys.stderr)
+    raise
+finally:
+    for started in processes:
+        started.kill()
+        started.wait()
+    shutil.rmtree(work)
