@@ -49,7 +49,8 @@ public sealed partial class RecoverKvClient
                 offset += count;
             }
 
-            return (await SendAsync(Step(PoolAction.FinishRestore), cancellationToken).ConfigureAwait(false)).Spaces![0];
+            return (await SendAsync(Step(PoolAction.FinishRestore), cancellationToken).ConfigureAwait(false))
+                .Spaces![0];
         }
         catch
         {

@@ -91,12 +91,14 @@ internal sealed class GatewayActor : UntypedActor
                 AnswerWithoutReplica(message, sender);
                 break;
             case PoolRequest request when _host.Spaces is { } spaces:
-                spaces.HandleAsync(request, IConnection.PrincipalOf(sender), IConnection.OriginOf(sender)).PipeTo(sender);
+                spaces.HandleAsync(request, IConnection.PrincipalOf(sender), IConnection.OriginOf(sender))
+                    .PipeTo(sender);
                 break;
             case PoolRequest request:
                 sender.Tell(_host.Space is null
                     ? new Unsupported(ClientCodec.ManifestOf(request))
-                    : new PoolResult(PoolStatus.Refused, "only a client of the default space manages the pool").To(request));
+                    : new PoolResult(PoolStatus.Refused, "only a client of the default space manages the pool")
+                        .To(request));
                 break;
             case MembershipRequest { Action: not (MembershipAction.List or MembershipAction.RaiseLimits) } change
                 when _host.Space is not null && IConnection.PrincipalOf(sender) != Principal.Node:

@@ -65,7 +65,8 @@ internal sealed record NodeFigures
     /// <summary>The reads and scans that the node's process has served.</summary>
     public RequestTotals Reads { get; init; } = RequestTotals.None;
 
-    /// <summary>The writes that the node's process has served. Each counts on the node that its client called.</summary>
+    /// <summary>The writes that the node's process has served. Each counts on the node that its client
+    /// called.</summary>
     public RequestTotals Writes { get; init; } = RequestTotals.None;
 }
 

@@ -61,7 +61,8 @@ internal sealed class ClusterArchive(IObjectStore store, string space, Guid clus
         {
             try
             {
-                var shared = (await ReadAsync(earlier, cancellation)).Requests().Skip((int)(later.First - earlier.First))
+                var shared =
+                    (await ReadAsync(earlier, cancellation)).Requests().Skip((int)(later.First - earlier.First))
                     .Zip((await ReadAsync(later, cancellation)).Requests(), (a, b) => a.Span.SequenceEqual(b.Span));
                 if (shared.All(isEqual => isEqual)) continue;
             }

@@ -76,7 +76,8 @@ internal static class Backup
 
     /// <summary>Writes a state that is in memory to a new backup file.</summary>
     /// <exception cref="BadBackupException">The file does not match the description.</exception>
-    public static void Write(string path, KeyValueState state, BackupInfo info, CancellationToken cancellation = default)
+    public static void Write(
+        string path, KeyValueState state, BackupInfo info, CancellationToken cancellation = default)
     {
         const int partRecords = 8192, partBytes = 1024 * 1024;
         state.ForgetCapture();

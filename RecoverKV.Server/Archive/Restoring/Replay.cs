@@ -61,7 +61,8 @@ internal sealed class Replay(ClusterArchive archive)
         _time = name.End.Time;
 
         IAsyncEnumerable<StateChunk> Parts(int from, int to) => ReadAhead
-            .Of(Enumerable.Range(from, to - from), PartsAhead, (i, t) => archive.ReadPartAsync(name, i, t), cancellation)
+            .Of(Enumerable.Range(from, to - from), PartsAhead, (i, t) =>
+                archive.ReadPartAsync(name, i, t), cancellation)
             .Select(async (part, _, _) => await part.Read);
     }
 

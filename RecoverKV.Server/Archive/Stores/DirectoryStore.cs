@@ -56,7 +56,8 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     public async IAsyncEnumerable<StoredObject> ListAsync(
         string directory, string after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        using var pages = await RunAsync("list", () => List(directory, after).Chunk(Page).GetEnumerator(), cancellation);
+        using var pages =
+            await RunAsync("list", () => List(directory, after).Chunk(Page).GetEnumerator(), cancellation);
         while (await RunAsync("list", pages.MoveNext, cancellation))
         {
             foreach (var entry in pages.Current) yield return entry;

@@ -103,7 +103,8 @@ internal sealed class S3Store : IObjectStore
             foreach (var item in page.S3Objects ?? [])
             {
                 if (item.Key[prefix.Length..] is var name && string.CompareOrdinal(name, after) > 0)
-                    yield return new StoredObject(name, item.Size ?? 0, item.LastModified?.ToUniversalTime() ?? default);
+                    yield return new StoredObject(
+                        name, item.Size ?? 0, item.LastModified?.ToUniversalTime() ?? default);
             }
 
             if (page.IsTruncated != true) break;

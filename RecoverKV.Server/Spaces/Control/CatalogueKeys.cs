@@ -33,7 +33,8 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
     {
         // Without the forwarder, which a cluster without spaces need not start.
         var page = await host.Default.Gateway.ScanAsync(
-            Principal.Node, new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: KeyRange.Only(VersionKey)));
+            Principal.Node,
+            new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: KeyRange.Only(VersionKey)));
         if (page?.Status != ReadStatus.Done) throw new NotDoneException("the default space is not available");
         if (page.Items is not [var item])
         {
@@ -46,7 +47,8 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         var items = (await client.RangeAsync(KeyRange.Prefix(_prefix), stop)).Items.ToLookup(i => i.Key == VersionKey);
         if (items[true].ToList() is not [var head]) throw Conflict();
         var stored = Decode<CatalogueDelta>(head.Value);
-        await host.Catalogue.MergeAsync(stored with { Records = [.. items[false].Select(i => Decode<CatalogueRecord>(i.Value))] });
+        await host.Catalogue.MergeAsync(
+            stored with { Records = [.. items[false].Select(i => Decode<CatalogueRecord>(i.Value))] });
         if (host.Catalogue.Current.Pool != stored.Pool)
             throw new NotDoneException($"{host.Catalogue.Root} belongs to another pool; move it away");
         _stored = (stored.Version, head.ModRevision);

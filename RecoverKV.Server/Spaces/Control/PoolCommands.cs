@@ -49,7 +49,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
     {
         try
         {
-            return JsonSerializer.Deserialize(json.Span, PoolJson.Default.PoolCommand) is { Offset: >= 0, Bump: >= 0 } command
+            return JsonSerializer.Deserialize(
+                json.Span, PoolJson.Default.PoolCommand) is { Offset: >= 0, Bump: >= 0 } command
                 && command.Token != Guid.Empty ? command : null;
         }
         catch (JsonException)
@@ -81,7 +82,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
                     await CreateAsync(command, principal),
                 _ => await EditAsync(command),
             };
-            if (command is { Action: not (PoolAction.List or PoolAction.Upload or PoolAction.BeginRestore), IsDryRun: false })
+            if (command is { Action: not (PoolAction.List or PoolAction.Upload or PoolAction.BeginRestore),
+                IsDryRun: false })
                 host.Default.Current!.Access.Audit.Administered(principal, LogSanitizer.Clean(Describe(command), 200));
             return result;
         }
@@ -105,7 +107,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
         + (command.Space is { } space ? $" the key space {space}" : command.Node is { } node ? $" {node}" : " the pool");
 
     private static PoolResult List(PoolSurvey survey, PoolCommand command) => command.Space is null
-        ? new PoolResult { Spaces = [.. survey.Catalogue.Spaces.Values.Select(survey.Describe)], Nodes = survey.DescribeNodes() }
+        ? new PoolResult { Spaces = [.. survey.Catalogue.Spaces.Values.Select(survey.Describe)], Nodes =
+            survey.DescribeNodes() }
         : new PoolResult { Spaces = [survey.Describe(new CatalogueEditor(survey, command).Space)] };
 
     private async Task<PoolResult> EditAsync(PoolCommand command)

@@ -38,7 +38,8 @@ internal sealed class PoolController : IAsyncDisposable
 
     /// <summary>Surveys the pool, and commits the changes that follow from that.</summary>
     /// <returns>The pool after the nodes have got them.</returns>
-    /// <exception cref="RecoverKvException">This node cannot change the catalogue now, or the edit has refused.</exception>
+    /// <exception cref="RecoverKvException">This node cannot change the catalogue now, or the edit has
+    /// refused.</exception>
     public async Task<PoolSurvey> EditAsync(Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit)
     {
         await _turn.WaitAsync(Stopping);
@@ -92,7 +93,8 @@ internal sealed class PoolController : IAsyncDisposable
             return null;
         }
 
-        if (_tenure?.Keys.Cluster != cluster) _tenure = (new CatalogueKeys(_host, cluster), new Surveyor(_host, cluster));
+        if (_tenure?.Keys.Cluster != cluster)
+            _tenure = (new CatalogueKeys(_host, cluster), new Surveyor(_host, cluster));
         await _tenure.Value.Keys.LoadAsync(Stopping);
         _checked = view;
         return _tenure;
@@ -141,7 +143,8 @@ internal sealed class PoolController : IAsyncDisposable
             if (Stopwatch.GetElapsedTime(at) > HandoverInterval) _handedOverAt.Remove(name);
         }
 
-        var (spaces, moves) = (survey.Catalogue.Spaces, Reconciler.Handovers(survey, s => !_handedOverAt.ContainsKey(s.Name)));
+        var (spaces, moves) =
+            (survey.Catalogue.Spaces, Reconciler.Handovers(survey, s => !_handedOverAt.ContainsKey(s.Name)));
         foreach (var move in moves) _handedOverAt[move.Space] = Stopwatch.GetTimestamp();
         await Task.WhenAll(moves.Select(
             move => _host.CallAsync(move.From, new NodeCall.HandOver(spaces[move.Space].Id, move.To), Stopping)));

@@ -53,7 +53,8 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster)
     {
         if (!_peers.TryGetValue(node.Name, out var peer)) peer = _peers[node.Name] = new Peer();
         var call = peer.Call ??= host.CallAsync(
-            Member.Parse($"{node.Name}@{node.Record.Address}")!, new NodeCall.Sync(cluster, catalogue.After(peer.Version)),
+            Member.Parse($"{node.Name}@{node.Record.Address}")!,
+            new NodeCall.Sync(cluster, catalogue.After(peer.Version)),
             Timeout, stop);
         await ((Task)(peer.Down.IsRunning ? call.WaitAsync(Brief, stop) : call))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

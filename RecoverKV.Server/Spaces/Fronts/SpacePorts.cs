@@ -68,7 +68,8 @@ internal sealed class SpacePorts : IAsyncDisposable
         }
         catch (NodeFailedException e)
         {
-            if (!_host.PortProblems.ContainsKey(space.Id)) log(new LoggedEvent(LogEvents.EndpointUnavailable, e.Message));
+            if (!_host.PortProblems.ContainsKey(space.Id))
+                log(new LoggedEvent(LogEvents.EndpointUnavailable, e.Message));
             _host.PortProblems[space.Id] = e.Message;
         }
     }

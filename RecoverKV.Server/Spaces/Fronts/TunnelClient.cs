@@ -105,7 +105,8 @@ internal sealed class TunnelClient(SpaceHost host) : IDisposable
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
             SerializeToStreamAsync(stream, context, default);
 
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken token) =>
+        protected override Task SerializeToStreamAsync(
+            Stream stream, TransportContext? context, CancellationToken token) =>
             Interlocked.Exchange(ref _isUsed, true)
                 ? throw new IOException("a request cannot be sent twice")
                 : Copying = SendAsync(stream, token);

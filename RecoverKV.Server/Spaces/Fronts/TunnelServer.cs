@@ -67,10 +67,12 @@ internal sealed class TunnelServer : IHttpApplication<DefaultHttpContext>, IAsyn
 
         public EndPoint EndPoint { get; } = new IPEndPoint(IPAddress.None, 0);
 
-        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) => new(this);
+        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) =>
+            new(this);
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken) =>
-            await Accepted.Reader.WaitToReadAsync(cancellationToken) && Accepted.Reader.TryRead(out var next) ? next : null;
+            await Accepted.Reader.WaitToReadAsync(cancellationToken)
+                && Accepted.Reader.TryRead(out var next) ? next : null;
 
         public ValueTask UnbindAsync(CancellationToken cancellationToken) => DisposeAsync();
 

@@ -54,7 +54,8 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         }
     }
 
-    /// <summary>Takes changes, and stores them. A full disk does not hold them back, because they may free it.</summary>
+    /// <summary>Takes changes, and stores them. A full disk does not hold them back, because they may free
+    /// it.</summary>
     public async Task MergeAsync(CatalogueDelta? delta)
     {
         if (delta is null || delta.Version <= Volatile.Read(ref _saved)) return;

@@ -70,7 +70,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             case NodeCall.Upload(var id, var offset, var data):
                 if (host.Catalogue.Current.ById.GetValueOrDefault(id) is not { Phase: SpacePhase.Restoring } restored)
                     throw new SpaceException(SpaceError.NotFound, $"{host.Self} is not restoring this space");
-                await OwnThread.Run(() => SpaceFiles.Receive(host.Catalogue.DirectoryOf(restored), restored, offset, data));
+                await OwnThread.Run(
+                    () => SpaceFiles.Receive(host.Catalogue.DirectoryOf(restored), restored, offset, data));
                 break;
             case NodeCall.Prepare prepare:
                 await PrepareAsync(prepare);
@@ -84,7 +85,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
     {
         try
         {
-            await _foundings.GetOrAdd(call.Space, new Lazy<Task>(() => new SpaceFounding(host, call).RunAsync(stop))).Value;
+            await _foundings.GetOrAdd(call.Space, new Lazy<Task>(() => new SpaceFounding(host, call).RunAsync(stop)))
+                .Value;
         }
         finally
         {

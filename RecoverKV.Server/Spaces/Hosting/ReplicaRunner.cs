@@ -142,7 +142,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         var space = Record;
         if (space.Phase == SpacePhase.Deleted) return true;
         if (space.Nodes.Contains(host.Self) || space.Leaving.Contains(host.Self)) return false;
-        var responses = await Task.WhenAll(space.Nodes.Select(node => host.CallAsync(node, new NodeCall.ListNodes(id), stop)));
+        var responses =
+            await Task.WhenAll(space.Nodes.Select(node => host.CallAsync(node, new NodeCall.ListNodes(id), stop)));
         return Array.Exists(responses, response => response.Nodes?.Contains(host.Self) == false);
     }
 }

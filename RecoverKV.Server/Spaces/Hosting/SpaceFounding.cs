@@ -11,7 +11,8 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
 
-    private SpaceRecord Space => host.Catalogue.Current.ById.GetValueOrDefault(call.Space) is { Phase: not SpacePhase.Deleted } space
+    private SpaceRecord Space =>
+        host.Catalogue.Current.ById.GetValueOrDefault(call.Space) is { Phase: not SpacePhase.Deleted } space
         ? space
         : throw new SpaceException(SpaceError.NotFound, $"{host.Self} does not know the space, or it has been deleted");
 
@@ -78,7 +79,8 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         for (var pause = Poll; ; pause = TimeSpan.FromMilliseconds(Math.Min(2 * pause.TotalMilliseconds, 250)))
         {
             var ready = (await client.GetStatusAsync(cancellation)).Nodes
-                .Where(node => node is { IsServing: true, Figures.Standing: NodeStanding.Member } && node.Epoch >= view.Epoch);
+                .Where(node =>
+                    node is { IsServing: true, Figures.Standing: NodeStanding.Member } && node.Epoch >= view.Epoch);
             if (!Space.Nodes.Except(ready.Select(node => node.Node)).Any()) return;
             await Task.Delay(pause, cancellation);
         }

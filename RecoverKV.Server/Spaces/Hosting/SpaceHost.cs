@@ -69,7 +69,8 @@ internal sealed class SpaceHost : IAsyncDisposable
         ? Math.Max(MinDefaultQuota, Settings.Quota.Memory - Volatile.Read(ref _reserved))
         : null;
 
-    /// <summary>The memory for key spaces. With an automatic quota, the default space keeps twice what it uses.</summary>
+    /// <summary>The memory for key spaces. With an automatic quota, the default space keeps twice what it
+    /// uses.</summary>
     public long CapacityBeside(long defaultBytes) => Math.Max(0, Settings.Memory.Quota
         - (Settings.HasAutoQuota ? Math.Max(MinDefaultQuota, 2 * defaultBytes) : Settings.Quota.Memory));
 
@@ -88,7 +89,8 @@ internal sealed class SpaceHost : IAsyncDisposable
         try
         {
             if (node.Node.Name == Self) return await _calls.ServeAsync(call).WaitAsync(limit.Token);
-            var bytes = await Links.CallAsync(node, JsonSerializer.SerializeToUtf8Bytes(call, NodeCall.Json), limit.Token);
+            var bytes =
+                await Links.CallAsync(node, JsonSerializer.SerializeToUtf8Bytes(call, NodeCall.Json), limit.Token);
             return JsonSerializer.Deserialize<NodeResponse>(bytes.Span, NodeCall.Json)!;
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or JsonException)
@@ -154,7 +156,8 @@ internal sealed class SpaceHost : IAsyncDisposable
             {
                 if (space.Version > seen) entry.Runner.Wakeup.Signal();
             }
-            else if (space.Nodes.Contains(Self) || space.Version > seen && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
+            else if (space.Nodes.Contains(Self) || space.Version > seen
+                && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
             {
                 var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name));
                 var run = Task.Run(() => runner.RunAsync(stop), CancellationToken.None);

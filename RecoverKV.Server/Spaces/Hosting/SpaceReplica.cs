@@ -25,7 +25,8 @@ internal sealed class SpaceReplica : ISpaceHost, IAsyncDisposable
     private SpaceReplica(SpaceHost host, SpaceRecord space)
     {
         (_host, _id, Stopping) = (host, space.Id, _stopping.Token);
-        List<Member> founders = space.Phase == SpacePhase.Founding ? [.. space.Nodes.Select(n => host.Catalogue.Find(n)!)] : [];
+        List<Member> founders =
+            space.Phase == SpacePhase.Founding ? [.. space.Nodes.Select(n => host.Catalogue.Find(n)!)] : [];
         Store = new NodeStore(host.Settings.ForSpace(
             space.Name, space.Id, host.Catalogue.DirectoryOf(space), space.Quota, founders, EtcdUrls));
     }
@@ -69,7 +70,8 @@ internal sealed class SpaceReplica : ISpaceHost, IAsyncDisposable
         };
         // Creating an actor system blocks its thread.
         store.Attach(await OwnThread.Run(() => RecoverKvNode.StartAsync(
-            settings, NameResolver.System, null, default, log, store.Metrics, hosting, host.Default.Credentials)).Unwrap());
+            settings, NameResolver.System, null, default, log, store.Metrics, hosting, host.Default.Credentials))
+                .Unwrap());
         if (settings.Archive is { } archive) replica._archiver = new Archiver(store, archive, log.For("archive"));
         return replica;
     }
@@ -81,7 +83,8 @@ internal sealed class SpaceReplica : ISpaceHost, IAsyncDisposable
             _host.Links.Send(peer, _id, envelope, Store.Settings.Memory.PeerLink);
     }
 
-    /// <summary>The current view if this replica is the sequencer and no change is in progress; otherwise null.</summary>
+    /// <summary>The current view if this replica is the sequencer and no change is in progress; otherwise
+    /// null.</summary>
     public async Task<ClusterView?> ListAsync() =>
         await Node.Gateway.AskAsync<MembershipReply>(new MembershipRequest(0, MembershipAction.List), default)
             is { Status: MembershipStatus.Done } reply ? reply.View : null;

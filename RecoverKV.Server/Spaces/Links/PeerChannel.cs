@@ -24,7 +24,8 @@ internal enum FrameKind : byte
 /// <param name="peer">The node.</param>
 /// <param name="connect">Opens a connection.</param>
 /// <param name="maxBytes">The most bytes that wait to be sent.</param>
-internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>> connect, long maxBytes) : ILinkListener
+internal sealed class PeerChannel(
+    Member peer, Func<Member, Task<PeerConnection>> connect, long maxBytes) : ILinkListener
 {
     public const int CallHeader = 1 + sizeof(long);
 
@@ -81,7 +82,8 @@ internal sealed class PeerChannel(Member peer, Func<Member, Task<PeerConnection>
     {
         Volatile.Write(ref _heardAt, Environment.TickCount64);
         if (frame is not ({ Length: >= CallHeader } and [(byte)FrameKind.Call, ..])) return;
-        lock (_gate) _calls.GetValueOrDefault(BinaryPrimitives.ReadInt64LittleEndian(frame.AsSpan(1)))?.TrySetResult(frame);
+        lock (_gate) _calls.GetValueOrDefault(BinaryPrimitives.ReadInt64LittleEndian(frame.AsSpan(1)))?.TrySetResult(
+            frame);
     }
 
     void ILinkListener.StillComing() => Volatile.Write(ref _heardAt, Environment.TickCount64);

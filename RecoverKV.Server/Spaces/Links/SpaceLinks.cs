@@ -36,7 +36,8 @@ internal sealed class SpaceLinks : IDisposable
         ListenerContext context, Action<Guid, PeerEnvelope> deliver, Func<ReadOnlyMemory<byte>, Task<byte[]>> serve)
     {
         (_deliver, _serve, _maxBytes) = (deliver, serve, context.Settings.Memory.PeerLink);
-        _connector = new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
+        _connector =
+            new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
         _sweeps = new Timer(_ => Sweep(), null, 1000, 1000);
     }
 
@@ -92,7 +93,8 @@ internal sealed class SpaceLinks : IDisposable
         foreach (var incoming in _incoming.Keys) incoming.Link.Close();
     }
 
-    private PeerChannel ChannelTo(Member to, Guid lane, long maxBytes) => _channels.TryGetValue((to, lane), out var known)
+    private PeerChannel ChannelTo(Member to, Guid lane, long maxBytes) =>
+        _channels.TryGetValue((to, lane), out var known)
         ? known
         : _channels.GetOrAdd((to, lane), new PeerChannel(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes));
 
@@ -146,7 +148,8 @@ internal sealed class SpaceLinks : IDisposable
             {
                 var manifest = Encoding.ASCII.GetString(frame.AsSpan((2 + IdBytes)..bodyAt));
                 var envelope = PeerCodec.Decode(manifest, frame[bodyAt..]);
-                if (envelope.Header.From.Node.Name == from) links._deliver(new Guid(frame.AsSpan(1, IdBytes)), envelope);
+                if (envelope.Header.From.Node.Name == from)
+                    links._deliver(new Guid(frame.AsSpan(1, IdBytes)), envelope);
             }
             catch (FormatException)
             {

@@ -50,7 +50,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             PoolAction.Rebalance => Rebalance(),
             _ => throw new SpaceException(SpaceError.NeedsUpgrade, "the sequencer does not know this command"),
         };
-        return records.ConvertAll(record => record is SpaceRecord space ? space with { ChangedBy = command.Token } : record);
+        return records.ConvertAll(
+            record => record is SpaceRecord space ? space with { ChangedBy = command.Token } : record);
     }
 
     private static SpaceException Invalid(string text) => new(SpaceError.Invalid, text);
@@ -68,7 +69,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         // Nodes that are down count, so that an outage does not lower the default.
         var size = survey.Nodes.Values.Count(node => node.TakesReplicas);
         // The first of them becomes the sequencer.
-        return space with { Nodes = [.. Resize(space, _options.Replicas ?? Math.Min(3, size)).OrderBy(survey.SequencersOn)] };
+        return space with { Nodes = [.. Resize(space, _options.Replicas ?? Math.Min(3, size))
+            .OrderBy(survey.SequencersOn)] };
     }
 
     private SpaceRecord Update(SpaceRecord old)
@@ -112,7 +114,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     {
         var reports = survey.Nodes.Values.Select(node => node.Report).OfType<NodeReport>().ToList();
         var width = reports.Max(report => report.PortOffset) is > 0 and var offset ? offset / 10 * 10 + 10 : 1;
-        if (port < 1024 || port > 65536 - width) throw Invalid($"expected a port from 1024 to {65536 - width}, got {port}");
+        if (port < 1024 || port > 65536 - width)
+            throw Invalid($"expected a port from 1024 to {65536 - width}, got {port}");
         if (reports.SelectMany(report => report.Ports).Any(own => own >= port && own < port + width))
             throw new SpaceException(SpaceError.InUse, $"port {port} collides with one of the nodes' own ports");
         if (survey.Catalogue.Spaces.Values.FirstOrDefault(s => s.Id != space.Id && Math.Abs(s.EtcdPort - port) < width)

@@ -113,7 +113,8 @@ public sealed class ArchiveSpec : IDisposable
         await cluster.Nodes[0].StopAsync();
 
         Assert.Equal("k\tv\n", await _archive.DumpAsync());
-        Assert.Contains("no exact time", (await _archive.RunAsync("dump", "--from", _archive.Url, "--time", time)).Error);
+        Assert.Contains(
+            "no exact time", (await _archive.RunAsync("dump", "--from", _archive.Url, "--time", time)).Error);
     }
 
     [Fact]

@@ -32,7 +32,8 @@ public sealed class S3Server : IDisposable
         var start = Environment.GetEnvironmentVariable("RECOVERKV_SPEC_MINIO") is { } minio
             ? Minio(minio, port)
             : Seaweed(port);
-        (start.RedirectStandardOutput, start.RedirectStandardError, start.WorkingDirectory) = (true, true, _folder.Path);
+        (start.RedirectStandardOutput, start.RedirectStandardError, start.WorkingDirectory) =
+            (true, true, _folder.Path);
         _process = Process.Start(start)!;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();

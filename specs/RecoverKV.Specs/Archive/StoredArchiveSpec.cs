@@ -139,7 +139,8 @@ public sealed class StoredArchiveSpec : IDisposable
     [InlineData("--cluster xyz", 2, "the archive has only")]
     public async Task A_point_that_it_does_not_have_is_refused(string options, int code, string cause)
     {
-        var run = await _archive.RunAsync(["restore", _archive.Url, _archive.Folder.File("out"), .. options.Split(' ')]);
+        var run =
+            await _archive.RunAsync(["restore", _archive.Url, _archive.Folder.File("out"), .. options.Split(' ')]);
 
         Assert.Equal(code, run.Code);
         Assert.Contains(cause, run.Error);

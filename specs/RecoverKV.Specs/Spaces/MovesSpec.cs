@@ -34,7 +34,8 @@ public sealed class MovesSpec
         {
             Assert.Equal(++last, (await client.PutAsync("native", "v")).Revision);
             Assert.Equal(++last, await etcd.PutAsync("etcd"));
-            Assert.Equal(last, (await etcd.RangeAsync(new RangeRequest { Key = EtcdClient.B("etcd") })).Kvs[0].ModRevision);
+            Assert.Equal(
+                last, (await etcd.RangeAsync(new RangeRequest { Key = EtcdClient.B("etcd") })).Kvs[0].ModRevision);
         }
 
         await etcd.PutAsync("end");
@@ -60,7 +61,8 @@ public sealed class MovesSpec
         var error = await Assert.ThrowsAsync<RpcException>(
             () => etcd.RangeAsync(new RangeRequest { Key = EtcdClient.B("k"), Revision = 99 }));
         Assert.Equal(StatusCode.OutOfRange, error.StatusCode);
-        var members = await etcd.CallAsync<MemberListResponse>("etcdserverpb.Cluster/MemberList", new MemberListRequest());
+        var members =
+            await etcd.CallAsync<MemberListResponse>("etcdserverpb.Cluster/MemberList", new MemberListRequest());
         Assert.Equal([$"http://127.0.0.1:{port + 1 - other}"], members.Members.SelectMany(member => member.ClientURLs));
 
         using var shared = new EtcdClient(pool.Nodes[other].Settings.Etcd.Port);

@@ -55,13 +55,15 @@ internal sealed class SimulatedPool
     public PoolSurvey Survey()
     {
         var reports = _groups.Values.Where(group => HasQuorum(group.Members))
-            .Select(group => group.Members.Any(Dead.Contains) ? group with { InSync = [.. group.Members.Except(Dead)] } : group)
+            .Select(group =>
+                group.Members.Any(Dead.Contains) ? group with { InSync = [.. group.Members.Except(Dead)] } : group)
             .ToLookup(group => group.InSync[0]);
         return new PoolSurvey(Catalogue,
         [
             .. Catalogue.Nodes.Values.Select(node => Dead.Contains(node.Name) || Slandered.Contains(node.Name)
                 ? new SurveyedNode(node, true, null, "down", TimeSpan.FromHours(1))
-                : new SurveyedNode(node, true, new(Catalogue.Version, node.Zone, Capacity, 0, [], [.. reports[node.Name]]))),
+                : new SurveyedNode(
+                    node, true, new(Catalogue.Version, node.Zone, Capacity, 0, [], [.. reports[node.Name]]))),
         ]);
     }
 
@@ -73,7 +75,8 @@ internal sealed class SimulatedPool
             Commit(changes);
             var moving = changes.FindAll(space => space.Nodes.Except(MembersOf(space)).Any());
             Assert.InRange(moving.Count, 0, Reconciler.MaxMoves);
-            if (moving.Count == Reconciler.MaxMoves && round == 0) Assert.Empty(Reconciler.Decide(Survey(), replaceAfter));
+            if (moving.Count == Reconciler.MaxMoves && round == 0)
+                Assert.Empty(Reconciler.Decide(Survey(), replaceAfter));
             foreach (var space in changes)
             {
                 for (var steps = 0; Step(space); steps++) Assert.True(steps < 20, $"{space.Name} does not arrive");
@@ -93,7 +96,8 @@ internal sealed class SimulatedPool
         SetMembers(wish, change.Action == MembershipAction.Remove
             ? [.. members.Except([change.Node])]
             : [.. members.Except([change.Replaces]), change.Node]);
-        Assert.True(HasQuorum(MembersOf(wish)) && MembersOf(wish).Length >= Math.Min(members.Length, wish.Nodes.Length));
+        Assert.True(
+            HasQuorum(MembersOf(wish)) && MembersOf(wish).Length >= Math.Min(members.Length, wish.Nodes.Length));
         return true;
     }
 

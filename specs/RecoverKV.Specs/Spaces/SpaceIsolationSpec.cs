@@ -78,7 +78,8 @@ public sealed class SpaceIsolationSpec
         await pool.Admin.GrantRoleAsync("root", "root");
         await pool.Admin.EnableAuthAsync();
         var admin = await pool.ConnectAsync(null, null, pool.Options with { User = "root", Password = "of the pool" });
-        var open = await Assert.ThrowsAsync<SpaceException>(() => admin.CreateSpaceAsync("a", new() { QuotaBytes = quota }));
+        var open =
+            await Assert.ThrowsAsync<SpaceException>(() => admin.CreateSpaceAsync("a", new() { QuotaBytes = quota }));
         Assert.Contains("needs an administrator", open.Message);
         await admin.CreateSpaceAsync("a", new() { QuotaBytes = quota, EtcdPort = port }, new("root", "of the tenant"));
         var login = pool.Options with { User = "root", Password = "of the tenant" };
@@ -87,12 +88,14 @@ public sealed class SpaceIsolationSpec
         await tenant.PutAsync("k", "v");
         await Assert.ThrowsAnyAsync<AccessDeniedException>(() => pool.ConnectAsync(null, null, login));
         await Assert.ThrowsAnyAsync<AccessDeniedException>(() => pool.Admin.DeleteSpaceAsync("a", "a"));
-        await Assert.ThrowsAnyAsync<AccessDeniedException>(async () => await (await pool.ConnectAsync("a")).GetAsync("k"));
+        await Assert.ThrowsAnyAsync<AccessDeniedException>(
+            async () => await (await pool.ConnectAsync("a")).GetAsync("k"));
         await Assert.ThrowsAsync<SpaceException>(() => tenant.ListSpacesAsync());
         await Assert.ThrowsAsync<MembershipException>(() => tenant.AddObserverAsync("x", "127.0.0.1:1"));
 
         await File.WriteAllTextAsync(folder.File("password"), "of the tenant");
-        await pool.RunAsync($"backup {folder.File("a.rkv")} --space a --user root --password-file {folder.File("password")}");
+        await pool.RunAsync(
+            $"backup {folder.File("a.rkv")} --space a --user root --password-file {folder.File("password")}");
         await using var backup = File.OpenRead(folder.File("a.rkv"));
         await admin.RestoreSpaceAsync("copy", backup, 0, new() { QuotaBytes = quota, EtcdPort = port + 1 });
         using EtcdClient first = new(port), second = new(port + 1);
