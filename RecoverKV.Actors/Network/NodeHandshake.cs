@@ -57,7 +57,8 @@ internal static class NodeHandshake
         var response = await ReceiveAsync(stream, incoming, address, cancellation).ConfigureAwait(false);
         var identity = NodeIdentity.Decode(response.Identity) ?? throw new IOException(
             $"{address} runs an older release that "
-            + $"{(role >= Role.Spaces ? "has no key spaces" : "cannot change the membership")}; upgrade all nodes first");
+            + $"{(role >= Role.Spaces ? "has no key spaces" : "cannot change the membership")}; "
+            + "upgrade all nodes first");
         await ProveAsync(stream, incoming, context, address, request, response, objectTo(identity.Member), cancellation)
             .ConfigureAwait(false);
         return identity;

@@ -84,8 +84,8 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
 
 /// <summary>These messages are rare, and JSON needs neither a hand-written codec nor a dependency.</summary>
 [JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition =
-        JsonIgnoreCondition.WhenWritingNull)]
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(PoolCommand))]
 [JsonSerializable(typeof(PoolResult))]
 internal sealed partial class PoolJson : JsonSerializerContext;

@@ -49,9 +49,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
     {
         try
         {
-            return JsonSerializer.Deserialize(
-                json.Span, PoolJson.Default.PoolCommand) is { Offset: >= 0, Bump: >= 0 } command
-                && command.Token != Guid.Empty ? command : null;
+            var command = JsonSerializer.Deserialize(json.Span, PoolJson.Default.PoolCommand);
+            return command is { Offset: >= 0, Bump: >= 0 } && command.Token != Guid.Empty ? command : null;
         }
         catch (JsonException)
         {
@@ -82,8 +81,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
                     await CreateAsync(command, principal),
                 _ => await EditAsync(command),
             };
-            if (command is { Action: not (PoolAction.List or PoolAction.Upload or PoolAction.BeginRestore),
-                IsDryRun: false })
+            if (!command.IsDryRun
+                && command.Action is not (PoolAction.List or PoolAction.Upload or PoolAction.BeginRestore))
                 host.Default.Current!.Access.Audit.Administered(principal, LogSanitizer.Clean(Describe(command), 200));
             return result;
         }
@@ -104,11 +103,14 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
 
     private static string Describe(PoolCommand command) =>
         (command.Action == PoolAction.FinishRestore ? "restore" : command.Action.ToString().ToLowerInvariant())
-        + (command.Space is { } space ? $" the key space {space}" : command.Node is { } node ? $" {node}" : " the pool");
+        + (command.Space is { } space ? $" the key space {space}" : $" {command.Node ?? "the pool"}");
 
     private static PoolResult List(PoolSurvey survey, PoolCommand command) => command.Space is null
-        ? new PoolResult { Spaces = [.. survey.Catalogue.Spaces.Values.Select(survey.Describe)], Nodes =
-            survey.DescribeNodes() }
+        ? new PoolResult
+        {
+            Spaces = [.. survey.Catalogue.Spaces.Values.Select(survey.Describe)],
+            Nodes = survey.DescribeNodes(),
+        }
         : new PoolResult { Spaces = [survey.Describe(new CatalogueEditor(survey, command).Space)] };
 
     private async Task<PoolResult> EditAsync(PoolCommand command)
@@ -116,7 +118,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
         List<SpaceMove> moves = [];
         var after = await controller.EditAsync(survey =>
         {
-            if (command.Action is PoolAction.Create or PoolAction.BeginRestore or PoolAction.Drain or PoolAction.Undrain)
+            if (command.Action is PoolAction.Create or PoolAction.BeginRestore
+                or PoolAction.Drain or PoolAction.Undrain)
                 CheckUpgraded(survey);
             var editor = new CatalogueEditor(survey, command);
             var changes = editor.Edit();

@@ -131,9 +131,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         // While it ran, a sequencer with an old catalogue could have made it a member again.
         if (!await IsUnwantedAsync(stop)) return false;
         await OwnThread.Run(() => SpaceFiles.Delete(Data));
-        _log(new LoggedEvent(
-            LogEvents.SpaceDataDeleted,
-            $"Deleted {Data}, because the {(Record.Phase == SpacePhase.Deleted ? "space is deleted" : "replica has moved")}"));
+        var reason = Record.Phase == SpacePhase.Deleted ? "the space is deleted" : "the replica has moved";
+        _log(new LoggedEvent(LogEvents.SpaceDataDeleted, $"Deleted {Data}, because {reason}"));
         return true;
     }
 

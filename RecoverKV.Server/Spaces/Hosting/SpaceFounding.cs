@@ -13,8 +13,8 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
 
     private SpaceRecord Space =>
         host.Catalogue.Current.ById.GetValueOrDefault(call.Space) is { Phase: not SpacePhase.Deleted } space
-        ? space
-        : throw new SpaceException(SpaceError.NotFound, $"{host.Self} does not know the space, or it has been deleted");
+            ? space
+            : throw new SpaceException(SpaceError.NotFound, $"{host.Self} does not know the space, or it has been deleted");
 
     /// <summary>For how long it may take. A restore has time to copy a full space at 1 MB/s.</summary>
     public static TimeSpan TimeFor(SpaceRecord space) =>

@@ -156,8 +156,8 @@ internal sealed class SpaceHost : IAsyncDisposable
             {
                 if (space.Version > seen) entry.Runner.Wakeup.Signal();
             }
-            else if (space.Nodes.Contains(Self) || space.Version > seen
-                && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
+            else if (space.Nodes.Contains(Self)
+                || space.Version > seen && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
             {
                 var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name));
                 var run = Task.Run(() => runner.RunAsync(stop), CancellationToken.None);

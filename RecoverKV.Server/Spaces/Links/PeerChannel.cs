@@ -82,8 +82,8 @@ internal sealed class PeerChannel(
     {
         Volatile.Write(ref _heardAt, Environment.TickCount64);
         if (frame is not ({ Length: >= CallHeader } and [(byte)FrameKind.Call, ..])) return;
-        lock (_gate) _calls.GetValueOrDefault(BinaryPrimitives.ReadInt64LittleEndian(frame.AsSpan(1)))?.TrySetResult(
-            frame);
+        var number = BinaryPrimitives.ReadInt64LittleEndian(frame.AsSpan(1));
+        lock (_gate) _calls.GetValueOrDefault(number)?.TrySetResult(frame);
     }
 
     void ILinkListener.StillComing() => Volatile.Write(ref _heardAt, Environment.TickCount64);

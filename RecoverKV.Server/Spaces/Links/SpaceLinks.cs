@@ -95,8 +95,8 @@ internal sealed class SpaceLinks : IDisposable
 
     private PeerChannel ChannelTo(Member to, Guid lane, long maxBytes) =>
         _channels.TryGetValue((to, lane), out var known)
-        ? known
-        : _channels.GetOrAdd((to, lane), new PeerChannel(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes));
+            ? known
+            : _channels.GetOrAdd((to, lane), new PeerChannel(to, peer => ConnectAsync(peer, Role.Spaces), maxBytes));
 
     private void Sweep()
     {

@@ -69,8 +69,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         // Nodes that are down count, so that an outage does not lower the default.
         var size = survey.Nodes.Values.Count(node => node.TakesReplicas);
         // The first of them becomes the sequencer.
-        return space with { Nodes = [.. Resize(space, _options.Replicas ?? Math.Min(3, size))
-            .OrderBy(survey.SequencersOn)] };
+        var chosen = Resize(space, _options.Replicas ?? Math.Min(3, size));
+        return space with { Nodes = [.. chosen.OrderBy(survey.SequencersOn)] };
     }
 
     private SpaceRecord Update(SpaceRecord old)
@@ -137,7 +137,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             nodes.Add(_placement.Choose(space, nodes) ?? throw new SpaceException(
                 SpaceError.NoCapacity,
                 $"{count} replicas need {count} nodes with {Show(space.Cost)} of unreserved memory each, but the pool "
-                + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); see `recoverkv pool list`"));
+                + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); "
+                + $"see `recoverkv pool list`"));
         }
 
         return nodes;
@@ -154,11 +155,11 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             if (!to.IsCandidate)
                 throw new SpaceException(
                     SpaceError.Unavailable,
-                    $"{to.Name} takes no replicas: {to.Problem ?? "it is drained, or is neither a member nor a spare"}");
+                    $"{to.Name} takes no replicas: {to.Problem ?? "it is drained, or is not a member or a spare"}");
             if (!_placement.Fits(space, to.Name))
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{to.Name} has {Show(_placement.FreeOn(to.Name))} unreserved, but {Name} needs {Show(space.Cost)}");
+                    $"{to.Name} has {Show(_placement.FreeOn(to.Name))} unreserved; {Name} needs {Show(space.Cost)}");
         }
 
         return _placement.TryMove(space, from, command.To) ? [.. _placement.Changed] : throw NoNodeFor(space);
