@@ -16,6 +16,9 @@ internal readonly record struct SpaceRoute(ClientListener? Clients, string Refus
 /// <summary>What the node's port and the default space pass on to the other key spaces. Thread-safe.</summary>
 internal interface ISpaceRouter
 {
+    /// <summary>Whether the catalogue has any space.</summary>
+    bool HasSpaces { get; }
+
     /// <summary>Decides on a client that names a space.</summary>
     SpaceRoute Route(HandshakeRequest request);
 

@@ -101,6 +101,7 @@ internal sealed class NodeReport(
         EtcdUrls = host.ServesEtcd ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
         ConsoleUrl = host.ConsoleUrl,
         Archive = host.Archive(),
+        HasSpaces = host.Spaces?.HasSpaces == true,
     };
 
     private OutsideReason Outside(TimeSpan now) =>

@@ -53,6 +53,9 @@ internal sealed record NodeFigures
     /// <summary>The state of the node's archiver; null if it has none.</summary>
     public ArchiveFigures? Archive { get; init; }
 
+    /// <summary>Whether its pool has key spaces besides the default one.</summary>
+    public bool HasSpaces { get; init; }
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 

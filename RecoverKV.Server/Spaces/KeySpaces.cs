@@ -33,6 +33,9 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
     public SpaceCalls Calls => _calls.Value;
 
     /// <inheritdoc/>
+    public bool HasSpaces => !Host.Catalogue.Current.Spaces.IsEmpty;
+
+    /// <inheritdoc/>
     public SpaceRoute Route(HandshakeRequest request)
     {
         var name = request.Space;

@@ -29,6 +29,7 @@ internal static class FiguresCodec
         writer.Int(18, (long)figures.Outside);
         if (figures.ConsoleUrl is { } console) writer.String(21, console);
         if (figures.Archive is { } archive) Write(writer, 22, archive);
+        writer.Bool(23, figures.HasSpaces);
         writer.End(mark);
     }
 
@@ -64,6 +65,7 @@ internal static class FiguresCodec
                 case 18: figures = figures with { Outside = reader.OutsideReason() }; break;
                 case 21: figures = figures with { ConsoleUrl = reader.String() }; break;
                 case 22: figures = figures with { Archive = DecodeArchive(reader.Bytes()) }; break;
+                case 23: figures = figures with { HasSpaces = reader.Bool() }; break;
                 default: reader.Skip(); break;
             }
         }

@@ -10,7 +10,7 @@ namespace RecoverKV.Server.Spaces.Control;
 /// <summary>
 /// The catalogue in the default space: one reserved key for each record, and one with the version, on which every
 /// change is conditional. The keys have the cluster id in their names, so a restored copy does not take over the
-/// original's spaces. If they are missing, as after a deletion of all keys, the nodes' copies replace them. Not
+/// original's spaces. If they are missing, as after a restore in place, the nodes' copies replace them. Not
 /// thread-safe.
 /// </summary>
 internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
@@ -59,8 +59,12 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
     {
         var missing = host.Catalogue.Current.After(_stored.Version);
         var chunks = missing.Records.Chunk(RecordsPerWrite).ToList();
+        if (chunks.Count == 0) return;
+        // Nodes that are down may have later versions than this copy, and would ignore changes with the same numbers.
+        if (_stored.Version == 0) missing = missing with { Version = missing.Version + 1_000_000 };
         foreach (var records in chunks)
             await WriteAsync(missing with { Records = records }, isComplete: records == chunks[^1], stop);
+        await host.Catalogue.MergeAsync(missing);
     }
 
     /// <summary>Changes the catalogue. A long list takes several versions.</summary>

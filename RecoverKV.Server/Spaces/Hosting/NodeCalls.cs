@@ -108,7 +108,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var replicas = await Task.WhenAll(host.Runners.Select(async runner => runner.Replica is { } replica
             ? await replica.ReportAsync()
             : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
-        _defaultBytes = (await host.Default.Gateway.StatusAsync())?.Figures?.MemoryBytes ?? _defaultBytes;
+        _defaultBytes = (await SpaceReplica.StatusOfAsync(host.Default))?.Figures?.MemoryBytes ?? _defaultBytes;
         (bool IsOpen, int Port)[] ports =
         [
             (true, settings.BindPort), (settings.Etcd.Enabled, settings.Etcd.Port),

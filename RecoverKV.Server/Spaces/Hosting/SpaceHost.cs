@@ -142,7 +142,9 @@ internal sealed class SpaceHost : IAsyncDisposable
     private async Task FetchAsync(CancellationToken stop)
     {
         var catalogue = Catalogue.Current;
-        var peers = catalogue.Nodes.Keys.Where(node => node != Self).Shuffle().Take(8);
+        // A node without replicas may have left the pool long ago.
+        var hosts = catalogue.Spaces.Values.SelectMany(space => space.Nodes).ToHashSet();
+        var peers = catalogue.Nodes.Keys.Except([Self]).Shuffle().OrderByDescending(hosts.Contains).Take(8);
         await Task.WhenAll(peers.Select(async node => await Catalogue.MergeAsync((await CallAsync(
             Catalogue.Find(node)!, new NodeCall.Fetch(catalogue.Version), TimeSpan.FromSeconds(2), stop)).Delta)));
     }

@@ -90,9 +90,12 @@ internal sealed class SpaceReplica : ISpaceHost, IAsyncDisposable
             is { Status: MembershipStatus.Done } reply ? reply.View : null;
 
     /// <summary>Its status; null if it does not respond within a second.</summary>
-    public async Task<NodeStatus?> StatusAsync()
+    public Task<NodeStatus?> StatusAsync() => StatusOfAsync(Store);
+
+    /// <summary>The same for any space.</summary>
+    public static async Task<NodeStatus?> StatusOfAsync(NodeStore store)
     {
-        var asking = Store.Gateway.StatusAsync().AsTask();
+        var asking = store.Gateway.StatusAsync().AsTask();
         await ((Task)asking.WaitAsync(TimeSpan.FromSeconds(1))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return asking.IsCompletedSuccessfully ? await asking : null;
     }

@@ -24,9 +24,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             ? throw Invalid("the default space is managed with `recoverkv member` and the nodes' settings")
         : command.Space!;
 
-    private SpaceRecord OpenSpace => Space.Phase == SpacePhase.Open
-        ? Space
-        : throw new SpaceException(SpaceError.Unavailable, $"the key space {Name} is still being created");
+    private SpaceRecord OpenSpace => RequireOpen(Space);
 
     /// <summary>The changed records; none if an earlier sequencer has carried the command out.</summary>
     public List<CatalogueRecord> Edit()
@@ -55,6 +53,12 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     }
 
     private static SpaceException Invalid(string text) => new(SpaceError.Invalid, text);
+
+    private static SpaceRecord RequireOpen(SpaceRecord space) => space.Phase == SpacePhase.Open
+        ? space
+        : throw new SpaceException(
+            SpaceError.Unavailable,
+            $"the key space {space.Name} is still being created; delete it if that was interrupted");
 
     private static string Show(long bytes) => $"{Math.Max(bytes, 0) / MiB} MiB";
 
@@ -138,7 +142,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
                 SpaceError.NoCapacity,
                 $"{count} replicas need {count} nodes with {Show(space.Cost)} of unreserved memory each, but the pool "
                 + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); "
-                + $"see `recoverkv pool list`"));
+                + "see `recoverkv pool list`"));
         }
 
         return nodes;
@@ -174,7 +178,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     {
         foreach (var space in survey.Catalogue.Spaces.Values.OrderByDescending(space => space.Quota))
         {
-            if (space.Target.Contains(node.Name) && !_placement.TryMove(space, node.Name)) throw NoNodeFor(space);
+            if (space.Target.Contains(node.Name) && !_placement.TryMove(RequireOpen(space), node.Name))
+                throw NoNodeFor(space);
         }
 
         return [node.Record with { IsDrained = true }, .. _placement.Changed];

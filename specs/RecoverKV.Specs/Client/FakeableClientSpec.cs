@@ -30,10 +30,13 @@ public sealed class FakeableClientSpec
     [Fact]
     public void The_interface_has_every_method_of_the_client_but_those_for_administration() => Assert.Equal(
         [
-            "AddRoleAsync", "AddUserAsync", "ChangePasswordAsync", "CheckpointAsync", "CompactAsync", "DeleteRoleAsync",
-            "DeleteUserAsync", "DisableAuthAsync", "DisposeAsync", "EnableAuthAsync", "GetRoleAsync", "GetUserAsync",
-            "GrantPermissionAsync", "GrantRoleAsync", "IsAuthEnabledAsync", "ListRolesAsync", "ListUsersAsync",
-            "PartitionAsync", "RevokePermissionAsync", "RevokeRoleAsync", "StopNodeAsync",
+            "AddRoleAsync", "AddUserAsync", "ChangePasswordAsync", "CheckpointAsync", "CompactAsync",
+            "CreateSpaceAsync", "DeleteRoleAsync", "DeleteSpaceAsync", "DeleteUserAsync", "DisableAuthAsync",
+            "DisposeAsync", "DrainNodeAsync", "EnableAuthAsync", "GetRoleAsync", "GetSpaceAsync", "GetUserAsync",
+            "GrantPermissionAsync", "GrantRoleAsync", "IsAuthEnabledAsync", "ListPoolNodesAsync", "ListRolesAsync",
+            "ListSpacesAsync", "ListUsersAsync", "MoveSpaceAsync", "PartitionAsync", "RebalanceAsync",
+            "RestoreSpaceAsync", "RevokePermissionAsync", "RevokeRoleAsync", "StopNodeAsync", "UndrainNodeAsync",
+            "UpdateSpaceAsync",
         ],
         typeof(RecoverKvClient).GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
             .Select(m => m.Name).Except(typeof(IRecoverKvClient).GetMethods().Select(m => m.Name)).Order());

@@ -64,7 +64,8 @@ public sealed class SpacesSpec
             Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Spaces", "format-1.zip"), folder.Path);
         var data = $"data = \"{folder.Path.Replace('\\', '/')}\"";
         var file = new Server.Spaces.Hosting.LocalCatalogue(
-            Actors.Configuration.NodeSettings.FromText($"recoverkv.{data}"), problem => Assert.Fail($"{problem}"));
+            Actors.Configuration.NodeSettings.FromText($"recoverkv {{ node = n, members = [\"n@127.0.0.1:1\"], {data} }}"),
+            problem => Assert.Fail($"{problem}"));
         file.Load();
         Assert.Equal(["a", "deleted"], file.Current.ById.Values.Select(space => space.Name).Order());
 
@@ -131,8 +132,11 @@ public sealed class SpacesSpec
         var (client, node) = (await pool.CreateAsync("a"), pool.Nodes[0]);
         await client.PutAsync("k", "v");
 
-        await pool.Admin.DeleteAsync(KeyRange.All);
+        var unrestricted = await node.Server.Store.ClientAsync(RecoverKV.Client.Contracts.Principal.Node, default);
+        await unrestricted.DeleteAsync(KeyRange.Prefix("\0grpc-pool/"));
         Assert.Single(await pool.Admin.ListSpacesAsync());
+        // Past any version that only an absent node could have.
+        Assert.True(node.Server.Spaces.Host.Catalogue.Current.Version > 1_000_000);
         await node.StopAsync();
         await File.AppendAllTextAsync(Path.Combine(node.Settings.Data, "spaces", "catalogue"), "damage");
         await node.StartAsync();
