@@ -42,6 +42,10 @@ public sealed class RecoverKvOptions
     /// <inheritdoc cref="RecoverKvClientOptions.Zone"/>
     public string? Zone { get; set; }
 
+    /// <summary>The key space to use; null for the default space. An empty name is refused, because it usually is a
+    /// variable that is not set.</summary>
+    public string? Space { get; set; }
+
     /// <summary>Takes the values that a configuration section has, and keeps the others.</summary>
     /// <exception cref="InvalidOperationException">A value has the wrong format.</exception>
     internal void Read(IConfiguration section)
@@ -54,6 +58,7 @@ public sealed class RecoverKvOptions
         Password = section[nameof(Password)] ?? Password;
         AllowPasswordWithoutTls = Flag(section.GetSection(nameof(AllowPasswordWithoutTls))) ?? AllowPasswordWithoutTls;
         Zone = section[nameof(Zone)] ?? Zone;
+        Space = section[nameof(Space)] ?? Space;
     }
 
     /// <summary>Validates the options and converts them for the core client.</summary>
@@ -71,6 +76,7 @@ public sealed class RecoverKvOptions
             Password = string.IsNullOrEmpty(Password) ? null : Password,
             AllowPasswordWithoutTls = AllowPasswordWithoutTls,
             Zone = string.IsNullOrEmpty(Zone) ? null : Zone,
+            Space = Space,
         };
         var endpoints = Parse(Endpoints);
         options.Validate(ContactPoint.ParseAll(endpoints));

@@ -26,6 +26,9 @@ internal sealed record LeaseStoreSettings(
             throw Invalid("endpoints", "expected a list of one or more nodes, such as [\"127.0.0.1:4051\"].");
         Check("endpoints", () => ContactPoint.ParseAll(endpoints));
         Check("tls", options.Validate);
+        if (config.GetString("space") is not SpaceName.Default and var space)
+            options = options with { Space = space ?? "" };
+        Check("space", options.Validate);
         options = options with
         {
             User = TextOf(config, "user"),

@@ -18,6 +18,9 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
     /// <summary>The client ports of one or more nodes, each as <c>host:port</c>.</summary>
     public IReadOnlyList<string>? Endpoints { get; set; }
 
+    /// <summary>The key space of the leases. The default is <c>default</c>.</summary>
+    public string? Space { get; set; }
+
     /// <summary>The key of a lease is this prefix followed by its name. The default is <c>akka/leases/</c>.</summary>
     public string? KeyPrefix { get; set; }
 
@@ -63,6 +66,7 @@ public sealed class RecoverKvLeaseOption : LeaseOptionBase
         ArgumentNullException.ThrowIfNull(builder);
         var hocon = new StringBuilder();
         Set("endpoints", Endpoints is null ? null : $"[{string.Join(", ", Endpoints.Select(Quote))}]");
+        Set("space", Quote(Space));
         Set("key-prefix", Quote(KeyPrefix));
         Set("tls.authority", Quote(Tls?.Authority));
         Set("tls.certificate", Quote(Tls?.Certificate));

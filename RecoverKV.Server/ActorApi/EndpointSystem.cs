@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Serialization;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
@@ -12,8 +13,8 @@ using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.ActorApi;
 
-/// <summary>The actor system behind the port of the actor API. Its only actor of its own is the store actor, which
-/// uses the node's forwarder. The node's <c>akka</c> settings do not apply to it.</summary>
+/// <summary>The actor system behind the port of the actor API. It has the store actor, which uses the node's
+/// forwarder, and <see cref="SpaceStores"/>. The node's <c>akka</c> settings do not apply to it.</summary>
 internal sealed class EndpointSystem
 {
     public const string Name = "recoverkv";
@@ -21,6 +22,8 @@ internal sealed class EndpointSystem
 
     private EndpointSystem(ActorSystem system, ClientConnections connections) =>
         (System, Connections) = (system, connections);
+
+    public static RecoverKvClientOptions ClientOptions { get; } = new() { UserSetting = "recoverkv.actors.user" };
 
     public ActorSystem System { get; }
 
@@ -45,14 +48,21 @@ internal sealed class EndpointSystem
         var system = await Task.Factory.StartNew(
             () => ActorSystem.Create(Name, setup), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
+        RequestObserver observer = new ActorRequests(metrics).Answered;
+        ClientSource Connect() => node.ClientOf(Principal.Named(settings.ActorApi.User), ClientOptions);
+        var limits = LimitsOf(settings, settings.Memory);
+        var store = system.ActorOf(StoreActor.PropsFor(Connect, limits, observer), StoreName);
+        system.ActorOf(SpaceStores.PropsFor(node, store, observer), SpaceStores.Name);
+        return new EndpointSystem(system, connections);
+    }
+
+    /// <summary>The limits of a store actor whose key space has this memory.</summary>
+    public static StoreLimits LimitsOf(NodeSettings settings, MemoryBudget memory)
+    {
         var api = settings.ActorApi;
-        var options = new RecoverKvClientOptions { UserSetting = "recoverkv.actors.user" };
         var limits = new StoreLimits { Requests = api.MaxRequests, Watches = api.MaxWatches };
         // A request is held as its frame, as a message and as an encoded write.
-        limits = limits with { RequestBytes = Math.Min(limits.RequestBytes, settings.Memory.Requests / 3) };
-        ClientSource Connect() => node.ClientOf(Principal.Named(api.User), options);
-        system.ActorOf(StoreActor.PropsFor(Connect, limits, new ActorRequests(metrics).Answered), StoreName);
-        return new EndpointSystem(system, connections);
+        return limits with { RequestBytes = Math.Min(limits.RequestBytes, memory.Requests / 3) };
     }
 
     /// <summary>Answers the requests in flight with failures, and terminates the system.</summary>
@@ -92,7 +102,7 @@ internal sealed class EndpointSystem
             use-dispatcher = akka.actor.default-dispatcher
             log-remote-lifecycle-events = off
             untrusted-mode = on
-            trusted-selection-paths = ["/user/{{StoreName}}", "/system/remote-watcher"]
+            trusted-selection-paths = ["/user/{{StoreName}}", "/user/{{SpaceStores.Name}}", "/system/remote-watcher"]
             flush-wait-on-shutdown = 500ms
             retry-gate-closed-for = 500ms
             # ClientConnection detects silent clients. These detectors would quarantine a client that was only paused.

@@ -104,7 +104,7 @@ internal sealed class InboundGuard : SerializerWithStringManifest
         (StoreSerializer.Id, null or SelectionId) when manifest == StoreSerializer.RequestManifest =>
             StoreSerializer.Decode(bytes, manifest),
         (SelectionId, null) when RemoteFrames.SelectionLength(bytes) <= FrameSizes.Envelope =>
-            _inner!.FromBinary(bytes, null),
+            SpaceStores.Readdress((ActorSelectionMessage)_inner!.FromBinary(bytes, null)),
         _ when bytes.Length > FrameSizes.Envelope || manifest is null => null,
         // Identify, and the heartbeats of death watch.
         (MiscId, null or SelectionId) when manifest is "ID" or "RWHB" or "RWHR" => ByManifest(bytes, manifest),
