@@ -15,7 +15,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
 {
     // R10: with what a run writes, journals forget every few seconds, and who was away for longer takes the state;
     // their logs tell of it.
-    private const string ForgetsSoon = """
+    public const string ForgetsSoon = """
         log-level = INFO
           checkpoint.writes = 1000
           log.keep = 64KiB

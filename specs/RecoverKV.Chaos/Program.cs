@@ -9,6 +9,7 @@ using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Membership;
 using RecoverKV.Chaos.Size;
+using RecoverKV.Chaos.Spaces;
 using RecoverKV.Simulation;
 using RecoverKV.Simulation.Linearizability;
 
@@ -76,6 +77,17 @@ internal static partial class Program
         };
         locks.SetAction((o, end) => RunAsync(o, ChaosOptions.OfLocks(o.GetValue(Contenders)), end));
         root.Add(locks);
+        var spaces = new Command("spaces", "Key spaces are created, moved and deleted under faults.")
+        {
+            Minutes, Seed, Results,
+        };
+        spaces.SetAction(SpacesAsync);
+        root.Add(spaces);
+        var tenants = new Command("tenants") { Contact, HistoryPath, Seed };
+        tenants.Hidden = true;
+        tenants.SetAction((o, _) => Tenant.RunAllAsync(
+            o.GetRequiredValue(Contact).Split(','), o.GetRequiredValue(HistoryPath), o.GetValue(Seed)));
+        root.Add(tenants);
         var watchers = new Command("watchers", "Watchers under full load: one is stopped, and the sequencer killed.")
         {
             Stop, Results,
@@ -192,6 +204,20 @@ internal static partial class Program
             var run = new WatchersRun(TimeSpan.FromSeconds(parsed.GetValue(Stop)), Console.Out);
             var (text, violations) = await run.RunAsync(cancellation);
             return Report(text, parsed.GetValue(Results), WatchersRun.Section, violations);
+        }
+        catch (ChaosException e)
+        {
+            return Wrong(e.Message);
+        }
+    }
+
+    private static async Task<int> SpacesAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        try
+        {
+            var run = new SpacesRun(TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), Console.Out);
+            var (text, violations) = await run.RunAsync(cancellation);
+            return Report(text, parsed.GetValue(Results), SpacesRun.Section, violations);
         }
         catch (ChaosException e)
         {
