@@ -79,6 +79,9 @@ internal sealed class Backend(NodeStore own)
     /// <inheritdoc cref="NodeStore.Removed"/>
     public CancellationToken Removed => own.Removed;
 
+    /// <summary>Whether this is the replica of a key space that has moved to another node.</summary>
+    public bool HasMoved => own.Settings.Space is not null && Removed.IsCancellationRequested;
+
     /// <summary>Whether this node is a learner, which includes an observer.</summary>
     public bool IsLearner => Facts.AsLearner is not null;
 

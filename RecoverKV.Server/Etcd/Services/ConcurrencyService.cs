@@ -89,7 +89,8 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
     private async Task<(Api.ResponseHeader Header, Api.LeaderKey Leader)> ContendAsync(
         Caller caller, ByteString name, long lease, ByteString value, CancellationToken cancellation)
     {
-        if (lease == 0) lease = (await leases.GrantAsync(caller, new() { TTL = DefaultSeconds }, cancellation)).ID;
+        var namesLease = lease != 0;
+        if (!namesLease) lease = (await leases.GrantAsync(caller, new() { TTL = DefaultSeconds }, cancellation)).ID;
         var key = ByteString.CopyFrom([.. name.Span, .. Encoding.ASCII.GetBytes($"/{lease:x}")]);
         // The put keeps the key's place if this lease is already a contender.
         var put = await kv.PutAsync(caller, new() { Key = key, Value = value, Lease = lease, PrevKv = true }, default);
@@ -109,6 +110,12 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
                 if (found.Items is not [_, var predecessor]) return (backend.Header(revision), own);
                 await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, cancellation);
             }
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && backend.HasMoved)
+        {
+            // The call is repeated at another replica, where the same lease keeps its place.
+            if (!namesLease) await WithdrawAsync(caller, own, CancellationToken.None);
+            throw EtcdErrors.Stopped;
         }
         catch (Exception e) when (e is OperationCanceledException or RpcException && backend.IsFollowing)
         {

@@ -26,6 +26,7 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
 {
     // In milliseconds. A member stays for longer than this after it is known to be leaving.
     private const long TargetAge = 500;
+    private const long SearchTime = 5000;
 
     private readonly ConditionalWeakTable<SpaceReplica, Apis> _apis = [];
     private readonly ConcurrentDictionary<Guid, Route> _routes = [];
@@ -59,7 +60,8 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
     public async Task ServeAsync(string name, SpaceApi api, HttpContext http)
     {
         await host.Loaded.WaitAsync(http.RequestAborted);
-        for (var end = Environment.TickCount64 + 5000; ; await Task.Delay(50, http.RequestAborted))
+        var waiting = WaitingCall.Keep(http);
+        for (var end = Environment.TickCount64 + SearchTime; ; await Task.Delay(50, http.RequestAborted))
         {
             if (!host.Catalogue.Current.Spaces.TryGetValue(name, out var space))
             {
@@ -68,7 +70,12 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
                 return;
             }
 
-            if (await TryServeAsync(space, api, http)) return;
+            if (await TryServeAsync(space, api, http))
+            {
+                if (waiting is null || !WaitingCall.TryReset(http, waiting)) return;
+                end = Environment.TickCount64 + SearchTime;
+            }
+
             if (Environment.TickCount64 < end) continue;
             await RefuseAsync(http, $"no node serves the key space {name}");
             return;

@@ -38,7 +38,8 @@ internal sealed class TunnelClient(SpaceHost host) : IDisposable
     public async Task ForwardAsync(Member node, Guid space, SpaceApi api, HttpContext http)
     {
         // The other node enforces the limits.
-        http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+            size.MaxRequestBodySize = null;
         http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var body = new RequestBody(http.Request.Body, end.Token);

@@ -45,6 +45,33 @@ public sealed class MovesSpec
     }
 
     [Fact]
+    public async Task Callers_that_wait_for_a_lock_keep_their_order_through_a_move()
+    {
+        await using var pool = await TestPool.StartAsync(2);
+        var port = Ports.Next(10);
+        var client = await pool.CreateAsync("a", 1, port);
+        var from = (await pool.NodesOfAsync("a"))[0];
+        using EtcdClient first = new(port), second = new(port + 1);
+        List<Task<LockResponse>> calls = [];
+        foreach (var etcd in new[] { first, first, second })
+        {
+            var request = new LockRequest { Name = EtcdClient.B("l"), Lease = await etcd.GrantAsync(600) };
+            calls.Add(etcd.CallAsync<LockResponse>("v3lockpb.Lock/Lock", request));
+            await Poll.UntilAsync(() => client.RangeAsync(KeyRange.All), found => found.Items.Count == calls.Count);
+        }
+
+        await pool.Admin.MoveSpaceAsync("a", from);
+        await pool.UntilEmptyAsync(from);
+
+        for (var i = 0; i < calls.Count; i++)
+        {
+            var held = await calls[i];
+            Assert.DoesNotContain(calls[(i + 1)..], call => call.IsCompleted);
+            await first.CallAsync<UnlockResponse>("v3lockpb.Lock/Unlock", new UnlockRequest { Key = held.Key });
+        }
+    }
+
+    [Fact]
     public async Task A_node_without_a_replica_forwards_by_port_and_by_host_name()
     {
         await using var pool = await TestPool.StartAsync(2);
