@@ -66,7 +66,7 @@ internal sealed class NodeFronts : IAsyncDisposable
     {
         _ = Store.Credentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
         _running.Push(Spaces = new KeySpaces(Store, _log));
-        if (_meter is not null) _export = new MetricsExport(Store, _meter);
+        if (_meter is not null) _export = new MetricsExport(Store, _meter, Spaces.Host);
         if (_settings.Archive is { } archive)
             _running.Push(Archiver = new Archiver(Store, archive, _log.For("archive")));
         var (grpc, actors, etcd, http) = (_settings.Grpc, _settings.ActorApi, _settings.Etcd, _settings.Http);
@@ -116,13 +116,15 @@ internal sealed class NodeFronts : IAsyncDisposable
     {
         _running.Push(new SpacePorts(Spaces.Host, Spaces.Calls, _log));
         _running.Push(await EtcdEndpoint.StartAsync(
-            Store, _log.For("etcd API"), _export, (space, http) => Spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)));
+            Store, _log.For("etcd API"), _export,
+            (space, http) => Spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)));
         EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);
     }
 
     private async Task StartHttpAsync(HttpSettings http)
     {
-        _running.Push(await HttpEndpoint.StartAsync(Store, _log.For("HTTP"), _export));
+        _running.Push(await HttpEndpoint.StartAsync(
+            Store, _log.For("HTTP"), _export, (space, call) => Spaces.Calls.ServeAsync(space, SpaceApi.Console, call)));
         HttpUrl = Url(http.Tls, http.Host, http.Port);
     }
 

@@ -7,6 +7,7 @@ using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Monitoring;
@@ -22,13 +23,15 @@ internal sealed class MetricsExport : IDisposable
     private const int ShutdownMilliseconds = 1000;
 
     private readonly NodeGauges _gauges;
+    private readonly SpaceGauges? _spaces;
     private readonly MeterProvider _provider;
     private RequestDelegate? _scrape;
 
-    public MetricsExport(NodeStore node, Meter meter)
+    public MetricsExport(NodeStore node, Meter meter, SpaceHost? spaces = null)
     {
         var settings = node.Settings;
         _gauges = new NodeGauges(node, meter);
+        if (spaces is not null) _spaces = new SpaceGauges(spaces, meter);
         var builder = Sdk.CreateMeterProviderBuilder()
             .SetResourceBuilder(ResourceBuilder.CreateEmpty()
                 .AddService("recoverkv", serviceInstanceId: settings.Self.Node.Name)
@@ -45,7 +48,7 @@ internal sealed class MetricsExport : IDisposable
                 (prometheus.ScrapeResponseCacheDurationMilliseconds, prometheus.ScopeInfoEnabled) = (0, false));
         }
 
-        if (settings.Otlp.Endpoint is not null) builder.AddReader(new OtlpReader(settings.Otlp, _gauges));
+        if (settings.Otlp.Endpoint is not null) builder.AddReader(new OtlpReader(settings.Otlp, RefreshAsync));
         _provider = builder.Build();
 
         // The meters of all nodes in this process have the same name.
@@ -55,7 +58,7 @@ internal sealed class MetricsExport : IDisposable
     /// <summary>Serves <c>/metrics</c>.</summary>
     public async Task ScrapeAsync(HttpContext http)
     {
-        await _gauges.RefreshAsync();
+        await RefreshAsync();
         // The exporter offers its handler only as a middleware.
         _scrape ??= new ApplicationBuilder(new ServiceCollection().BuildServiceProvider())
             .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, null, null, null).Build();
@@ -79,13 +82,15 @@ internal sealed class MetricsExport : IDisposable
         _provider.Dispose();
     }
 
-    private sealed class OtlpReader(OtlpSettings settings, NodeGauges gauges)
+    private Task RefreshAsync() => Task.WhenAll(_gauges.RefreshAsync(), _spaces?.RefreshAsync() ?? Task.CompletedTask);
+
+    private sealed class OtlpReader(OtlpSettings settings, Func<Task> refresh)
         : PeriodicExportingMetricReader(ExporterFor(settings), (int)settings.Interval.TotalMilliseconds)
     {
         protected override bool OnCollect(int timeoutMilliseconds)
         {
             // The reader has a thread of its own, and its interface is synchronous.
-            gauges.RefreshAsync().GetAwaiter().GetResult();
+            refresh().GetAwaiter().GetResult();
             return base.OnCollect(timeoutMilliseconds);
         }
 

@@ -15,7 +15,7 @@ internal static class StatusJson
     };
 
     /// <summary>The output of <c>status</c>.</summary>
-    public static string OfCluster(StatusOverview overview) => Serialize(new
+    public static string OfCluster(StatusOverview overview, SpaceSummary? spaces = null) => Serialize(spaces, new
     {
         Nodes = overview.Nodes.Select(node => Fields(node, overview)),
         Others = overview.Others.Select(node => Fields(node, overview)),
@@ -23,8 +23,8 @@ internal static class StatusJson
     });
 
     /// <summary>The output of <c>status NODE</c>.</summary>
-    public static string OfNode(NodeStatus node, StatusOverview overview) =>
-        Serialize(new { Nodes = new[] { Fields(node, overview) } });
+    public static string OfNode(NodeStatus node, StatusOverview overview, SpaceSummary? spaces = null) =>
+        Serialize(spaces, new { Nodes = new[] { Fields(node, overview) } });
 
     /// <summary>The response of <c>/status</c>: a node's object, with the learners and the pool as it sees
     /// them.</summary>
@@ -35,6 +35,19 @@ internal static class StatusJson
         json["learners"] = JsonSerializer.SerializeToNode(
             (node.Figures?.Learners ?? []).Select(n => new { Id = n.Node, n.Lag, n.IsObserver }), Indented);
         json["pool"] = JsonSerializer.SerializeToNode(overview.Pool.Select(Fields), Indented);
+        return Serialize(json);
+    }
+
+    private static string Serialize(SpaceSummary? spaces, object nodes)
+    {
+        var json = JsonSerializer.SerializeToNode(nodes, Indented)!;
+        if (spaces?.Shown is { } shown) json["space"] = shown;
+        if (spaces is { All.Count: > 0 })
+        {
+            json["spaces"] = JsonSerializer.SerializeToNode(
+                spaces.All.Select(space => new { space.Name, State = SpaceSummary.Name(space.State) }), Indented);
+        }
+
         return Serialize(json);
     }
 

@@ -398,3 +398,38 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="RecoverKVArchiveHole"}', value: 1 }
+
+  - name: each key space has its own alerts
+    interval: 1m
+    input_series:
+      - series: recoverkv_archive_enabled{job="recoverkv", instance="a"}
+        values: 1x20
+      - series: recoverkv_space_serving{job="recoverkv", instance="a", space="down"}
+        values: 0x20
+      - series: recoverkv_space_serving{job="recoverkv", instance="a", space="well"}
+        values: 1x20
+      - series: recoverkv_space_sequencer{job="recoverkv", instance="a", space="well"}
+        values: 1x20
+      - series: recoverkv_space_archive_age_seconds{job="recoverkv", instance="a", space="well"}
+        values: 1x20
+      - series: recoverkv_space_used_bytes{job="recoverkv", instance="a", space="well"}
+        values: 70x20
+      - series: recoverkv_space_quota_bytes{job="recoverkv", instance="a", space="well"}
+        values: 100x20
+      - series: recoverkv_space_used_bytes{job="recoverkv", instance="a", space="full"}
+        values: 90x20
+      - series: recoverkv_space_quota_bytes{job="recoverkv", instance="a", space="full"}
+        values: 100x20
+      - series: recoverkv_space_sequencer{job="recoverkv", instance="a", space="stale"}
+        values: 1x20
+    promql_expr_test:
+      - expr: count by (alertname, space) (ALERTS{alertstate="firing", space!=""})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname, space) (ALERTS{alertstate="firing", space!=""})
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVSpaceUnavailable", space="down"}', value: 1 }
+          - { labels: '{alertname="RecoverKVSpaceReplicaDown", space="down"}', value: 1 }
+          - { labels: '{alertname="RecoverKVSpaceNearQuota", space="full"}', value: 1 }
+          - { labels: '{alertname="RecoverKVSpaceArchiveStale", space="stale"}', value: 1 }

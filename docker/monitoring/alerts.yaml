@@ -211,3 +211,44 @@ groups:
           summary: Some past points of {{ $labels.job }} cannot be restored.
           action: Find them with `recoverkv archive list`. Raise `log.keep` to outlast longer outages of the bucket.
           runbook: docs/backup.md#when-the-bucket-fails
+
+  - name: recoverkv-spaces
+    rules:
+      - alert: RecoverKVSpaceUnavailable
+        expr: max by (job, space) (recoverkv_space_serving) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The key space {{ $labels.space }} of {{ $labels.job }} has no replica that serves.
+          action: Start its nodes, or read the cause in their logs.
+          runbook: docs/monitoring.md#key-spaces
+
+      - alert: RecoverKVSpaceReplicaDown
+        expr: recoverkv_space_serving == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The key space {{ $labels.space }} of {{ $labels.job }} has a replica that does not serve.
+          action: Read the cause in the node's log.
+          runbook: docs/monitoring.md#key-spaces
+
+      - alert: RecoverKVSpaceNearQuota
+        expr: max by (job, space) (recoverkv_space_used_bytes / recoverkv_space_quota_bytes) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The key space {{ $labels.space }} of {{ $labels.job }} uses over 80% of its quota.
+          action: Delete keys, or raise its quota.
+          runbook: docs/monitoring.md#key-spaces
+
+      - alert: RecoverKVSpaceArchiveStale
+        expr: >-
+          max by (job, space) (recoverkv_space_sequencer) == 1
+          and on (job) recoverkv_archive_enabled == 1
+          unless on (job, space) recoverkv_space_archive_age_seconds < 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The key space {{ $labels.space }} of {{ $labels.job }} has no restorable point in the last minute.
+          action: Read the cause in `recoverkv status --space NAME`.
+          runbook: docs/backup.md#watch-the-archive

@@ -8,6 +8,8 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>status [NODE] [--json]</c></summary>
 internal static class StatusCommand
 {
+    private static readonly TimeSpan SpacesTimeout = TimeSpan.FromSeconds(1);
+
     public static Command Create(CommandContext context)
     {
         var node = Arguments.NeverEmpty(new Argument<string>("NODE")
@@ -21,16 +23,20 @@ internal static class StatusCommand
             async (parsed, client, cancellation) =>
             {
                 var (overview, asJson) = (await AskAsync(client, cancellation), parsed.GetValue(json));
+                var spaces = new SpaceSummary(SpaceOption.Read(parsed), []);
                 if (parsed.GetValue(node) is not { } name)
                 {
+                    if (spaces.Shown is null or SpaceName.Default
+                        && overview.Nodes.Any(n => n is { IsSequencer: true, IsServing: true, Figures.HasSpaces: true }))
+                        spaces = spaces with { All = await ListSpacesAsync(client, cancellation) };
                     context.Terminal.Out.Write(
-                        asJson ? StatusJson.OfCluster(overview) : StatusText.OfCluster(overview));
+                        asJson ? StatusJson.OfCluster(overview, spaces) : spaces.AddTo(StatusText.OfCluster(overview)));
                     return ExitCode.Done;
                 }
 
                 var one = Find([.. overview.Nodes, .. overview.Others], name);
                 context.Terminal.Out.Write(
-                    asJson ? StatusJson.OfNode(one, overview) : StatusText.OfNode(one, overview));
+                    asJson ? StatusJson.OfNode(one, overview, spaces) : spaces.AddTo(StatusText.OfNode(one, overview)));
                 return one.IsServing ? ExitCode.Done : ExitCode.Negative;
             });
         command.Add(node);
@@ -45,6 +51,23 @@ internal static class StatusCommand
             .Where(other => other.Figures?.Standing is NodeStanding.Removed or NodeStanding.Waiting)
             .ExceptBy(nodes.Select(node => node.Node), other => other.Node);
         return new StatusOverview(nodes) { Others = [.. others] };
+    }
+
+    // The status of the nodes needs neither a quorum nor a role, so it is shown even if this fails.
+    private static async Task<IReadOnlyList<SpaceInfo>> ListSpacesAsync(
+        RecoverKvClient client, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(SpacesTimeout);
+        try
+        {
+            return await client.ListSpacesAsync(limit.Token);
+        }
+        catch (Exception e) when (e is RecoverKvException or OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return [];
+        }
     }
 
     private static NodeStatus Find(IReadOnlyList<NodeStatus> nodes, string name) =>

@@ -18,6 +18,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
     /// <summary>How many watches may be open at once.</summary>
     public const int MaxWatches = 16;
 
+    /// <summary>The refusal of an edit.</summary>
+    public const string ReadOnly = "the console is read-only: set recoverkv.http.console = read-write to allow edits";
+
     // Each may hold a few MiB.
     private const int MaxConcurrentCalls = 8;
 
@@ -122,9 +125,11 @@ internal sealed class ConsoleApi : IAsyncDisposable
         ConsoleOperation.Roles => CallAsync<AccessList.Request, AccessList.Page<AccessList.RoleRow>>(
             http, (client, list, who, end) => AccessList.RolesAsync(client, list, _logins.LimitedUser(who), end),
             ended),
+        ConsoleOperation.Spaces => CallAsync<JsonElement, IReadOnlyList<SpaceInfo>>(
+            http, (client, _, _, end) => client.ListSpacesAsync(end), ended, maxBytes: 1024),
         ConsoleOperation.Watch => WatchAsync(http, ended),
-        ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable => throw new BadHttpRequestException(
-            "the console is read-only: set recoverkv.http.console = read-write to allow edits", Status403Forbidden),
+        ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable =>
+            throw new BadHttpRequestException(ReadOnly, Status403Forbidden),
         ConsoleOperation.Put => CallAsync<SingleKey.Put, SingleKey.Edited>(
             http, (client, put, _, end) => SingleKey.PutAsync(client, put, end), ended,
             MaxRequestBytes + 2L * LongestWrite),
@@ -133,7 +138,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
         _ => throw new BadHttpRequestException($"unknown operation \"{name}\"", Status404NotFound),
     };
 
-    private static ConsoleOperation? OperationOf(string name) => Enum.GetValues<ConsoleOperation>()
+    public static ConsoleOperation? OperationOf(string name) => Enum.GetValues<ConsoleOperation>()
         .Cast<ConsoleOperation?>().FirstOrDefault(it => JsonNamingPolicy.CamelCase.ConvertName($"{it}") == name);
 
     private async Task ClusterAsync(HttpContext http, CancellationToken ended)

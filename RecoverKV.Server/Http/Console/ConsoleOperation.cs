@@ -36,4 +36,7 @@ internal enum ConsoleOperation
 
     /// <summary>Deletes one key.</summary>
     Delete,
+
+    /// <summary>The key spaces of the pool.</summary>
+    Spaces,
 }

@@ -7,7 +7,7 @@ namespace RecoverKV.Server.Http.WebConsole;
 /// <summary>The web console: its page at <c>/</c>, and the page's files and API under <c>/console/</c>.</summary>
 internal sealed class ConsoleRoutes : IAsyncDisposable
 {
-    private const string Api = "/console/api/";
+    public const string Api = "/console/api/";
 
     private readonly ConsoleGuard _guard;
     private readonly ConsoleApi _api;

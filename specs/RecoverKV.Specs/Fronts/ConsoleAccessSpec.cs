@@ -34,6 +34,8 @@ public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
         // They list only the user and its own roles.
         [ConsoleOperation.Users] = (new { }, Unauthorized, OK),
         [ConsoleOperation.Roles] = (new { }, Unauthorized, OK),
+        // This node hosts no spaces. SpaceOperationsSpec checks the refusal.
+        [ConsoleOperation.Spaces] = (new { }, ServiceUnavailable, ServiceUnavailable),
         [ConsoleOperation.Watch] = (new { }, Unauthorized, Forbidden),
         [ConsoleOperation.Put] = (new { key = "new", value = "", modRevision = 0 }, Unauthorized, Forbidden),
         [ConsoleOperation.Delete] = (new { key = Private, modRevision = 0 }, Unauthorized, Forbidden),
@@ -82,7 +84,7 @@ public sealed class ConsoleAccessSpec(NodeWithUsers node) : IAsyncLifetime
         {
             var name = JsonNamingPolicy.CamelCase.ConvertName($"{operation}");
             await CallAsync(name, request, null, anonymous);
-            await CallAsync(name, request, "forged", anonymous);
+            await CallAsync(name, request, "forged", anonymous == OK ? OK : Unauthorized);
             var response = await CallAsync(name, request, token, withoutPermissions);
             if (withoutPermissions == OK) Assert.DoesNotContain(Private, $"{response}", StringComparison.Ordinal);
         }

@@ -94,6 +94,7 @@ public sealed partial class PrometheusSpec
         await client.PutAsync("key", "value");
         await client.GetAsync("key");
         await client.CheckpointAsync("a");
+        await client.CreateSpaceAsync("shop", new() { QuotaBytes = 16 * 1024 * 1024 });
     }
 
     // With the values that Grafana gives the variables.

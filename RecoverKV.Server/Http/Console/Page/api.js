@@ -1,6 +1,7 @@
 // The only module that talks to the node.
 
 import { storage } from "./dom.js";
+import { space, spacePath } from "./route.js";
 
 /** The cluster cannot serve the request now, but may later. */
 export class Unavailable extends Error {}
@@ -19,13 +20,15 @@ const unreachable = () => Promise.reject(new Unreachable());
 /** Has an event "refused" whenever the node refuses a request for lack of a login or a permission. */
 export const refusals = new EventTarget();
 
+const tokenKey = `${spacePath(space)}token`;
+
 // The token is not a cookie: a browser would send that by itself, and to every other port of the host too.
-let token = storage("sessionStorage")?.getItem("token");
+let token = storage("sessionStorage")?.getItem(tokenKey);
 
 export function setToken(value) {
   token = value;
-  if (value) storage("sessionStorage")?.setItem("token", value);
-  else storage("sessionStorage")?.removeItem("token");
+  if (value) storage("sessionStorage")?.setItem(tokenKey, value);
+  else storage("sessionStorage")?.removeItem(tokenKey);
 }
 
 async function post(operation, request, signal) {

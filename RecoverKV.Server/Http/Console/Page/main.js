@@ -7,19 +7,23 @@ import { clock } from "./format.js";
 import { openKeys, resetKeys } from "./keys.js";
 import { openLeases, resetLeases } from "./leases.js";
 import { isSessionKnown, needsLogin, setAuthEnabled, startSession } from "./login.js";
-import { currentRoute } from "./route.js";
+import { currentRoute, space, spacePath } from "./route.js";
+import { openSpaces, resetSpaces } from "./spaces.js";
 import { openUsers, resetUsers } from "./users.js";
 import { openWatch, resetWatch } from "./watch.js";
 
-const views = { cluster: () => {}, keys: openKeys, watch: openWatch, leases: openLeases, users: openUsers };
+const views = {
+  cluster: () => {}, keys: openKeys, watch: openWatch, leases: openLeases, users: openUsers, spaces: openSpaces,
+};
 const tabs = [...document.querySelectorAll(".top nav a")];
 
 function navigate() {
   const { view, parameters } = currentRoute();
   const current = Object.hasOwn(views, view) ? view : "cluster";
-  const isLocked = current !== "cluster" && needsLogin();
+  const isPublic = current === "cluster" || current === "spaces";
+  const isLocked = !isPublic && needsLogin();
   // A view fills its form from the address when it opens, so it cannot be used until then.
-  const isPending = current !== "cluster" && !isSessionKnown();
+  const isPending = !isPublic && !isSessionKnown();
   Object.keys(views).forEach((name, i) => {
     byId(`${name}-view`).hidden = name !== current || isLocked || isPending;
     setAttributes(tabs[i], { "aria-current": name === current && "page" });
@@ -32,7 +36,7 @@ function navigate() {
 }
 
 function onUserChange(isFirst) {
-  if (!isFirst) [resetKeys, resetWatch, resetLeases, resetUsers].forEach(reset => reset());
+  if (!isFirst) [resetKeys, resetWatch, resetLeases, resetUsers, resetSpaces].forEach(reset => reset());
   navigate();
 }
 
@@ -68,7 +72,7 @@ function setOffline(message, ...more) {
 function otherConsoles({ node, nodes }) {
   const links = nodes
     .filter(({ id, consoleUrl }) => id !== node && /^https?:\/\/[^/#]+\/$/.test(consoleUrl))
-    .map(({ id, consoleUrl }) => html("a", { href: consoleUrl + location.hash }, id));
+    .map(({ id, consoleUrl }) => html("a", { href: consoleUrl + spacePath(space) + location.hash }, id));
   return links.length ? [" Or open the console of", ...links] : [];
 }
 
@@ -93,7 +97,7 @@ async function followCluster() {
     if (last.nodes.length > 0) known = last;
     setOffline(null);
     setAuthEnabled(last.isAuthEnabled);
-    document.title = `RecoverKV · ${last.node}`;
+    document.title = `RecoverKV · ${space === "default" ? "" : `${space} · `}${last.node}`;
     document.body.classList.toggle("editable", last.isEditable);
     const isOutside = last.nodes.length > 0 && last.nodes.every(node => node.id !== last.node);
     update(byId("served-by"),

@@ -12,3 +12,13 @@ export function link(view, parameters = {}) {
 
 /** The link that shows a key among its siblings. */
 export const keyLink = key => link("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key });
+
+const named = location.pathname.match(/\/spaces\/([a-z0-9-]+)\/$/i)?.[1];
+
+/** The key space that the page shows. Each has a page of its own, at spaces/NAME/. */
+export const space = named ?? "default";
+
+/** The path of a space's page, below that of the default space. */
+export const spacePath = name => (name === "default" ? "" : `spaces/${encodeURIComponent(name)}/`);
+
+export const spaceLink = name => (named ? "../../" : "./") + spacePath(name);

@@ -26,6 +26,21 @@ public sealed partial class ConsoleBrowserSpec(ConsoleBrowser browser) : IClassF
         await browser.ClosePagesAsync(), error => Assert.Matches(_expectedError ?? "no error is expected", error));
 
     [ProgramFact(Program, Remedy)]
+    public async Task A_key_space_is_opened_from_the_list_or_by_its_name()
+    {
+        await Client.CreateSpaceAsync("shop", new() { QuotaBytes = 16 * 1024 * 1024 });
+        var page = await browser.OpenAsync("#spaces");
+        await page.ClickAsync("#spaces a:text-is('shop')");
+        await Expect(page.Locator("#space")).ToHaveTextAsync("Space shop");
+        await Expect(page.Locator("#health")).ToHaveTextAsync("Healthy");
+        await page.Keyboard.PressAsync("6");
+        await page.FillAsync("#spaces-name", "default");
+        await page.ClickAsync("#spaces-form .primary");
+        await Expect(page).ToHaveURLAsync(browser.UrlOf("node1"));
+        await Client.DeleteSpaceAsync("shop", "shop");
+    }
+
+    [ProgramFact(Program, Remedy)]
     public async Task A_killed_node_is_seen_to_leave_return_as_a_ZOMBIE_close_its_gap_and_become_ALIVE()
     {
         var nodes = (await Client.GetStatusAsync()).Nodes.OrderBy(node => node.IsSequencer).ToList();
