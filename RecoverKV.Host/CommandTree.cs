@@ -65,7 +65,9 @@ internal static class CommandTree
             }
             else
             {
-                var names = OptionNames(command).Concat(ConnectionOptions).Append("--json");
+                // The option of a subcommand, such as --stale, is misplaced and not a misspelling of --space.
+                var isMisplaced = command.Subcommands.SelectMany(OptionNames).Contains(argument.Split('=')[0]);
+                var names = isMisplaced ? [] : OptionNames(command).Concat(ConnectionOptions).Append("--json");
                 throw UnknownOption(argument, names, "; the options of a command go after its name");
             }
 

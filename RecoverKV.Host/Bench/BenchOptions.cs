@@ -111,6 +111,7 @@ internal sealed class BenchOptions
         command.Add(_settings);
         command.Add(_json);
         command.Add(_html);
+        SpaceOption.AddTo(command);
         _tls = new TlsArguments(command);
         _user = new UserArguments(command, terminal);
     }
@@ -134,6 +135,7 @@ internal sealed class BenchOptions
             throw new UsageException(
                 "--durability, --data, --tls and --set apply only to a temporary cluster; omit --contact and unset "
                 + "RECOVERKV_CONTACT");
+        if (contact is null) SpaceOption.Refuse(parsed, "a temporary cluster has only the default space");
         if (durability is not null) settings = [.. settings, $"recoverkv.durability={durability}"];
         var json = parsed.GetResult(_json) is { Implicit: false } ? parsed.GetValue(_json) ?? "-" : null;
         var html = parsed.GetValue(_html);
@@ -145,7 +147,8 @@ internal sealed class BenchOptions
             Contact = contact,
             TimeoutSeconds = parsed.GetValue(_timeout),
             Tls = contact is null ? null : _tls.Read(parsed),
-            Login = contact is null ? _user.Refuse(parsed, "--contact") : _user.Read(parsed),
+            Login = contact is null ? _user.Refuse(parsed, "--contact")
+                : _user.Read(parsed) with { Space = SpaceOption.Read(parsed) },
             WithTls = parsed.GetValue(_withTls),
             Data = parsed.GetValue(_data) ?? Path.GetTempPath(),
             NodeSettings = settings,

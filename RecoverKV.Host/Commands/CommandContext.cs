@@ -69,13 +69,22 @@ internal sealed class CommandContext
         command.SetAction(async (parsed, cancellation) =>
         {
             // First, because a password on standard input comes before the command's own input.
-            var login = user.Read(parsed);
+            var login = user.Read(parsed) with { Space = SpaceOption.Read(parsed) };
             var run = read(parsed);
             await using var client = await ConnectAsync(parsed, parsed.GetValue(seconds), tls, login, cancellation);
             return await run(client, cancellation);
         });
         return command;
     }
+
+    /// <summary>A command that injects a fault into a node. Only the default space accepts those.</summary>
+    public Command NewFaultCommand(
+        string name, string description, Func<ParseResult, RecoverKvClient, CancellationToken, Task<int>> run) =>
+        NewCommand(name, description, parsed =>
+        {
+            SpaceOption.Refuse(parsed, $"{name} does not apply to a single key space");
+            return (client, cancellation) => run(parsed, client, cancellation);
+        });
 
     /// <summary>A command that manages the pool, and so always uses the default space.</summary>
     public Command NewPoolCommand(string name, string description, Func<ParseResult, StoreCall> read)
@@ -100,7 +109,6 @@ internal sealed class CommandContext
             ConnectTimeout = timeout,
             Tls = tls.Read(parsed),
             Zone = zone,
-            Space = SpaceOption.Read(parsed),
         };
         var contact = Contacts.Given(parsed, Contact, tls) ?? Contacts.Default.Split(',');
         var connecting = RecoverKvClient.ConnectAsync(contact, login.ApplyTo(options), cancellation);

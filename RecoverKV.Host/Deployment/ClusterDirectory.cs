@@ -76,10 +76,10 @@ internal sealed class ClusterDirectory(string path, int days)
     }
 
     /// <summary>Gives a node's bundle a new certificate, and a new node file unless that is null.</summary>
-    public void WriteBundle(Member node, string? nodeFile)
+    public void WriteBundle(Member node, string? nodeFile, string spaceDomain)
     {
         var (name, host) = (node.Node.Name, Client.Network.Hosts.Bare(node.Host));
-        Certificates.Subdirectory(name).MakeNode(name, [host], days);
+        Certificates.Subdirectory(name).MakeNode(name, spaceDomain == "" ? [host] : [host, $"*.{spaceDomain}"], days);
         using var script = new StreamReader(typeof(ClusterDirectory).Assembly.GetManifestResourceStream(Script)!);
         Write(Path.Combine(path, name, Script), script.ReadToEnd().ReplaceLineEndings("\n"));
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(Path.Combine(path, name, Script), OwnerOnly);

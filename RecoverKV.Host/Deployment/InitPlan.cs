@@ -62,7 +62,8 @@ internal sealed class InitPlan
     /// <summary>Writes the files.</summary>
     public void Write()
     {
-        foreach (var (node, file) in Bundles) _directory.WriteBundle(node, file);
+        foreach (var (node, file) in Bundles)
+            _directory.WriteBundle(node, file, _nodes.First(n => SameName(n.Self, node)).Etcd.SpaceDomain);
         if (IsNewCluster) _directory.Settings = _settings;
         if (_renewsClients) _directory.WriteClientCertificates(_administrator);
         _directory.WriteClientFiles(_nodes, _administrator);

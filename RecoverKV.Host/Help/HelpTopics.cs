@@ -543,6 +543,9 @@ internal static class HelpTopics
 
             Use --bump-revision if applications keep revisions, uids or fencing tokens from the old cluster. A cluster
             from an archive is bumped by default, to 1000000000 above the last write in the archive.
+
+            With --into-space, the data becomes a new key space of a running pool. --space selects the space to read
+            from an archive.
             """,
             "recoverkv restore monday.rkv restored --bump-revision 1000000000",
             "recoverkv restore monday.rkv restored --nodes a@db1:4051,b@db2:4051",
@@ -581,6 +584,9 @@ internal static class HelpTopics
 
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. Existing data is
             never overwritten. To read a file into a running cluster, use `load`.
+
+            With --into-space, the copy becomes a new key space of a running pool. --contact, --profile and the options
+            that begin with --pool- apply to that pool.
             """,
             "recoverkv import --etcd 10.0.0.1:2379",
             "recoverkv import --etcd 10.0.0.1:2379 imported --nodes a,b,c",

@@ -1,6 +1,8 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Host.Commands;
 using RecoverKV.Host.Loading;
 
 namespace RecoverKV.Host.Importing;
@@ -11,7 +13,11 @@ namespace RecoverKV.Host.Importing;
 /// <param name="Revision">The revision at which the new cluster starts.</param>
 /// <param name="SourceChanged">Whether etcd went on to later revisions during the import.</param>
 /// <param name="Access">The users and roles.</param>
-internal sealed record Imported(BackupInfo Source, Guid Cluster, long Revision, bool SourceChanged, AccessState Access);
+internal sealed record Imported(BackupInfo Source, Guid Cluster, long Revision, bool SourceChanged, AccessState Access)
+{
+    /// <summary>What is added to the revision of the copy.</summary>
+    public long Bump => Revision - Source.Totals.Revision;
+}
 
 /// <summary>One import: it copies etcd into a temporary backup, compares that with etcd, and restores it.</summary>
 /// <param name="terminal">Where progress and warnings go.</param>
@@ -62,6 +68,19 @@ internal sealed class ImportRun(
         }
     }
 
+    /// <summary>Runs it into a new key space, instead of data directories.</summary>
+    /// <exception cref="ImportException">etcd cannot be copied.</exception>
+    public Task<SpaceInfo> IntoSpaceAsync(NewSpace space, CancellationToken cancellation) =>
+        space.CreateAsync(async backup =>
+        {
+            var copied = await CopyAsync(backup, cancellation);
+            if (!copied.Access.IsEmpty)
+                Report(
+                    "warning: the users are copied without passwords, and authentication is disabled unless the space "
+                    + "gets an administrator; see `user list`, `user passwd` and `auth enable` with --space");
+            return (backup, copied.Bump);
+        }, cancellation);
+
     private FileStream Lock()
     {
         try
@@ -77,6 +96,23 @@ internal sealed class ImportRun(
     }
 
     private async Task<Imported> RunAsync(string backup, CancellationToken cancellation)
+    {
+        var copied = await CopyAsync(backup, cancellation);
+        Report("creating the data directories");
+        var (_, cluster) = Backup.Restore(backup, target, nodes, copied.Bump, checkpoint =>
+        {
+            cancellation.ThrowIfCancellationRequested();
+            ImportVerifier.CheckNode(checkpoint, copied.Source.Totals);
+        });
+        if (!copied.Access.IsEmpty)
+            Report(
+                "warning: the new cluster has authentication disabled, so every client may do everything; set the "
+                + "passwords with `recoverkv user passwd USER`, then run `recoverkv auth enable`");
+        return copied with { Cluster = cluster };
+    }
+
+    // The result has no cluster yet.
+    private async Task<Imported> CopyAsync(string backup, CancellationToken cancellation)
     {
         var (revision, count) = await _source.HeadAsync(cancellation);
         Report($"copying {count} keys at revision {revision} from {etcd.Name}");
@@ -98,21 +134,11 @@ internal sealed class ImportRun(
         // etcd has moved on, the copy lacks changes that a client may have seen, so every such watch must fail.
         var changed = latest > revision;
         var step = bump + (changed ? latest - revision + 2 : 1);
-        Report("creating the data directories");
-        var (_, cluster) = Backup.Restore(backup, target, nodes, step, checkpoint =>
-        {
-            cancellation.ThrowIfCancellationRequested();
-            ImportVerifier.CheckNode(checkpoint, info.Totals);
-        });
         if (changed)
             Report($"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
         foreach (var warning in users.Warnings) Report($"warning: {warning}");
-        if (!users.State.IsEmpty)
-            Report(
-                "warning: the new cluster has authentication disabled, so every client may do everything; set the "
-                + "passwords with `recoverkv user passwd USER`, then run `recoverkv auth enable`");
         WarnAbout(copy.Leases);
-        return new Imported(info, cluster, revision + step, changed, users.State);
+        return new Imported(info, Guid.Empty, revision + step, changed, users.State);
     }
 
     private void WarnAbout(ImportedLeases leases)

@@ -23,7 +23,7 @@ internal sealed class DataFolder : IDisposable
             var folder = new DataFolder(Lock(path));
             try
             {
-                if (options.Fresh) Empty(path, options.Plan());
+                if (options.Fresh) Empty(path, [.. options.Plan(), .. options.PlanSpares()]);
                 else if (options.Changed is null) CheckSize(path, options.Nodes);
                 if (options.Changed is null) ChangedMembership.Delete(path);
                 // A partition is for the tests of one run.

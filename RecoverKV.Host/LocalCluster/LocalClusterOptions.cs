@@ -17,6 +17,9 @@ internal sealed record LocalClusterOptions
     /// <summary>How many nodes the cluster is created with.</summary>
     public required int Nodes { get; init; }
 
+    /// <summary>How many spares follow those nodes.</summary>
+    public int Spares { get; init; }
+
     /// <summary>The current nodes, if the membership has changed; otherwise null.</summary>
     public ChangedMembership? Changed { get; init; }
 
@@ -88,7 +91,7 @@ internal sealed record LocalClusterOptions
     {
         var folder = CertificateFolder.Open(Path.Combine(Data, "tls"));
         var options = this with { Certificates = folder };
-        options.MakeNodeCertificates(Plan());
+        options.MakeNodeCertificates(Plan().Concat(PlanSpares()));
         if (!folder.Has(CertificateFolder.Client)) folder.MakeClient(CertificateFolder.Client, CertificateDays);
         return options;
     }
@@ -142,6 +145,11 @@ internal sealed record LocalClusterOptions
     public IReadOnlyList<LocalNode> Plan() => Changed is null
         ? [.. NumberedNodes().Take(Nodes)]
         : [.. Changed.Nodes.Select(member => LocalNode.Of(member, Data)).OrderBy(node => node.Offset)];
+
+    /// <summary>The spares. Those of earlier runs are included, because they may have replicas of key spaces.</summary>
+    public IReadOnlyList<LocalNode> PlanSpares() =>
+        [.. NumberedNodes().Skip(Nodes).Where((node, i) => i < Spares || !Fresh && NodeConfigFile.IsSpare(node))
+            .ExceptBy(Plan().Select(node => node.Id), node => node.Id)];
 
     /// <summary>All nodes that there can be, from node1, at consecutive ports.</summary>
     public IEnumerable<LocalNode> NumberedNodes() =>

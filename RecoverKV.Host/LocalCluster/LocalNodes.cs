@@ -14,7 +14,7 @@ internal sealed class LocalNodes
     private readonly Action<string> _notice;
     private readonly ConcurrentDictionary<string, Supervised> _started = [];
     private volatile LocalClusterOptions _options;
-    private volatile Supervised[] _current;
+    private volatile Supervised[] _current, _spares;
     private CancellationToken _stop;
 
     /// <summary>Starts nothing yet.</summary>
@@ -24,6 +24,7 @@ internal sealed class LocalNodes
     {
         (_options, _notice) = (options, notice);
         _current = [.. options.Plan().Select(Supervise)];
+        _spares = [.. options.PlanSpares().Select(Supervise)];
     }
 
     /// <summary>The options, with the current nodes.</summary>
@@ -31,6 +32,9 @@ internal sealed class LocalNodes
 
     /// <summary>The current nodes.</summary>
     public IReadOnlyList<LocalNode> Nodes => [.. _current.Select(each => each.Node)];
+
+    /// <summary>The spares that have not become members.</summary>
+    public IReadOnlyList<LocalNode> Spares => [.. _spares.Select(each => each.Node)];
 
     /// <summary>The current nodes with their processes.</summary>
     public IReadOnlyList<(LocalNode Node, NodeProcess Process)> Processes =>
@@ -41,7 +45,7 @@ internal sealed class LocalNodes
     public async Task CheckPortsAsync()
     {
         var clock = Stopwatch.StartNew();
-        foreach (var node in Nodes)
+        foreach (var node in Nodes.Concat(Spares))
         {
             while (!IsFree(node.Port))
             {
@@ -103,7 +107,7 @@ internal sealed class LocalNodes
     public async Task RunAsync(CancellationToken stop)
     {
         _stop = stop;
-        foreach (var each in _current) Start(each);
+        foreach (var each in _current.Concat(_spares)) Start(each);
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(_started.Values.Select(each => each.Running));
     }
@@ -116,10 +120,12 @@ internal sealed class LocalNodes
         if (_options.Changed?.Nodes.SequenceEqual(members) is true) return false;
         var changed = new ChangedMembership(_options.Nodes, _options.Port, members);
         var options = _options with { Changed = changed };
-        var (before, plan) = (_current, options.Plan());
+        var (previous, plan) = (_current, options.Plan());
+        // A spare that is added keeps its process.
+        Supervised[] before = [.. previous, .. _spares.Where(spare => plan.Any(node => node.Id == spare.Node.Id))];
         options.MakeNodeCertificates(plan.Except(Nodes));
         changed.Write(options.Data);
-        _options = options;
+        (_options, _spares) = (options, [.. _spares.Except(before)]);
         _current = [.. plan.Select(node => Array.Find(before, each => each.Node == node) ?? Supervise(node))];
         foreach (var gone in before.Except(_current))
         {
@@ -129,7 +135,7 @@ internal sealed class LocalNodes
         }
 
         foreach (var added in _current.Except(before)) Start(added);
-        return !before.SequenceEqual(_current);
+        return !previous.SequenceEqual(_current);
     }
 
     /// <summary>Ends all processes at once, now or while they leave.</summary>
@@ -165,7 +171,7 @@ internal sealed class LocalNodes
     /// </summary>
     private ProcessStartInfo Prepare(LocalNode node)
     {
-        NodeConfigFile.Write(node, Nodes, _options);
+        NodeConfigFile.Write(node, Nodes, _options, Spares.Contains(node));
         List<string> arguments = ["node", "--config", node.ConfigFile, "--stop-with-stdin"];
         foreach (var setting in _options.Settings) arguments.AddRange(["--set", setting]);
         var start = ThisProgram.Start(arguments);

@@ -19,16 +19,19 @@ internal static class NodeConfigFile
 
     private const string MembersBegin = "  members = [";
     private const string MembersEnd = "  ]";
+    private const string Spare = "  spare = on";
 
     /// <summary>The text for one node.</summary>
-    public static string Text(LocalNode node, IReadOnlyList<LocalNode> all, LocalClusterOptions options)
+    public static string Text(
+        LocalNode node, IReadOnlyList<LocalNode> all, LocalClusterOptions options, bool isSpare = false)
     {
         var text = new StringBuilder();
         text.Append(Mark).Append('\n');
         text.Append("# To change a setting, run `recoverkv up --set KEY=VALUE`.\n");
         text.Append("recoverkv {\n");
         text.Append("  node = ").Append(Quote(node.Id)).Append('\n');
-        if (options.Changed is null) AppendMembers(text, all);
+        if (isSpare) AppendJoin(text.Append(Spare).Append('\n'), node, all);
+        else if (options.Changed is null) AppendMembers(text, all);
         else if (HasInitialData(node, options)) AppendMembers(text, [.. options.NumberedNodes().Take(options.Nodes)]);
         else AppendJoin(text, node, all);
         text.Append("  data = ").Append(Quote(node.Folder)).Append('\n');
@@ -84,11 +87,12 @@ internal static class NodeConfigFile
         StringBuilder text, LocalNode node, IReadOnlyList<LocalNode> all, LocalClusterOptions options)
     {
         if (options.EtcdPortOf(node) == 0) return;
-        var advertised = all.Where(other => options.EtcdPortOf(other) > 0)
+        var advertised = all.Union([node]).Where(other => options.EtcdPortOf(other) > 0)
             .Select(other => Quote($"{other.Id}@{LocalClusterOptions.Host}:{options.EtcdPortOf(other)}"));
         text.Append("  etcd {\n");
         text.Append("    enabled = on\n");
         text.Append(CultureInfo.InvariantCulture, $"    port = {options.EtcdPortOf(node)}\n");
+        text.Append(CultureInfo.InvariantCulture, $"    space-port-offset = {node.Offset}\n");
         text.Append("    advertise = [").AppendJoin(", ", advertised).Append("]\n");
         text.Append("    port-in-use = warn\n");
         text.Append("  }\n");
@@ -120,9 +124,10 @@ internal static class NodeConfigFile
     }
 
     /// <summary>Writes the file, and its folder if that is gone. Nobody else may read it: it has secrets.</summary>
-    public static void Write(LocalNode node, IReadOnlyList<LocalNode> all, LocalClusterOptions options)
+    public static void Write(
+        LocalNode node, IReadOnlyList<LocalNode> all, LocalClusterOptions options, bool isSpare = false)
     {
-        var text = Text(node, all, options);
+        var text = Text(node, all, options, isSpare);
         Directory.CreateDirectory(node.Folder);
         // A file that is there keeps its mode.
         File.Delete(node.ConfigFile);
@@ -136,6 +141,9 @@ internal static class NodeConfigFile
         var file = Path.Combine(folder, Name);
         return File.Exists(file) && File.ReadLines(file).FirstOrDefault() == Mark;
     }
+
+    /// <summary>Whether a node was last started as a spare.</summary>
+    public static bool IsSpare(LocalNode node) => Marks(node.Folder) && File.ReadLines(node.ConfigFile).Contains(Spare);
 
     /// <summary>With how many nodes the cluster of such a folder was created; 0 if its node joined later, or its file
     /// was not finished.</summary>

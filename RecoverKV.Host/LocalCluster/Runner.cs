@@ -100,6 +100,7 @@ internal sealed class Runner
     private async Task RunAsync(GrpcEndpoint? grpc, ApiAddresses apis, CancellationToken interrupt)
     {
         _lines.Add($"data in {Path.GetFullPath(_options.Data)}, contact {Contact}");
+        foreach (var spare in _cluster.Spares) _lines.Add($"{spare.Id} is a spare at {spare.Address}");
         if (_options.ClientTls is { } tls)
             _lines.Add($"TLS, clients with --cacert {tls.Authority} --cert {tls.Certificate} --key {tls.Key}");
         var servers = string.Join(',', _options.GrpcServers.Select(s => s.Server));

@@ -60,6 +60,7 @@ internal static class AuthCommands
         newPassword.AddTo(command);
         command.SetAction(parsed =>
         {
+            SpaceOption.Refuse(parsed, "reset-root changes the key space whose directory is --data");
             var directory = Path.GetFullPath(parsed.GetRequiredValue(data));
             if (!RootReset.IsDataDirectory(directory))
                 throw new UsageException($"--data: {directory} is not the data directory of a node");

@@ -80,8 +80,11 @@ internal static class CertsCommand
     {
         var at = text.IndexOf('@', StringComparison.Ordinal);
         var (node, host) = at < 0 ? (text, "localhost") : (text[..at], text[(at + 1)..]);
+        var wildcard = host.StartsWith("*.", StringComparison.Ordinal)
+            && Uri.CheckHostName(host[2..]) == UriHostNameType.Dns ? "*." : "";
+        host = host[wildcard.Length..];
         return Member.IsNodeId(node) && node != "authority" && Hosts.Normalize(host, bare: true) is { } normal
-            ? (node, Hosts.Bare(normal))
+            ? (node, wildcard + Hosts.Bare(normal))
             : throw new UsageException(
                 $"--node \"{text}\": expected ID@HOST, where HOST is a host name or IP address without a port");
     }

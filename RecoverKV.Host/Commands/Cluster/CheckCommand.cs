@@ -47,6 +47,7 @@ internal static class CheckCommand
         });
         command.SetAction(async (parsed, _) =>
         {
+            SpaceOption.Refuse(parsed, "check uses only the default space");
             var isNative = parsed.GetResult(contact) is { Implicit: false } || tls.NamesProfile(parsed);
             var login = isNative ? user.Read(parsed) : user.Refuse(parsed, "--contact");
             using var interrupt = new InterruptSource();

@@ -19,7 +19,7 @@ internal static class PartitionCommand
                 "Only restrict the nodes from which NODE may fetch missing writes (gaps). Other traffic is unaffected.",
         };
         var off = new Option<bool>("--off") { Description = "Remove the partition." };
-        var command = context.NewCommand("partition",
+        var command = context.NewFaultCommand("partition",
             "Partition a node from its peers (fault injection)",
             async (parsed, client, cancellation) =>
             {

@@ -12,7 +12,7 @@ internal static class StopCommand
         {
             Description = "Kill the process immediately, like kill -9, instead of shutting down gracefully.",
         };
-        var command = context.NewCommand("stop", "Stop or kill a node (fault injection)",
+        var command = context.NewFaultCommand("stop", "Stop or kill a node (fault injection)",
             async (parsed, client, cancellation) =>
             {
                 await client.StopNodeAsync(parsed.GetRequiredValue(node), !parsed.GetValue(unclean), cancellation);

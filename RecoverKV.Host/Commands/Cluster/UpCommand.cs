@@ -9,7 +9,7 @@ namespace RecoverKV.Host.Commands;
 
 /// <summary>
 /// <c>up [--nodes N] [--data DIR] [--port N] [--fresh] [--tls] [--grpc-port N] [--no-grpc] [--actor-port N]
-/// [--no-actors] [--etcd-port N] [--no-etcd] [--http-port N] [--no-http] [--json]</c>
+/// [--no-actors] [--etcd-port N] [--no-etcd] [--http-port N] [--no-http] [--json] [--spares N]</c>
 /// </summary>
 internal static class UpCommand
 {
@@ -25,6 +25,8 @@ internal static class UpCommand
         var nodes = Arguments.Number("--nodes", 3, 1, 9,
             "The number of nodes of a new cluster. While `up` runs, `member add node4 127.0.0.1:4054` starts another "
             + "node, and `member remove node4` stops it.");
+        var spares = Arguments.Number("--spares", 0, 0, Run - 1,
+            "The number of further nodes, which host key spaces but are not members of the default space.");
         var data = Arguments.NeverEmpty(new Option<string>("--data")
         {
             Description = "The data directory. Each node has a subdirectory in it.",
@@ -73,11 +75,13 @@ internal static class UpCommand
         var settings = SettingsOption.Create();
         var command = new Command("up", "Run a local cluster (the default command)")
         {
-            nodes, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort, noEtcd, httpPort,
-            noHttp, json, settings,
+            nodes, spares, data, port, fresh, chaos, tls, grpcPort, noGrpc, actorPort, noActors, etcdPort, noEtcd,
+            httpPort, noHttp, json, settings,
         };
         command.SetAction(async (parsed, _) =>
         {
+            if (parsed.GetValue(nodes) + parsed.GetValue(spares) > Run)
+                throw new UsageException($"--nodes and --spares must add up to at most {Run}");
             using var free = parsed.GetValue(port) == 0 ? new PortReservation(4 * Run + 1) : null;
             var temporary =
                 free is null || IsGiven(parsed, data) ? null : Directory.CreateTempSubdirectory("recoverkv-");
@@ -103,6 +107,7 @@ internal static class UpCommand
             var options = new LocalClusterOptions
             {
                 Nodes = parsed.GetValue(nodes),
+                Spares = parsed.GetValue(spares),
                 Data = directory,
                 Port = free?.First ?? parsed.GetValue(port),
                 Fresh = parsed.GetValue(fresh),

@@ -86,7 +86,8 @@ internal static class BackupStreams
         }
     }
 
-    private static DirectoryInfo CreateDirectory()
+    /// <summary>Creates a temporary directory for a backup.</summary>
+    public static DirectoryInfo CreateDirectory()
     {
         try
         {

@@ -31,14 +31,21 @@ internal static class ImportCommand
         settings.Description = "A limit that the new nodes will have, such as recoverkv.limits.value. Can be repeated.";
         foreach (var option in (Option[])[nodes, bumpRevision.Option, settings, JsonOutput.NewOption()])
             command.Add(option);
+        var intoSpace = new IntoSpaceOptions(command, terminal, "--pool-");
         command.SetAction(async (parsed, cancellation) =>
         {
             var names = BackupCommands.NodesOf(parsed, nodes);
             var target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(parsed.GetRequiredValue(folder)));
             var options = OptionsOf(parsed.GetValue(settings) ?? []);
             using var etcd = source.Connect(parsed);
-            var imported = await RunAsync(
-                new ImportRun(terminal, etcd, options, target, names, bumpRevision.ValueOf(parsed)), cancellation);
+            var run = new ImportRun(terminal, etcd, options, target, names, bumpRevision.ValueOf(parsed));
+            if (intoSpace.Read(parsed, terminal.Input, folder, nodes) is { } space)
+            {
+                SpaceText.Print(terminal, parsed, await RunAsync(end => run.IntoSpaceAsync(space, end), cancellation));
+                return ExitCode.Done;
+            }
+
+            var imported = await RunAsync(run.RunAsync, cancellation);
             var copied = imported.Source.Totals;
             JsonOutput.Print(
                 terminal, parsed,
@@ -55,11 +62,11 @@ internal static class ImportCommand
     private static ProtocolOptions OptionsOf(string[] settings) =>
         NodeConfig.Of(AnyNode, settings).ProtocolOptions(Guid.Empty, 1, 0);
 
-    private static async Task<Imported> RunAsync(ImportRun run, CancellationToken cancellation)
+    private static async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> run, CancellationToken cancellation)
     {
         try
         {
-            return await InterruptSource.RunAsync(Failed, run.RunAsync, cancellation);
+            return await InterruptSource.RunAsync(Failed, run, cancellation);
         }
         catch (Exception e) when (e is ImportException or BadBackupException or IOException
             or UnauthorizedAccessException or SqliteException or FormatException)

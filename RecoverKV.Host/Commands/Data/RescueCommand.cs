@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
 
 namespace RecoverKV.Host.Commands;
@@ -44,6 +45,13 @@ internal static class RescueCommand
             lines.WriteLine($"{made}: {BackupCommands.Describe(rescued.Backup)}");
             lines.WriteLine(
                 $"rescued from {rescued.From} as a new store, {rescued.Cluster:D}, of {string.Join(", ", names)}");
+            foreach (var spaces in paths.Select(path => Path.Combine(path, DirectoryContents.Spaces)))
+            {
+                if (Directory.Exists(spaces) && Directory.EnumerateDirectories(spaces).Any())
+                    terminal.Error.WriteLine(
+                        $"{Failures.Prefix}warning: the key spaces in {spaces} were not copied; keep that directory");
+            }
+
             BumpRevisionOption.Report(terminal, rescued.Backup, bump);
             JsonOutput.Print(terminal, parsed, null, json =>
             {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands;
 
@@ -10,6 +11,8 @@ internal sealed class RestoreCommand
 {
     // How far a cluster from an archive continues above the archive's last uid.
     private const long Margin = 1_000_000_000;
+
+    private const string Failed = "the restore failed";
 
     private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("FILE")
     {
@@ -31,6 +34,7 @@ internal sealed class RestoreCommand
     private readonly Terminal _terminal;
     private readonly Command _command;
     private readonly ArchivePoint _point;
+    private readonly IntoSpaceOptions _intoSpace;
 
     private RestoreCommand(Terminal terminal)
     {
@@ -40,6 +44,7 @@ internal sealed class RestoreCommand
             _source, _directory, _nodes, _bump.Option, _keepRevision, JsonOutput.NewOption(),
         };
         _point = new ArchivePoint(_command);
+        _intoSpace = new IntoSpaceOptions(_command, terminal);
         _command.SetAction(RunAsync);
     }
 
@@ -56,11 +61,17 @@ internal sealed class RestoreCommand
             _bump.ValueOf(parsed));
         if (plan.Bump > 0 && parsed.GetValue(_keepRevision))
             throw new UsageException("--keep-revision cannot be used with --bump-revision");
+        var space = _intoSpace.Read(parsed, source == "-" ? null : _terminal.Input, _directory, _nodes);
         if (source != "-" && !File.Exists(source) && (ArchiveLocation.IsUrl(source) || Directory.Exists(source)))
             return await InterruptSource.RunAsync(
-                "the restore failed", ended => FromArchiveAsync(plan, ended), cancellation);
+                Failed, ended => space is null ? FromArchiveAsync(plan, ended) : FromArchiveAsync(plan, space, ended),
+                cancellation);
 
         _point.RefuseAll(parsed, $"an archive, but {source} is neither an s3:// URL nor a directory");
+        if (parsed.GetResult(SpaceOption.Name) is not null)
+            throw new UsageException("--space selects a key space of an archive; to create one, use --into-space");
+        if (space is not null)
+            return await InterruptSource.RunAsync(Failed, ended => FromFileAsync(plan, space, ended), cancellation);
         if (directory is null) throw new UsageException("restore: expected DIR after the backup file (see --help)");
         await BackupStreams.ReadAsync(
             _terminal, source, path => Report(plan, Backup.Restore(path, plan.Target, plan.Nodes, plan.Bump), null),
@@ -68,15 +79,52 @@ internal sealed class RestoreCommand
         return ExitCode.Done;
     }
 
-    private async Task<int> FromArchiveAsync(Plan plan, CancellationToken cancellation)
+    private async Task<int> FromFileAsync(Plan plan, NewSpace space, CancellationToken cancellation)
     {
-        BackupCommands.Run(() => Backup.CheckTargets(plan.Target, plan.Nodes));
-        using var progress = new StepProgress(_terminal);
+        var created = await space.CreateAsync(async temporary =>
+        {
+            var backup = plan.Source;
+            await BackupStreams.ReadAsync(_terminal, plan.Source, path =>
+            {
+                Backup.Verify(path);
+                // The copy of standard input would be deleted on return.
+                if (path != plan.Source) File.Move(path, backup = temporary);
+            }, cancellation);
+            return (backup, plan.Bump);
+        }, cancellation);
+        SpaceText.Print(_terminal, plan.Parsed, created);
+        return ExitCode.Done;
+    }
+
+    private async Task<int> FromArchiveAsync(Plan plan, NewSpace space, CancellationToken cancellation)
+    {
+        var created = await space.CreateAsync(async temporary =>
+        {
+            using var progress = new StepProgress(_terminal);
+            var (replay, bumped) = await ReplayAsync(plan, progress, cancellation);
+            BackupCommands.Run(() => Backup.Write(temporary, replay.State, replay.Info, cancellation));
+            return (temporary, bumped.Bump);
+        }, cancellation);
+        SpaceText.Print(_terminal, plan.Parsed, created);
+        return ExitCode.Done;
+    }
+
+    private async Task<(Replay Replay, Plan Bumped)> ReplayAsync(
+        Plan plan, StepProgress progress, CancellationToken cancellation)
+    {
         var (replay, newest) = await _point.ReadAsync(plan.Parsed, plan.Source, progress, cancellation);
         if (!plan.Parsed.GetValue(_keepRevision))
             plan = plan with { Bump = newest - replay.Point.Uid + (plan.Bump > 0 ? plan.Bump : Margin) };
         // A bump discards the key history, so it need not be written.
         if (plan.Bump > 0) replay.State.Compact(replay.State.Revision);
+        return (replay, plan);
+    }
+
+    private async Task<int> FromArchiveAsync(Plan given, CancellationToken cancellation)
+    {
+        BackupCommands.Run(() => Backup.CheckTargets(given.Target, given.Nodes));
+        using var progress = new StepProgress(_terminal);
+        var (replay, plan) = await ReplayAsync(given, progress, cancellation);
         progress.Show("writing the data directories", 0);
         BackupCommands.Run(() =>
         {

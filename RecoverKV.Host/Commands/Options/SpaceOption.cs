@@ -32,4 +32,12 @@ internal static class SpaceOption
             ? throw new UsageException($"{(given is null ? $"the environment variable {Variable}" : Name)}: {problem}")
             : name;
     }
+
+    /// <summary>For a call that can use only the default space.</summary>
+    /// <exception cref="UsageException">The option or the environment names another.</exception>
+    public static void Refuse(ParseResult parsed, string why)
+    {
+        if ((Read(parsed) ?? Environment.GetEnvironmentVariable(Variable)) is not (null or SpaceName.Default))
+            throw new UsageException($"{why}; omit {Name} and unset {Variable}");
+    }
 }

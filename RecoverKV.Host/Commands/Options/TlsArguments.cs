@@ -15,7 +15,8 @@ internal sealed class TlsArguments
     /// <param name="command">Gets the options.</param>
     /// <param name="otherServer">The server's name, if it is not a node. The environment has no defaults for
     /// it.</param>
-    public TlsArguments(Command command, string? otherServer = null)
+    /// <param name="prefix">Begins the names of the options for the files.</param>
+    public TlsArguments(Command command, string? otherServer = null, string prefix = "--")
     {
         Option<string> File(string name, string description) => Arguments.NeverEmpty(new Option<string>(name)
         {
@@ -24,9 +25,10 @@ internal sealed class TlsArguments
         });
 
         _server = otherServer ?? "the nodes";
-        _authority = File("--cacert", $"Use TLS and verify {_server} with the CA certificates in this PEM file.");
-        _certificate = File("--cert", "The client certificate (PEM).");
-        _key = File("--key", "The client's private key (PEM).");
+        _authority = File(
+            $"{prefix}cacert", $"Use TLS and verify {_server} with the CA certificates in this PEM file.");
+        _certificate = File($"{prefix}cert", "The client certificate (PEM).");
+        _key = File($"{prefix}key", "The client's private key (PEM).");
         if (otherServer is null)
         {
             command.Add(_profile = Arguments.NeverEmpty(new Option<string>(Profile.Option)
@@ -79,7 +81,8 @@ internal sealed class TlsArguments
         {
             return certificate is null && key is null ? null
                 : throw new UsageException(
-                    $"--cert and --key require --cacert, the CA certificate used to verify {_server}");
+                    $"{_certificate.Name} and {_key.Name} require {_authority.Name}, the CA certificate used to verify "
+                    + _server);
         }
 
         try
@@ -103,5 +106,5 @@ internal sealed class TlsArguments
 
     private string? ProfileOption(ParseResult parsed) => _profile is null ? null : parsed.GetValue(_profile);
 
-    private static string Variable(string option) => $"RECOVERKV_{option.TrimStart('-').ToUpperInvariant()}";
+    private static string Variable(string option) => $"RECOVERKV_{option.Split('-')[^1].ToUpperInvariant()}";
 }

@@ -7,9 +7,12 @@ namespace RecoverKV.Host.Commands;
 /// <summary>The user of a command. Without a name, it is the user of the client certificate, or nobody.</summary>
 internal sealed record UserLogin(string? Name = null, string? Password = null, bool AllowWithoutTls = false)
 {
+    /// <summary>The key space that has the user; null for the default space.</summary>
+    public string? Space { get; init; }
+
     /// <summary>The options of a client that logs in so.</summary>
     public RecoverKvClientOptions ApplyTo(RecoverKvClientOptions options) =>
-        options with { User = Name, Password = Password, AllowPasswordWithoutTls = AllowWithoutTls };
+        options with { User = Name, Password = Password, AllowPasswordWithoutTls = AllowWithoutTls, Space = Space };
 
     /// <inheritdoc/>
     public override string ToString() => Name ?? "";
@@ -26,10 +29,7 @@ internal sealed class UserArguments
     public const string UserVariable = "RECOVERKV_USER", FileVariable = "RECOVERKV_PASSWORD_FILE",
         WithoutTlsVariable = "RECOVERKV_ALLOW_PASSWORD_WITHOUT_TLS";
 
-    private readonly Option<string> _user = Arguments.NeverEmpty(new Option<string>("--user") { HelpName = "NAME" });
-    private readonly Option<string> _file =
-        Arguments.NeverEmpty(new Option<string>("--password-file") { HelpName = "FILE|-" });
-
+    private readonly Option<string> _user, _file;
     private readonly Option<bool>? _withoutTls;
     private readonly Terminal _terminal;
     private readonly string _passwordVariable;
@@ -39,8 +39,11 @@ internal sealed class UserArguments
     /// <param name="terminal">Where the password is read.</param>
     /// <param name="otherVariable">For a server that is not a node: the variable with its password. The other
     /// variables then do not apply.</param>
-    public UserArguments(Command command, Terminal terminal, string? otherVariable = null)
+    /// <param name="prefix">Begins the names of the options for the user and the password.</param>
+    public UserArguments(Command command, Terminal terminal, string? otherVariable = null, string prefix = "--")
     {
+        _user = Arguments.NeverEmpty(new Option<string>($"{prefix}user") { HelpName = "NAME" });
+        _file = Arguments.NeverEmpty(new Option<string>($"{prefix}password-file") { HelpName = "FILE|-" });
         (_terminal, _passwordVariable) = (terminal, otherVariable ?? PasswordInput.Variable);
         _user.Description = "Log in as this user." + (otherVariable is null ? $" Default: ${UserVariable}." : "");
         _file.Description = "Read the user's password from the first line of this file, or of standard input. "
@@ -64,13 +67,13 @@ internal sealed class UserArguments
         {
             return parsed.GetValue(_file) is null
                 ? new UserLogin(AllowWithoutTls: withoutTls)
-                : throw new UsageException("--password-file requires --user");
+                : throw new UsageException($"{_file.Name} requires {_user.Name}");
         }
 
         if (user.Contains(':', StringComparison.Ordinal))
-            throw new UsageException($"--user takes only a name: {PasswordInput.NoArgument}; {Advice}");
+            throw new UsageException($"{_user.Name} takes only a name: {PasswordInput.NoArgument}; {Advice}");
         if (!Principal.IsName(user))
-            throw new UsageException($"--user: expected at most {Principal.MaxNameBytes} bytes, all printable");
+            throw new UsageException($"{_user.Name}: expected at most {Principal.MaxNameBytes} bytes, all printable");
         return new UserLogin(user, PasswordOf(parsed, user), withoutTls);
     }
 
@@ -81,7 +84,7 @@ internal sealed class UserArguments
     public UserLogin Refuse(ParseResult parsed, string missing) =>
         parsed.GetValue(_user) is null ? new UserLogin() : throw new UsageException($"--user requires {missing}");
 
-    private string Advice => $"use --password-file or ${_passwordVariable}, or type it at the prompt of a terminal";
+    private string Advice => $"use {_file.Name} or ${_passwordVariable}, or type it at the prompt of a terminal";
 
     private string PasswordOf(ParseResult parsed, string user)
     {

@@ -17,7 +17,8 @@ internal sealed class MoveWaiter(Terminal terminal)
             try
             {
                 var open = (await client.ListSpacesAsync(cancellation))
-                    .Where(space => isMoved(space) && space.State is not (SpaceState.Ready or SpaceState.Degraded)).ToList();
+                    .Where(space => isMoved(space) && space.State is not (SpaceState.Ready or SpaceState.Degraded))
+                    .ToList();
                 if (open is not [var first, ..]) break;
                 progress.Show($"{open.Count} left; {first.Name} is {SpaceText.Name(first.State)}", 0);
             }

@@ -6,7 +6,8 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>pool list|drain|undrain|rebalance</c></summary>
 internal static class PoolCommands
 {
-    public static Command Create(CommandContext context) => new("pool", "Show, drain and rebalance the nodes of key spaces")
+    public static Command Create(CommandContext context) => new(
+        "pool", "Show, drain and rebalance the nodes of key spaces")
     {
         List(context),
         Planned(context, "drain", "Move all replicas of key spaces off a node", Arguments.Node()),
@@ -24,11 +25,12 @@ internal static class PoolCommands
     private static Command Undrain(CommandContext context)
     {
         var node = Arguments.Node();
-        var command = context.NewPoolCommand("undrain", "Allow replicas on a drained node", parsed => async (client, end) =>
+        var command = context.NewPoolCommand("undrain", "Allow replicas on a node", parsed => async (client, end) =>
         {
             var name = parsed.GetRequiredValue(node);
             await client.UndrainNodeAsync(name, end);
-            JsonOutput.Print(context.Terminal, parsed, $"{name} takes replicas again", json => json.WriteString("node", name));
+            JsonOutput.Print(
+                context.Terminal, parsed, $"{name} takes replicas again", json => json.WriteString("node", name));
             return ExitCode.Done;
         });
         command.Add(node);
@@ -47,9 +49,10 @@ internal static class PoolCommands
                 ? client.RebalanceAsync(isDryRun, end)
                 : client.DrainNodeAsync(drained, isDryRun, end));
             SpaceText.Print(terminal, parsed, moves);
-            if ((await client.ReadViewAsync(Client.Contracts.ReadConsistency.Stale, end)).AllNodes.Any(n => n.Node == drained))
+            if ((await client.ReadViewAsync(Client.Contracts.ReadConsistency.Stale, end)).AllNodes
+                .Any(n => n.Node == drained))
                 terminal.Error.WriteLine(
-                    $"{Failures.Prefix}{drained} also has a replica of the default space; see `recoverkv member replace`");
+                    $"{Failures.Prefix}{drained} also has a replica of the default space; see `member replace`");
             if (!isDryRun)
                 return await waiting.WaitAsync(parsed, client, IsMoved, end);
             if (moves.Count > 0 || drained is not null)

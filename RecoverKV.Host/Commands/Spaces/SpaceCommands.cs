@@ -35,9 +35,11 @@ internal static class SpaceCommands
         (SpaceSettingsOptions Settings, SpaceAdministratorOptions Administrator) options = (null!, null!);
         var command = context.NewPoolCommand("create", "Create a key space", parsed =>
         {
-            var (settings, user) = (options.Settings.Read(parsed), options.Administrator.Read(parsed, context.FreeInput));
+            var settings = options.Settings.Read(parsed);
+            var user = options.Administrator.Read(parsed, context.FreeInput);
             return Printing(
-                context, parsed, (client, end) => client.CreateSpaceAsync(parsed.GetRequiredValue(name), settings, user, end));
+                context, parsed,
+                (client, end) => client.CreateSpaceAsync(parsed.GetRequiredValue(name), settings, user, end));
         });
         command.Add(name);
         options = (new SpaceSettingsOptions(command), new SpaceAdministratorOptions(command));
@@ -56,7 +58,8 @@ internal static class SpaceCommands
         var name = Name();
         var command = context.NewPoolCommand(
             "show", "Show the settings and replicas of a key space",
-            parsed => Printing(context, parsed, (client, end) => client.GetSpaceAsync(parsed.GetRequiredValue(name), end)));
+            parsed => Printing(
+                context, parsed, (client, end) => client.GetSpaceAsync(parsed.GetRequiredValue(name), end)));
         command.Add(name);
         return command;
     }
@@ -71,7 +74,8 @@ internal static class SpaceCommands
                 throw new UsageException($"expected one of {string.Join(", ", options.All.Select(o => o.Name))}");
             var settings = options.Read(parsed);
             return Printing(
-                context, parsed, (client, end) => client.UpdateSpaceAsync(parsed.GetRequiredValue(name), settings, end));
+                context, parsed,
+                (client, end) => client.UpdateSpaceAsync(parsed.GetRequiredValue(name), settings, end));
         });
         command.Add(name);
         options = new SpaceSettingsOptions(command);
@@ -81,7 +85,8 @@ internal static class SpaceCommands
     private static Command Move(CommandContext context)
     {
         var (name, waiting) = (Name(), new MoveWaiter(context.Terminal));
-        var from = Arguments.NeverEmpty(new Argument<string>("FROM") { Description = "The node that loses its replica." });
+        var from = Arguments.NeverEmpty(
+            new Argument<string>("FROM") { Description = "The node that loses its replica." });
         var to = Arguments.NeverEmpty(new Argument<string>("TO")
         {
             Description = "The node that gets one. Default: the pool's choice.",
@@ -109,7 +114,8 @@ internal static class SpaceCommands
         {
             var space = parsed.GetRequiredValue(name);
             if (parsed.GetValue(confirm) != space)
-                throw new UsageException($"this deletes all data of {space}; to go ahead, repeat its name after --confirm");
+                throw new UsageException(
+                    $"this deletes all data of {space}; to go ahead, repeat its name after --confirm");
             return async (client, cancellation) =>
             {
                 await client.DeleteSpaceAsync(space, space, cancellation);

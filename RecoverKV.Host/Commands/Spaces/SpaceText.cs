@@ -38,11 +38,13 @@ internal static class SpaceText
         spaces.Count == 0 ? "There is only the default space.\n" : TextTable.Format(
             [
                 TextColumn.Words("space", spaces, s => s.Name), TextColumn.Words("state", spaces, s => Name(s.State)),
-                TextColumn.Numbers("keys", spaces, s => s.Keys), TextColumn.Words("used", spaces, s => Size(s.UsedBytes)),
+                TextColumn.Numbers("keys", spaces, s => s.Keys),
+                TextColumn.Words("used", spaces, s => Size(s.UsedBytes)),
                 TextColumn.Words("quota", spaces, s => Size(s.Options.QuotaBytes)),
                 TextColumn.Words("auth", spaces, s => s.IsAuthEnabled ? "on" : "off"),
                 TextColumn.Words(
-                    "nodes", spaces, s => string.Join(',', s.Replicas.Select(r => r.Node + (r.IsSequencer ? "*" : "")))),
+                    "nodes", spaces,
+                    s => string.Join(',', s.Replicas.Select(r => r.Node + (r.IsSequencer ? "*" : "")))),
             ],
             "nodes", "auth", "quota", "used", "keys"),
         Write);
@@ -60,7 +62,8 @@ internal static class SpaceText
                 TextColumn.Words("capacity", nodes, n => n.Problem is null ? Size(n.CapacityBytes) : "-"),
             ],
             "zone", "sequencers")
-        + Notes(nodes.Select(n => (n.Name, n.Problem ?? (n.ReservedBytes > n.CapacityBytes ? "it is overcommitted" : null)))),
+        + Notes(nodes.Select(
+            n => (n.Name, n.Problem ?? (n.ReservedBytes > n.CapacityBytes ? "it is overcommitted" : null)))),
         (json, node) =>
         {
             json.WriteString("node", node.Name);

@@ -1,0 +1,32 @@
+using RecoverKV.Client;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary>A key space that a command creates from a backup.</summary>
+internal sealed class NewSpace(
+    string name, IReadOnlyList<string> contact, RecoverKvClientOptions connection, SpaceOptions settings,
+    SpaceAdministrator? administrator)
+{
+    /// <summary>Checks that the pool responds and the name is free, and only then makes and uploads a backup.</summary>
+    /// <param name="prepare">Gets a path for a temporary file. Returns the backup and the bump of its revision.</param>
+    /// <param name="cancellation">Cancels it.</param>
+    /// <exception cref="CommandFailedException">The space exists.</exception>
+    public async Task<SpaceInfo> CreateAsync(
+        Func<string, Task<(string Backup, long Bump)>> prepare, CancellationToken cancellation)
+    {
+        await using var client = await RecoverKvClient.ConnectAsync(contact, connection, cancellation);
+        if ((await client.ListSpacesAsync(cancellation)).Any(space => space.Name == name))
+            throw new CommandFailedException($"the key space {name} already exists; --into-space needs a new name");
+        var directory = BackupStreams.CreateDirectory();
+        try
+        {
+            var (backup, bump) = await prepare(Path.Combine(directory.FullName, "backup.rkv"));
+            await using var file = File.OpenRead(backup);
+            return await client.RestoreSpaceAsync(name, file, bump, settings, administrator, cancellation);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+}
