@@ -28,7 +28,10 @@ def static(release):
     namespace, name = release.namespace, "a" * 53
     for template in pathlib.Path(CHART, "templates").iterdir():
         assert not re.search(r"\b(lookup|rand[A-Z]\w*|uuidv4|now|gen[A-Z]\w*)\b", template.read_text()), template
-    for values in [], [CERT_MANAGER, AUTH, "replicaCount=9"], [
+    for values in [], [
+            CERT_MANAGER, AUTH, "replicaCount=9", "spareCount=2", ETCD, "etcd.spaceDomain=kv.test",
+            "etcd.spacePorts={2400}", "archive.url=s3://b/p,archive.existingSecret=a,archive.roleArn=arn:role"], [
+            "archive.url=s3://b/p,archive.existingSecret=a",
             "replicaCount=1", "tls.existingSecret=tls", "sharedSecret.existingSecret=shared", ETCD, "dnsCacheSeconds=0",
             "podAntiAffinity=preferred", "persistence.storageClass=fast", "imagePullSecrets[0].name=pull",
             "nodeSelector.disk=ssd", "tolerations[0].operator=Exists", "priorityClassName=high",
@@ -44,6 +47,7 @@ def static(release):
     for value, error in [
             ("replicaCount=0", "schema"), ("replicaCount=10", "schema"), ("replicas=3", "schema"),
             ("tls.clientCertificates=maybe", "schema"), ("dnsCacheSeconds=-1", "schema"), (AUTH, "needs TLS"),
+            ("etcd.spaceDomain=kv.test", "need etcd.enabled"), ("archive.url=s3://b", "needs archive.existingSecret"),
             (f"{CERT_MANAGER},tls.existingSecret=tls", "not both"),
             ("tls.certManager.issuerRef.name=ca", "needs tls.certManager.enabled")]:
         assert error in run("helm", "template", CHART, "--set", value, fails=True), value
@@ -207,6 +211,16 @@ def upgrade(release):
     release.expect(3, "a rollback returns to the chart and the program of 0.2.0")
 
 
+def pool(release):
+    CertManager(release.namespace).start()
+    release.start("spareCount=1", CERT_MANAGER, AUTH, dns_cache_seconds=3)
+    release.helm(1)
+    wait_for("the spare", lambda: re.search(r"spare0 .* up ", release.recoverkv("pool", "list")))
+    assert "spare0" in release.recoverkv("space", "create", "a", "--replicas=2", "--quota=16MiB")
+    assert release.recoverkv("incr", "n", "--space=a", "--contact", release.service).strip() == "1"
+    release.passed("a key space has a replica on a spare pod")
+
+
 # The longest come first.
 SCENARIOS = {scenario.__name__: scenario
-             for scenario in (upgrade, gitops, repair, scaling, timeout, plain, template, static)}
+             for scenario in (upgrade, gitops, repair, scaling, timeout, plain, template, pool, static)}

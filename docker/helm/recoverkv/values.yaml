@@ -4,6 +4,10 @@
 # `kubectl scale`.
 replicaCount: 3
 
+# Further nodes, 0 to 9, which host key spaces but are not members. Run `recoverkv pool drain` on a node before either
+# count removes it. An upgrade does not restart these pods: delete them one at a time.
+spareCount: 0
+
 # No image is published. Build docker/Dockerfile and push it to your registry.
 image:
   repository: recoverkv
@@ -48,6 +52,10 @@ sharedSecret:
 etcd:
   # Serve etcd's API on port 2379.
   enabled: false
+  # With kv.example.com, the host name NAME.kv.example.com selects the key space NAME.
+  spaceDomain: ""
+  # The ports of key spaces (`space create --etcd-port`) that the client service exposes.
+  spacePorts: []
 
 # Continuous backup (see docs/backup.md).
 archive:

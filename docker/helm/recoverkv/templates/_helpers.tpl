@@ -6,7 +6,7 @@
 
 {{/* The DNS domain of the pods. */}}
 {{- define "recoverkv.peerDomain" -}}
-{{ include "recoverkv.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{ include "recoverkv.setName" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
 {{/* The address of the client service. */}}
@@ -22,13 +22,38 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/* The component keeps the pods of hooks out of the services and the disruption budget. */}}
 {{- define "recoverkv.selector" -}}
 {{ include "recoverkv.releaseLabels" . }}
-app.kubernetes.io/component: node
+app.kubernetes.io/component: {{ .Role | default "node" }}
+{{- end }}
+
+{{/* The label selector of members and spares together. */}}
+{{- define "recoverkv.poolSelector" -}}
+matchLabels: {{- include "recoverkv.releaseLabels" . | nindent 2 }}
+matchExpressions:
+  - {key: app.kubernetes.io/component, operator: In, values: [node, spare]}
+{{- end }}
+
+{{/* The pods that a pod keeps away from. That of a member does not depend on spareCount, so scaling restarts none. */}}
+{{- define "recoverkv.avoided" -}}
+{{- if eq .Role "spare" -}}
+{{ include "recoverkv.poolSelector" . }}
+{{- else -}}
+matchLabels: {{- include "recoverkv.selector" . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The name of the StatefulSet of .Role, which is "node" (the default) or "spare". */}}
+{{- define "recoverkv.setName" -}}
+{{- if eq (.Role | default "node") "spare" -}}
+{{ include "recoverkv.name" . | trunc 46 | trimSuffix "-" }}-spare
+{{- else -}}
+{{ include "recoverkv.name" . }}
+{{- end }}
 {{- end }}
 
 {{/* The metadata of a resource. Takes the root context and the suffix of the name. */}}
 {{- define "recoverkv.metadata" -}}
 {{- $root := index . 0 -}}
-name: {{ include "recoverkv.name" $root }}{{ index . 1 }}
+name: {{ include "recoverkv.setName" $root }}{{ index . 1 }}
 namespace: {{ $root.Release.Namespace | quote }}
 labels:
   {{- include "recoverkv.releaseLabels" $root | nindent 2 }}
@@ -77,5 +102,5 @@ limits: {memory: 256Mi}
     fieldRef:
       fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
 - name: NODE
-  value: node$(POD_INDEX)
+  value: {{ .Role }}$(POD_INDEX)
 {{- end }}

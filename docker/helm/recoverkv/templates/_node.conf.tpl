@@ -35,6 +35,9 @@ recoverkv {
   {{- if .Values.etcd.enabled }}
   etcd {
     enabled = on
+    {{- with .Values.etcd.spaceDomain }}
+    space-domain = {{ . | quote }}
+    {{- end }}
     host = {{ .Values.listenHost | quote }}
     tls = {{ $tls }}
   }

@@ -42,11 +42,11 @@ projected:
     - secret: {{- include "recoverkv.adminSecret" . | nindent 8 }}
     {{- range $i := until 9 }}
     - secret:
-        name: {{ include "recoverkv.name" $ }}-node{{ $i }}-tls
+        name: {{ include "recoverkv.name" $ }}-{{ $.Role }}{{ $i }}-tls
         optional: true
         items:
-          - {key: tls.crt, path: node{{ $i }}.pem}
-          - {key: tls.key, path: node{{ $i }}.key}
+          - {key: tls.crt, path: {{ $.Role }}{{ $i }}.pem}
+          - {key: tls.key, path: {{ $.Role }}{{ $i }}.key}
     {{- end }}
 {{- end }}
 {{- end }}

@@ -11,21 +11,27 @@ spec:
   commonName: admin
   privateKey: {algorithm: ECDSA}
   usages: [digital signature, client auth]
-{{- range $i := until (int $.Values.replicaCount) }}
+{{- range $role, $count := dict "node" $.Values.replicaCount "spare" $.Values.spareCount }}
+{{- $set := set (pick $ "Values" "Release" "Chart" "Files") "Role" $role }}
+{{- range $i := until (int $count) }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  {{- include "recoverkv.metadata" (list $ (printf "-node%d" $i)) | nindent 2 }}
+  {{- include "recoverkv.metadata" (list $ (printf "-%s%d" $role $i)) | nindent 2 }}
 spec:
-  secretName: {{ $name }}-node{{ $i }}-tls
+  secretName: {{ $name }}-{{ $role }}{{ $i }}-tls
   issuerRef: {{- toYaml $issuer | nindent 4 }}
-  commonName: node{{ $i }}
-  uris: ["recoverkv://node/node{{ $i }}"]
+  commonName: {{ $role }}{{ $i }}
+  uris: ["recoverkv://node/{{ $role }}{{ $i }}"]
   dnsNames:
-    - {{ $name }}-{{ $i }}.{{ include "recoverkv.peerDomain" $ }}
+    - {{ include "recoverkv.setName" $set }}-{{ $i }}.{{ include "recoverkv.peerDomain" $set }}
     - {{ include "recoverkv.service" $ | trimSuffix ":4051" }}
+    {{- with $.Values.etcd.spaceDomain }}
+    - "*.{{ . }}"
+    {{- end }}
   privateKey: {algorithm: ECDSA}
   usages: [digital signature, server auth, client auth]
+{{- end }}
 {{- end }}
 {{- end }}

@@ -6,5 +6,9 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
+    {{- if .Values.spareCount }}
+    {{- include "recoverkv.poolSelector" . | nindent 4 }}
+    {{- else }}
     matchLabels: {{- include "recoverkv.selector" . | nindent 6 }}
+    {{- end }}
 {{- end }}

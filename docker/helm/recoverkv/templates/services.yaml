@@ -1,3 +1,5 @@
+{{- range $role := ternary (list "node") (list "node" "spare") (empty .Values.spareCount) }}
+{{- with set (pick $ "Values" "Release" "Chart" "Files") "Role" $role }}
 # Gives each pod its DNS name. A pod becomes ready only after its peers have reached it under that name.
 apiVersion: v1
 kind: Service
@@ -11,6 +13,8 @@ spec:
     - {name: recoverkv, port: 4051, targetPort: recoverkv}
     - {name: monitoring, port: 14061, targetPort: monitoring}
 ---
+{{- end }}
+{{- end }}
 # The contact point of clients and of joining nodes. It leads only to pods that are ready.
 apiVersion: v1
 kind: Service
@@ -22,4 +26,9 @@ spec:
     - {name: recoverkv, port: 4051, targetPort: recoverkv}
     {{- if .Values.etcd.enabled }}
     - {name: etcd, port: 2379, targetPort: etcd}
+    {{- range .Values.etcd.spacePorts }}
+    - {name: etcd-{{ . }}, port: {{ . }}}
+    {{- end }}
+    {{- else if or .Values.etcd.spacePorts .Values.etcd.spaceDomain }}
+    {{- fail "etcd.spacePorts and etcd.spaceDomain need etcd.enabled" }}
     {{- end }}

@@ -1,3 +1,6 @@
+{{- define "recoverkv.statefulSet" }}
+{{- $isSpare := eq .Role "spare" }}
+{{- $set := include "recoverkv.setName" . }}
 {{- $name := include "recoverkv.name" . }}
 {{- $tls := include "recoverkv.tls" . }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty $tls) }}
@@ -8,8 +11,12 @@ kind: StatefulSet
 metadata:
   {{- include "recoverkv.metadata" (list . "") | nindent 2 }}
 spec:
-  replicas: {{ .Values.replicaCount }}
-  serviceName: {{ $name }}-peers
+  replicas: {{ ternary .Values.spareCount .Values.replicaCount $isSpare }}
+  serviceName: {{ $set }}-peers
+  {{- if $isSpare }}
+  # Two rolling updates at once could stop two replicas of a key space.
+  updateStrategy: {type: OnDelete}
+  {{- end }}
   # No pod is ready before all have started, or later a majority. Updates still take one pod at a time.
   podManagementPolicy: Parallel
   selector:
@@ -37,7 +44,7 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {{- include "recoverkv.selector" . | nindent 18 }}
+                {{- include "recoverkv.avoided" . | nindent 16 }}
           {{- end }}
           preferredDuringSchedulingIgnoredDuringExecution:
             {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
@@ -45,11 +52,12 @@ spec:
               podAffinityTerm:
                 topologyKey: {{ . }}
                 labelSelector:
-                  matchLabels: {{- include "recoverkv.selector" $ | nindent 20 }}
+                  {{- include "recoverkv.avoided" $ | nindent 18 }}
             {{- end }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- if not $isSpare }}
       initContainers:
         - name: prepare
           {{- include "recoverkv.container" . | nindent 10 }}
@@ -71,18 +79,26 @@ spec:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
             - {name: api, mountPath: /api, readOnly: true}
+      {{- end }}
       containers:
         - name: recoverkv
           {{- include "recoverkv.container" . | nindent 10 }}
+          {{- if $isSpare }}
+          command: {{- include "recoverkv.script" (.Files.Get "files/spare.sh") | nindent 12 }}
+          {{- else }}
           command: [sh, /etc/recoverkv/start.sh]
+          {{- end }}
           env:
+            {{- if $isSpare }}
+            - {name: DNS_CACHE_SECONDS, value: {{ $dnsCacheSeconds | quote }}}
+            {{- end }}
             {{- include "recoverkv.nodeVariables" . | nindent 12 }}
             - name: ADDRESS
-              value: {{ $name }}-$(POD_INDEX).{{ include "recoverkv.peerDomain" . }}:4051
+              value: {{ $set }}-$(POD_INDEX).{{ include "recoverkv.peerDomain" . }}:4051
             - name: SERVICE
               value: {{ include "recoverkv.service" . }}
             - name: READY_URL
-              value: {{ lower $scheme }}://127.0.0.1:14061/readyz
+              value: {{ lower $scheme }}://127.0.0.1:14061/{{ ternary "livez" "readyz" $isSpare }}
             - name: RECOVERKV_SECRET
               valueFrom:
                 secretKeyRef:
@@ -167,3 +183,9 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size }}
+{{- end }}
+{{- include "recoverkv.statefulSet" (set (pick $ "Values" "Release" "Chart" "Files") "Role" "node") }}
+{{- if .Values.spareCount }}
+---
+{{- include "recoverkv.statefulSet" (set (pick $ "Values" "Release" "Chart" "Files") "Role" "spare") }}
+{{- end }}
