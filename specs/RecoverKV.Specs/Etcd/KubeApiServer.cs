@@ -9,23 +9,23 @@ using System.Text.Json.Nodes;
 
 namespace RecoverKV.Specs.Etcd;
 
-/// <summary>A kube-apiserver process on loopback that stores its objects in an <see cref="EtcdCluster"/>.</summary>
+/// <summary>A kube-apiserver process on loopback that stores its objects at the given etcd endpoints.</summary>
 internal sealed class KubeApiServer : IDisposable
 {
     private readonly ConcurrentQueue<string> _log = new();
     private readonly Process _process;
     private readonly HttpClient _http;
 
-    public KubeApiServer(EtcdCluster cluster, params string[] options)
+    public KubeApiServer(string folder, string endpoints, params string[] options)
     {
-        string PathOf(string name) => Path.Combine(cluster.Folder, name);
+        string PathOf(string name) => Path.Combine(folder, name);
         using (var key = RSA.Create(2048)) File.WriteAllText(PathOf("accounts.key"), key.ExportRSAPrivateKeyPem());
         var token = Guid.NewGuid().ToString("N");
         File.WriteAllText(PathOf("tokens.csv"), $"{token},admin,1,system:masters\n");
         var port = Ports.Next();
         string[] arguments =
         [
-            $"--etcd-servers={cluster.Endpoints}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+            $"--etcd-servers={endpoints}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
             $"--secure-port={port}", $"--cert-dir={PathOf("certs")}", $"--token-auth-file={PathOf("tokens.csv")}",
             $"--service-account-key-file={PathOf("accounts.key")}", "--service-account-issuer=recoverkv",
             $"--service-account-signing-key-file={PathOf("accounts.key")}", "--endpoint-reconciler-type=none",

@@ -11,7 +11,7 @@ namespace RecoverKV.Specs.Etcd;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class KubernetesSpec
 {
-    private const string Remedy = "micromamba create -p DIR -c conda-forge kubernetes-server";
+    internal const string Remedy = "micromamba create -p DIR -c conda-forge kubernetes-server";
     private const string Maps = "/api/v1/namespaces/default/configmaps";
 
     [ProgramFact("kube-apiserver", Remedy)]
@@ -24,8 +24,8 @@ public sealed class KubernetesSpec
     {
         await using var cluster = await EtcdCluster.StartAsync("--set", "recoverkv.history.keep-time=unlimited");
         using var kube = new KubeApiServer(
-            cluster, $"--watch-cache={watchCache}", "--event-ttl=3s", "--lease-reuse-duration-seconds=1",
-            "--etcd-compaction-interval=15s");
+            cluster.Folder, cluster.Endpoints, $"--watch-cache={watchCache}", "--event-ttl=3s",
+            "--lease-reuse-duration-seconds=1", "--etcd-compaction-interval=15s");
         await kube.WaitForAsync("/readyz", HttpStatusCode.OK);
         await kube.WaitForAsync("/api/v1/namespaces/default", HttpStatusCode.OK);
 
@@ -35,7 +35,7 @@ public sealed class KubernetesSpec
         var first = await ObjectsAndConflictsAsync(kube);
         await LargeCustomResourceAsync(kube);
         await PagedListDuringWritesAsync(kube);
-        await WritesAndWatchThroughKillsAsync(kube, cluster);
+        await WritesAndWatchAsync(kube, "only", kills: 2, () => KillTwoAsync(cluster));
         await kube.WaitForAsync($"{events}/e", HttpStatusCode.NotFound);
         await kube.WaitForAsync($"{Maps}?resourceVersionMatch=Exact&resourceVersion={first}", HttpStatusCode.Gone);
     }
@@ -92,7 +92,17 @@ public sealed class KubernetesSpec
         Assert.Equal(names, listed);
     }
 
-    private static async Task WritesAndWatchThroughKillsAsync(KubeApiServer kube, EtcdCluster cluster)
+    private static async Task KillTwoAsync(EtcdCluster cluster)
+    {
+        foreach (var offset in new[] { 0, 1 })
+        {
+            await cluster.KillAsync((await cluster.SequencerAsync() + offset) % 3);
+            await cluster.WaitUntilReadyAsync();
+        }
+    }
+
+    /// <summary>Checks that writes during a disturbance are stored and watched, and no other owner's are.</summary>
+    internal static async Task WritesAndWatchAsync(KubeApiServer kube, string owner, int kills, Func<Task> disturb)
     {
         const int writerCount = 4;
         var start = await kube.CallAsync(Post, Maps, Map("start"));
@@ -114,19 +124,14 @@ public sealed class KubernetesSpec
         {
             for (var i = 0; !stop.IsCancellationRequested; i++)
             {
-                var name = $"w{writer}-{i}";
+                var name = $"w{writer}-{i}-{owner}";
                 var (code, body) = await kube.SendAsync(Post, Maps, Map(name));
                 if (code == HttpStatusCode.Created) acknowledged.Enqueue(name);
                 else failures.Enqueue(body);
                 await Task.Delay(20);
             }
         }));
-        foreach (var offset in new[] { 0, 1 })
-        {
-            await cluster.KillAsync((await cluster.SequencerAsync() + offset) % 3);
-            await cluster.WaitUntilReadyAsync();
-        }
-
+        await disturb();
         await stop.CancelAsync();
         await writers;
         await kube.CallAsync(Post, Maps, Map("end"));
@@ -134,11 +139,12 @@ public sealed class KubernetesSpec
         var list = await kube.CallAsync(Get, Maps);
         var stored = list["items"]!.AsArray().Select(Name).Where(name => name[0] == 'w').ToList();
 
+        Assert.All(stored, name => Assert.EndsWith(owner, name, StringComparison.Ordinal));
         Assert.NotEmpty(acknowledged);
         Assert.Empty(acknowledged.Except(stored));
         Assert.Equal(stored.Order(StringComparer.Ordinal), events.Order(StringComparer.Ordinal));
         // Each writer has one call in flight at each kill.
-        Assert.True(failures.Count <= 2 * writerCount, string.Join('\n', failures));
+        Assert.True(failures.Count <= kills * writerCount, string.Join('\n', failures));
     }
 
     private static object Map(string name) => new { metadata = new { name }, data = new { k = "v" } };

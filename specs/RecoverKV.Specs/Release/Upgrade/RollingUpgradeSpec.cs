@@ -80,17 +80,20 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         // A new sequencer with two old followers.
         await MoveSequencerAsync(first);
         await AssertSharesAccessAsync(first);
+        await AssertRefusesSpacesAsync(last);
 
         // An old sequencer with two new followers.
         await RestartAsync(joined, upgrade: true);
         await MoveSequencerAsync(last);
         await AssertSharesAccessAsync(last);
+        await AssertRefusesSpacesAsync(last);
 
         // A new sequencer with one old follower, which copies the state from new nodes.
         await MoveSequencerAsync(joined);
         await _etcdApplication.FinishAsync();
         _etcdApplication = null;
         await RestartWithoutDataAsync(last, upgrade: false);
+        await AssertRefusesSpacesAsync(last);
 
         // An old and a new node elect a sequencer, and are the only quorum.
         await joined.KillAsync();
@@ -101,6 +104,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await RestartAsync(last, upgrade: true);
         await AssertSharesAccessAsync(last);
         await ReplaceAsync(first, upgrade: true);
+        await AssertServesSpacesAsync();
         await FinishAsync();
     }
 
@@ -176,6 +180,31 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
             await SecuredEtcdNode.AssertDeniedAsync(
                 () => etcd.With(token).RangeAsync(new() { Key = EtcdClient.B("many/0") }));
         }
+    }
+
+    private async Task AssertRefusesSpacesAsync(UpgradedNode old)
+    {
+        CommandRun[] runs =
+        [
+            await RunAsync("space create tenant --quota 16MiB"),
+            // This login is valid in the default space, so only the name of the space prevents the write.
+            await CommandRun.OfAsync(["put", "stray", "1", "--space", "tenant", .. _login, "--contact", old.Address]),
+        ];
+        foreach (var (code, _, error) in runs)
+        {
+            Assert.NotEqual(0, code);
+            Assert.Contains("upgrade", error, StringComparison.OrdinalIgnoreCase);
+        }
+
+        Assert.Null((await _client.GetManyAsync(["stray"]))[0].Version);
+    }
+
+    private async Task AssertServesSpacesAsync()
+    {
+        await _client.CreateSpaceAsync("tenant", new() { QuotaBytes = 16 << 20 }, new("root", "root-password"));
+        await SucceedsAsync("put stray 1 --space tenant");
+        await SucceedsAsync("get stray --space tenant");
+        Assert.Null((await _client.GetManyAsync(["stray"]))[0].Version);
     }
 
     private async Task MoveSequencerAsync(UpgradedNode node)

@@ -37,7 +37,7 @@ internal sealed class UpgradedNode(
     private string[] EtcdOptions => ["--set", "recoverkv.etcd.enabled=on", "--set", $"recoverkv.etcd.port={etcdPort}"];
 
     /// <summary>Writes the file that both releases start from.</summary>
-    public void Configure(IEnumerable<UpgradedNode> members)
+    public void Configure(IEnumerable<UpgradedNode> members, string settings = "")
     {
         var file = folder.File($"{name}.conf");
         File.WriteAllText(file, $$"""
@@ -45,6 +45,7 @@ internal sealed class UpgradedNode(
               node = {{name}}
               members = [{{string.Join(", ", members.Select(member => $"\"{member.Name}@{member.Address}\""))}}]
               data = "{{Data}}"
+              {{settings}}
             }
             """);
         _options = ["--config", file];
