@@ -111,7 +111,7 @@ public class NodeSettingsSpec
         { "etcd.port", "2379", "22379", s => s.Etcd.Port },
         { "etcd.port-in-use", "fail", "warn", s => s.Etcd.IsOptional },
         { "etcd.version", "3.6.0", "3.5.13", s => s.Etcd.Version },
-        { "etcd.space-domain", "\"\"", "kv.example.com", s => s.Etcd.SpaceDomain },
+        { "etcd.space-domain", "", "kv.example.com", s => s.Etcd.SpaceDomain },
         { "etcd.space-port-offset", "0", "1", s => s.Etcd.SpacePortOffset },
         { "http.enabled", "off", "on", s => s.Http.Enabled },
         { "http.host", "127.0.0.1", "0.0.0.0", s => s.Http.Host },

@@ -191,7 +191,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
             AkkaFrames.Instruction(AkkaFrames.HeartbeatCommand),
             AkkaFrames.To("/user/node", AkkaFrames.InTheNameOf("b")),
             new HandshakeResponse(HandshakeRequest.Version).Encode(),
-            (strange with { Role = 0 }).Encode(), (strange with { Role = (Role)6 }).Encode(),
+            (strange with { Role = 0 }).Encode(), (strange with { Role = (Role)(-1) }).Encode(),
             (strange with { Port = 65536 }).Encode(),
             [.. strange.Encode(), 0xff],
         })
