@@ -167,7 +167,7 @@ public class NodeSettingsSpec
     {
         var unset = read(With());
         Assert.Equal(@default, NodeSettings.Reference.GetString($"recoverkv.{key}"));
-        Assert.Equal(unset, read(With($"{key} = \"{(@default.Length == 0 ? "host-b.example" : @default)}\"")));
+        Assert.Equal(unset, read(With($"{key} = \"{(key == "bind.host" ? "host-b.example" : @default)}\"")));
         Assert.NotEqual(unset, read(With($"{key} = \"{other}\"")));
     }
 
