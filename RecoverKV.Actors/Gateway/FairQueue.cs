@@ -7,9 +7,8 @@ namespace RecoverKV.Actors.Gateway;
 internal readonly record struct RateLimits(int Space, int User);
 
 /// <summary>
-/// Orders the requests of a key space so that its users get equal shares: the next request is that of the user who has
-/// been served least (start-time fair queuing). A limit allows a burst of one second. Time is an input. Not
-/// thread-safe.
+/// Gives the users of a key space equal shares by start-time fair queuing: the least-served user goes next. A rate
+/// limit allows a burst of one second. The caller supplies the time. Not thread-safe.
 /// </summary>
 /// <param name="maxBytes">About the most bytes that wait.</param>
 internal sealed class FairQueue<T>(long maxBytes)
