@@ -22,9 +22,12 @@ public sealed partial class RecoverKvClient
     private readonly StrongBox<int> _disposed = new();
     private RecoverKvClientOptions _options;
 
+    // The contact points, and then the latest addresses to which nodes have redirected this client.
+    private volatile ContactPoint[] _candidates;
+
     private RecoverKvClient(RecoverKvClientOptions options, ContactPoint[] contacts)
     {
-        (_options, _contacts) = (options, contacts);
+        (_options, _contacts, _candidates) = (options, contacts, contacts);
         var local = options.LocalNode;
         var idleSweep = TimeSpan.FromMilliseconds(local is null ? Timing.IdleSweep : Timing.FrontIdleSweep);
         _sweeps = new SweepTimer(Loop, idleSweep, Sweep, IsIdle);
@@ -36,6 +39,7 @@ public sealed partial class RecoverKvClient
         {
             Login = options.Delegation is { } delegation ? new DelegatedLogin(delegation) : _login,
             Replaced = ConnectionReplaced,
+            Redirected = Redirected,
             Space = options.SpaceOnWire,
         };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
@@ -104,7 +108,7 @@ public sealed partial class RecoverKvClient
         }
         catch (OperationCanceledException e)
         {
-            var failures = points.Select(client._connections.Failure).OfType<string>().Distinct().ToArray();
+            var failures = client._candidates.Select(client._connections.Failure).OfType<string>().Distinct().ToArray();
             await client.DisposeAsync().ConfigureAwait(false);
             if (cancellation.IsCancellationRequested) throw;
             var why = failures.Length == 0 ? "." : $": {string.Join("; ", failures)}.";
@@ -137,7 +141,7 @@ public sealed partial class RecoverKvClient
             if (Map.Table is not null && round > 1) break;
             if (round > 2 && Array.TrueForAll(_contacts, LacksSpace))
                 throw new SpaceException(SpaceError.NotFound, $"There is no key space \"{_options.Space}\".");
-            foreach (var point in _contacts) _connections.Send(point, new ClusterViewRequest(0));
+            foreach (var point in _candidates) _connections.Send(point, new ClusterViewRequest(0));
             await Loop.WaitAsync(_found.Task, TimeSpan.FromMilliseconds(Timing.ConnectRetry), cancellation)
                 .ConfigureAwait(false);
         }
@@ -163,14 +167,24 @@ public sealed partial class RecoverKvClient
 
     // A node that waits to be added knows no cluster, but another contact point may.
     private bool EndsSearch(RouteTable table) =>
-        table.IsWaiting ? _contacts.Length == 1 : table is { Sequencer: not null } or { Nodes.Length: 1 };
+        table.IsWaiting ? _candidates.Length == 1 : table is { Sequencer: not null } or { Nodes.Length: 1 };
 
     // The learners are asked too, because they may be the members by now.
     private void AskContacts()
     {
         var table = Map.Table!;
-        foreach (var point in _contacts.Concat(table.All.Select(n => n.Where)).Except(table.Nodes.Select(n => n.Where)))
+        var known = _candidates.Concat(table.All.Select(n => n.Where));
+        foreach (var point in known.Except(table.Nodes.Select(n => n.Where)))
             _connections.Send(point, new ClusterViewRequest(0));
+    }
+
+    // Only new addresses are asked at once, because two nodes may redirect to each other.
+    private void Redirected(ContactPoint[] nodes)
+    {
+        const int maxRemembered = 32;
+        var known = _candidates;
+        _candidates = [.. _contacts.Union(nodes).Union(known).Take(_contacts.Length + maxRemembered)];
+        foreach (var point in _candidates.Except(known)) _connections.Send(point, new ClusterViewRequest(0));
     }
 
     private void Lost(ContactPoint node)

@@ -11,45 +11,15 @@ internal static class Dialer
     private const string NotANode = "the server does not speak RecoverKV's native protocol; check the port";
 
     /// <summary>A connection that the node has accepted, after the login if there is one. A node without a replica of
-    /// the key space names others, and the connection then leads to one of those.</summary>
+    /// the key space names others, which go to <c>redirected</c>. The connection itself never leads to one of those,
+    /// because the client takes it for a connection to <c>node</c>.</summary>
     /// <exception cref="IOException">The node refused, with its words; or it could not be reached, as
     /// <see cref="SocketException"/> and <see cref="OperationCanceledException"/> tell too.</exception>
     internal static async Task<FrameLink> ConnectAsync(
         ContactPoint node, EventLoop loop, TlsOptions? tls, bool isFront = false, ILogin? login = null,
-        string space = "", CancellationToken cancellation = default)
+        string space = "", Action<ContactPoint[]>? redirected = null, CancellationToken cancellation = default)
     {
-        var request = new HandshakeRequest(Role.Client, IsFront: isFront, Space: space);
-        try
-        {
-            return await OpenAsync(node, loop, tls, request, login, cancellation).ConfigureAwait(false);
-        }
-        catch (RedirectException redirect)
-        {
-            for (var i = 0; ; i++)
-            {
-                try
-                {
-                    return await OpenAsync(redirect.Nodes[i], loop, tls, request, login, cancellation)
-                        .ConfigureAwait(false);
-                }
-                catch (Exception e) when (i + 1 < redirect.Nodes.Length && !cancellation.IsCancellationRequested
-                    && e is IOException or SocketException or OperationCanceledException)
-                {
-                    // The next replica may be running.
-                }
-            }
-        }
-    }
-
-    private sealed class RedirectException(string message, ContactPoint[] nodes) : IOException(message)
-    {
-        public ContactPoint[] Nodes => nodes;
-    }
-
-    private static async Task<FrameLink> OpenAsync(
-        ContactPoint node, EventLoop loop, TlsOptions? tls, HandshakeRequest handshake, ILogin? login,
-        CancellationToken cancellation)
-    {
+        var handshake = new HandshakeRequest(Role.Client, IsFront: isFront, Space: space);
         await loop.YieldAsync().ConfigureAwait(false);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var timer = loop.CancelAfter(limit, TimeSpan.FromMilliseconds(Timing.Connect));
@@ -58,7 +28,8 @@ internal static class Dialer
         {
             var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(HandshakeRequest.MaxLength);
-            var nonce = await HandshakeAsync(stream, incoming, handshake, limit.Token).ConfigureAwait(false);
+            var nonce = await HandshakeAsync(stream, incoming, handshake, redirected, limit.Token)
+                .ConfigureAwait(false);
             // The largest that any node may have: answers go up to the node's own frame.
             incoming.MaxLength = ClientLimits.FrameBytesMost;
             // A node of a release without users sends no nonce.
@@ -107,7 +78,8 @@ internal static class Dialer
 
     /// <summary>Returns the node's nonce.</summary>
     private static async Task<ReadOnlyMemory<byte>> HandshakeAsync(
-        Stream stream, FrameReader incoming, HandshakeRequest request, CancellationToken limit)
+        Stream stream, FrameReader incoming, HandshakeRequest request, Action<ContactPoint[]>? redirected,
+        CancellationToken limit)
     {
         await Handshake.SendAsync(stream, request.Encode(), limit).ConfigureAwait(false);
         byte[] response;
@@ -133,11 +105,9 @@ internal static class Dialer
             { Refusal: var reason } when reason.Any(char.IsAsciiLetter) => $"the node refused the connection: {reason}",
             _ => NotANode,
         };
-        if (failure is null) return decoded!.Nonce;
-        var others = decoded?.Redirect.Split(',').Select(ContactPoint.TryParse).OfType<ContactPoint>().ToArray();
-        throw request.Space.Length > 0 && others is [_, ..]
-            ? new RedirectException(failure, others)
-            : new IOException(failure);
+        if (decoded is { Redirect.Length: > 0 })
+            redirected?.Invoke([.. decoded.Redirect.Split(',').Select(ContactPoint.TryParse).OfType<ContactPoint>()]);
+        return failure is null ? decoded!.Nonce : throw new IOException(failure);
     }
 
     private static async Task<Stream> SecureAsync(

@@ -208,7 +208,7 @@ internal sealed class NodeConnection
         {
             link = await Dialer.ConnectAsync(
                 Node, _owner.Loop, _owner.Tls, isFront: delegated is not null, delegated ?? _owner.Login,
-                _owner.Space, _closing.Token).ConfigureAwait(false);
+                _owner.Space, _owner.Redirected, _closing.Token).ConfigureAwait(false);
             _owner.ForwarderFailure = delegated?.Failure;
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException

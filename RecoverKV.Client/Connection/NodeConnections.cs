@@ -48,6 +48,9 @@ internal sealed class NodeConnections(
     /// <summary>Called on the loop when a connection is replaced in order to log in again.</summary>
     internal Action<ContactPoint> Replaced { get; init; } = static _ => { };
 
+    /// <summary>Called on the loop when a node without a replica of the key space names nodes that have one.</summary>
+    internal Action<ContactPoint[]>? Redirected { get; init; }
+
     /// <summary>Monotonic milliseconds.</summary>
     internal static long Now => Uptime.Now;
 

@@ -127,7 +127,7 @@ internal sealed record HandshakeRequest(
 /// <param name="Identity">Who the sender is, if the request asks for that. The proof covers it.</param>
 /// <param name="Space">The key space of the request. An older node ignores that, and would serve the default
 /// space.</param>
-/// <param name="Redirect">With a refusal: the addresses of nodes that have that space, separated by commas.</param>
+/// <param name="Redirect">From a node without that space: the addresses of nodes with it, separated by commas.</param>
 internal sealed record HandshakeResponse(
     int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default,
     ReadOnlyMemory<byte> Identity = default, string Space = "", string Redirect = "")
