@@ -76,9 +76,9 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
             var result = command.Action switch
             {
                 PoolAction.List => List(await controller.EditAsync(_ => []), command),
-                PoolAction.Upload => await UploadAsync(command),
+                PoolAction.Upload => await controller.Creations.RunAsync(command.SpaceId, () => UploadAsync(command)),
                 PoolAction.Create or PoolAction.BeginRestore or PoolAction.FinishRestore =>
-                    await CreateAsync(command, principal),
+                    await controller.Creations.RunAsync(command.SpaceId, () => CreateAsync(command, principal)),
                 _ => await EditAsync(command),
             };
             if (!command.IsDryRun
@@ -159,6 +159,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
             throw new SpaceException(SpaceError.Invalid, "the administrator's name or password is invalid");
         if (command is { Administrator: not null, PasswordHash: null } && !host.Settings.Tls.On)
             throw new SpaceException(SpaceError.Invalid, "without TLS, the administrator needs a password");
+        if (host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space ?? "")?.Phase == SpacePhase.Founding)
+            await controller.EditAsync(survey => controller.Creations.DeleteAbandoned(survey, command.Space));
         if (command.Action != PoolAction.FinishRestore) await EditAsync(command);
         if (command.Action == PoolAction.BeginRestore) return new PoolResult();
 
@@ -173,7 +175,7 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
         {
             { Phase: SpacePhase.Open } => [],
             var current when response.Failure is null => [current with { Phase = SpacePhase.Open }],
-            var current => [current with { Phase = SpacePhase.Deleted, Nodes = [], Planned = null }],
+            var current => [current.Delete()],
         });
         if (after.Catalogue.ById[space.Id].Phase != SpacePhase.Open) response.OrThrow();
         return List(after, command);

@@ -36,6 +36,8 @@ internal sealed class PoolController : IAsyncDisposable
 
     public CancellationToken Stopping { get; }
 
+    public Creations Creations { get; } = new();
+
     /// <summary>Surveys the pool, and commits the changes that follow from that.</summary>
     /// <returns>The pool after the nodes have got them.</returns>
     /// <exception cref="RecoverKvException">This node cannot change the catalogue now, or the edit has
@@ -94,7 +96,11 @@ internal sealed class PoolController : IAsyncDisposable
         }
 
         if (_tenure?.Keys.Cluster != cluster)
+        {
             _tenure = (new CatalogueKeys(_host, cluster), new Surveyor(_host, cluster));
+            Creations.Reset();
+        }
+
         await _tenure.Value.Keys.LoadAsync(Stopping);
         _checked = view;
         return _tenure;
@@ -137,7 +143,8 @@ internal sealed class PoolController : IAsyncDisposable
     // Returns whether there is more to do.
     private async Task<bool> ReconcileAsync()
     {
-        var survey = await EditAsync(found => Reconciler.Decide(found, _host.Settings.Pool.AutoReplaceAfter));
+        var survey = await EditAsync(found =>
+            [.. Creations.DeleteAbandoned(found), .. Reconciler.Decide(found, _host.Settings.Pool.AutoReplaceAfter)]);
         foreach (var (name, at) in _handedOverAt)
         {
             if (Stopwatch.GetElapsedTime(at) > HandoverInterval) _handedOverAt.Remove(name);

@@ -60,6 +60,9 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
 
     /// <summary>What a replica reserves of its node's memory.</summary>
     internal long Cost => Quota + Overhead;
+
+    /// <summary>The record that takes its place when it is deleted.</summary>
+    internal SpaceRecord Delete() => new(Id, Name, SpacePhase.Deleted, 0, []);
 }
 
 /// <summary>A node that has been in the pool. Replicas find each other by these while the pool is down.</summary>

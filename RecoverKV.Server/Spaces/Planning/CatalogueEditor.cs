@@ -58,7 +58,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         ? space
         : throw new SpaceException(
             SpaceError.Unavailable,
-            $"the key space {space.Name} is still being created; delete it if that was interrupted");
+            $"the key space {space.Name} is still being created; wait, or delete it");
 
     private static string Show(long bytes) => $"{Math.Max(bytes, 0) / MiB} MiB";
 
@@ -67,8 +67,11 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private SpaceRecord Create(SpacePhase phase)
     {
-        if (survey.Catalogue.Spaces.ContainsKey(Name) || survey.Catalogue.ById.ContainsKey(command.SpaceId))
-            throw new SpaceException(SpaceError.InUse, $"the key space {Name} already exists");
+        if (command.SpaceId == Guid.Empty) throw Invalid("a new space needs an id");
+        if (survey.Catalogue.Spaces.TryGetValue(Name, out var other))
+            throw new SpaceException(SpaceError.InUse, $"the key space {RequireOpen(other).Name} already exists");
+        if (survey.Catalogue.ById.ContainsKey(command.SpaceId))
+            throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created");
         var space = WithOptions(new SpaceRecord(command.SpaceId, Name, phase, DefaultQuota, []));
         // Nodes that are down count, so that an outage does not lower the default.
         var size = survey.Nodes.Values.Count(node => node.TakesReplicas);
@@ -172,7 +175,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     private List<CatalogueRecord> Delete() =>
         command.SpaceId != Guid.Empty && (Space.Id != command.SpaceId || Space.Phase == SpacePhase.Open)
             ? []
-            : [new SpaceRecord(Space.Id, Name, SpacePhase.Deleted, 0, [])];
+            : [Space.Delete()];
 
     private List<CatalogueRecord> Drain(SurveyedNode node)
     {

@@ -1,0 +1,62 @@
+using System.Diagnostics;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Control;
+
+/// <summary>Finds the new spaces whose creation was interrupted. Only the client's command can finish a space, because
+/// it has the administrator and the backup. No client has used such a space, so it can be deleted.
+/// Thread-safe.</summary>
+internal sealed class Creations
+{
+    // A client sends its command again to a new controller. A backup may come from a pipe that stalls.
+    private static readonly TimeSpan Founding = TimeSpan.FromSeconds(15), Restoring = TimeSpan.FromMinutes(10);
+
+    private readonly Lock _gate = new();
+    private readonly List<Guid> _running = [];
+    private readonly Dictionary<Guid, Stopwatch> _idle = [];
+
+    /// <summary>Runs a step of a space's creation.</summary>
+    public async Task<T> RunAsync<T>(Guid space, Func<Task<T>> step)
+    {
+        lock (_gate)
+        {
+            _running.Add(space);
+            _idle.Remove(space);
+        }
+
+        try
+        {
+            return await step();
+        }
+        finally
+        {
+            lock (_gate) _running.Remove(space);
+        }
+    }
+
+    /// <summary>Starts all times again, because another controller may have run steps.</summary>
+    public void Reset()
+    {
+        lock (_gate) _idle.Clear();
+    }
+
+    /// <summary>The records that delete abandoned spaces.</summary>
+    /// <param name="survey">The pool.</param>
+    /// <param name="wantedName">The name of a new space, for which an empty one gives way at once.</param>
+    public List<SpaceRecord> DeleteAbandoned(PoolSurvey survey, string? wantedName = null)
+    {
+        lock (_gate)
+        {
+            var idle = survey.Catalogue.Spaces.Values
+                .Where(space => space.Phase != SpacePhase.Open && !_running.Contains(space.Id)).ToList();
+            foreach (var id in _idle.Keys.Except(idle.Select(space => space.Id)).ToList()) _idle.Remove(id);
+            foreach (var space in idle) _idle.TryAdd(space.Id, Stopwatch.StartNew());
+            // After a restore of the default space, only a node that is down may know that the space has been opened.
+            return [.. idle.Where(space => IsDue(space) && space.Nodes.All(survey.Responds)).Select(s => s.Delete())];
+        }
+
+        bool IsDue(SpaceRecord space) => space.Phase == SpacePhase.Founding
+            ? space.Name == wantedName || _idle[space.Id].Elapsed >= Founding
+            : _idle[space.Id].Elapsed >= Restoring;
+    }
+}

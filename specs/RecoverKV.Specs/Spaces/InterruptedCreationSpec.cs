@@ -1,0 +1,29 @@
+using RecoverKV.Client;
+using RecoverKV.Specs.Monitoring;
+
+namespace RecoverKV.Specs.Spaces;
+
+/// <summary>The client and the controller both end while a space is being created.</summary>
+[Trait(Tier.Name, Tier.Slow)]
+public sealed class InterruptedCreationSpec
+{
+    [Fact]
+    public async Task The_command_can_be_repeated_and_otherwise_the_space_is_deleted()
+    {
+        await using var pool = await TestPool.StartAsync(1);
+        var (node, options) = (pool.Nodes[0], new SpaceOptions { QuotaBytes = 16 * TestPool.MiB });
+        var (starts, client) = (node.Server.Spaces.Host.Starts, await pool.ConnectAsync(null));
+        await Task.WhenAll(starts.WaitAsync(), starts.WaitAsync());
+        var creating = Task.WhenAll(client.CreateSpaceAsync("a", options), client.CreateSpaceAsync("b", options));
+        await Poll.UntilAsync(() => pool.Admin.ListSpacesAsync(), spaces => spaces.Count == 2);
+        var refusal = await Assert.ThrowsAsync<SpaceException>(() => pool.CreateAsync("a"));
+        await client.DisposeAsync();
+        await Assert.ThrowsAnyAsync<Exception>(() => creating);
+        await node.KillAsync();
+        await node.StartAsync();
+
+        Assert.Equal(2, (await (await pool.CreateAsync("a")).PutAsync("k", "v")).Revision);
+        Assert.Contains("still being created", refusal.Message);
+        await Poll.UntilAsync(() => pool.Admin.ListSpacesAsync(), spaces => spaces is [{ Name: "a" }]);
+    }
+}
