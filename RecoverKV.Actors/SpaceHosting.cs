@@ -8,7 +8,7 @@ using RecoverKV.Client.Network;
 namespace RecoverKV.Actors;
 
 /// <summary>What becomes of a client's connection.</summary>
-/// <param name="Clients">Takes it; null if it is refused.</param>
+/// <param name="Clients">Takes it; null if it is refused, or is for the default space.</param>
 /// <param name="Refusal">The reason for a refusal.</param>
 /// <param name="Redirect">See <see cref="HandshakeResponse.Redirect"/>.</param>
 internal readonly record struct SpaceRoute(ClientListener? Clients, string Refusal = "", string Redirect = "");
@@ -19,7 +19,7 @@ internal interface ISpaceRouter
     /// <summary>Whether the catalogue has any space.</summary>
     bool HasSpaces { get; }
 
-    /// <summary>Decides on a client that names a space.</summary>
+    /// <summary>Decides on a client's connection.</summary>
     SpaceRoute Route(HandshakeRequest request);
 
     /// <summary>Takes the authenticated connection of a node with <see cref="Role.Spaces"/> or

@@ -115,16 +115,13 @@ internal sealed class NodeFronts : IAsyncDisposable
     private async Task StartEtcdAsync(EtcdSettings etcd)
     {
         _running.Push(new SpacePorts(Spaces.Host, Spaces.Calls, _log));
-        _running.Push(await EtcdEndpoint.StartAsync(
-            Store, _log.For("etcd API"), _export,
-            (space, http) => Spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)));
+        _running.Push(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export, Spaces));
         EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);
     }
 
     private async Task StartHttpAsync(HttpSettings http)
     {
-        _running.Push(await HttpEndpoint.StartAsync(
-            Store, _log.For("HTTP"), _export, (space, call) => Spaces.Calls.ServeAsync(space, SpaceApi.Console, call)));
+        _running.Push(await HttpEndpoint.StartAsync(Store, _log.For("HTTP"), _export, Spaces));
         HttpUrl = Url(http.Tls, http.Host, http.Port);
     }
 

@@ -51,11 +51,12 @@ internal sealed class ConnectionAcceptor(
             if (refusal is null && request.Role == Role.Client)
             {
                 var client = new ClientCredentials(socket.RemoteEndPoint, secured is not null, secured?.Certificate);
-                var route = request.Space.Length == 0 ? new SpaceRoute(null, "", "")
-                    : context.Spaces?.Route(request) ?? new SpaceRoute(null, "this node serves only the default space");
+                var route = context.Spaces?.Route(request)
+                    ?? new SpaceRoute(null, request.Space.Length == 0 ? "" : "this node serves only the default space");
                 var response = route.Refusal.Length > 0
                     ? new HandshakeResponse(0, route.Refusal, Redirect: route.Redirect)
-                    : new HandshakeResponse(HandshakeRequest.Version, Nonce: client.Nonce, Space: request.Space);
+                    : new HandshakeResponse(
+                        HandshakeRequest.Version, Nonce: client.Nonce, Space: request.Space, Redirect: route.Redirect);
                 await Handshake.SendAsync(stream, response.Encode(), limit).ConfigureAwait(false);
                 if (response.Version == 0) return null;
                 return accepted = new AcceptedConnection(request, stream, client, route.Clients);

@@ -6,6 +6,7 @@ using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces;
+using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Planning;
 using RecoverKV.Server.Store;
 using Failures = RecoverKV.Client.Akka.Store.Failures;
@@ -27,9 +28,7 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private Catalogue Catalogue => node.Current is { } run && NodeHost.Of(run.System).Spaces is KeySpaces spaces
-        ? spaces.Host.Catalogue.Current
-        : Catalogue.Empty;
+    private SpaceHost? Host => node.Current is { } run ? (NodeHost.Of(run.System).Spaces as KeySpaces)?.Host : null;
 
     public static Props PropsFor(NodeStore node, IActorRef defaultStore, RequestObserver observer) =>
         Props.Create(() => new SpaceStores(node, defaultStore, observer));
@@ -77,8 +76,7 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
 
     private IActorRef? StoreOf(string name)
     {
-        if (name == SpaceName.Default) return defaultStore;
-        if (!Catalogue.Spaces.TryGetValue(name, out var space)) return null;
+        if (Host?.Resolve(name) is not { } space) return name == SpaceName.Default ? defaultStore : null;
         if (_stores.TryGetValue(space.Id, out var running)) return running;
         var settings = node.Settings;
         var options = EndpointSystem.ClientOptions with
@@ -88,7 +86,7 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
             Delegation = new Delegation(Principal.Named(settings.ActorApi.User), ClusterSecret.ForDelegation(settings)),
         };
         var props = StoreActor.PropsFor(
-            () => new ClientSource([settings.Self.Endpoint], options, followsNewCluster: false),
+            () => new ClientSource([settings.Self.Endpoint], options, followsNewCluster: space.Id == Guid.Empty),
             EndpointSystem.LimitsOf(settings, settings.Memory.ForQuota(space.Quota)), observer);
         if (_stores.Count == 0) Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(1));
         return _stores[space.Id] = Context.ActorOf(props, $"{name}.{space.Id:N}");
@@ -98,7 +96,7 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
     {
         foreach (var (id, store) in _stores)
         {
-            if (Catalogue.ById.GetValueOrDefault(id) is not { Phase: SpacePhase.Deleted }) continue;
+            if (Host?.Catalogue.Current.ById.GetValueOrDefault(id) is not { Phase: SpacePhase.Deleted }) continue;
             Context.Stop(store);
             _stores.Remove(id);
         }

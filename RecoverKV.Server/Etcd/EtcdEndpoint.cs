@@ -6,6 +6,8 @@ using RecoverKV.Actors;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Server.Monitoring;
+using RecoverKV.Server.Spaces;
+using RecoverKV.Server.Spaces.Fronts;
 using RecoverKV.Server.Store;
 using RecoverKV.Server.Web;
 
@@ -34,20 +36,21 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     /// <param name="node">The default space.</param>
     /// <param name="log">The node's log.</param>
     /// <param name="metrics">Serves <c>/metrics</c>.</param>
-    /// <param name="serveSpace">Serves a call whose host name selects a key space.</param>
+    /// <param name="spaces">Serves the calls whose host name selects a key space, and those at a spare.</param>
     /// <exception cref="Actors.NodeFailedException">The port is in use.</exception>
     public static async Task<EtcdEndpoint> StartAsync(
-        NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics = null,
-        Func<string, HttpContext, Task>? serveSpace = null)
+        NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics = null, KeySpaces? spaces = null)
     {
         var (endpoint, domain) = (new EtcdEndpoint(node, log, metrics), $".{node.Settings.Etcd.SpaceDomain}");
-        RequestDelegate serve = endpoint._api.ServeAsync;
         await endpoint._server.StartAsync(
-            domain == "." || serveSpace is null
-                ? serve
-                : http => SpaceOf(http, domain) is { } space ? serveSpace(space, http) : serve(http),
+            http => spaces is not null && Select(http, spaces) is { } space
+                ? spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)
+                : endpoint._api.ServeAsync(http),
             endpoint);
         return endpoint;
+
+        string? Select(HttpContext http, KeySpaces pool) => (domain == "." ? null : SpaceOf(http, domain))
+            ?? (pool.Host.ForwardsDefault && http.Request.Path != "/metrics" ? Client.SpaceName.Default : null);
     }
 
     /// <inheritdoc/>

@@ -6,6 +6,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Server.Http.WebConsole;
 using RecoverKV.Server.Monitoring;
+using RecoverKV.Server.Spaces;
 using RecoverKV.Server.Store;
 using RecoverKV.Server.Web;
 
@@ -49,13 +50,12 @@ internal sealed class HttpEndpoint : IAsyncDisposable
     /// <summary>Starts to listen, which it does while the node itself is still starting.</summary>
     /// <exception cref="NodeFailedException">It cannot listen on its address.</exception>
     public static async Task<HttpEndpoint> StartAsync(
-        NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics = null,
-        Func<string, HttpContext, Task>? callSpace = null)
+        NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics = null, KeySpaces? spaces = null)
     {
         var endpoint = new HttpEndpoint(node, log, metrics);
         var routes = endpoint.Routes;
-        if (callSpace is not null && endpoint._console is not null)
-            routes.Add($"{SpaceConsoles.Prefix}*", new SpaceConsoles(node.Settings, routes, callSpace).ServeAsync);
+        if (spaces is not null && endpoint._console is not null)
+            routes.Add($"{SpaceConsoles.Prefix}*", new SpaceConsoles(node.Settings, routes, spaces).ServeAsync);
         await endpoint._server.StartAsync(endpoint.ServeAsync, endpoint);
         return endpoint;
     }

@@ -7,6 +7,7 @@ using RecoverKV.Client.Network;
 using RecoverKV.Server.Spaces.Control;
 using RecoverKV.Server.Spaces.Fronts;
 using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Planning;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Spaces;
@@ -39,6 +40,8 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
     public SpaceRoute Route(HandshakeRequest request)
     {
         var name = request.Space;
+        // A spare accepts the connection, so that clients that ignore the redirect can still ask for its status.
+        if (name.Length == 0) return new SpaceRoute(null, "", Redirect(request, Host.Resolve(SpaceName.Default)));
         if (SpaceName.Check(name) is { } problem) return new SpaceRoute(null, problem);
         if (!Host.Catalogue.Current.Spaces.TryGetValue(name, out var space))
             return new SpaceRoute(null, Host.Loaded.IsCompleted ? $"{SpaceName.Unknown} {name}" : NodeStatus.Starting);
@@ -46,11 +49,7 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
             return clients.IsFull && !request.IsFront && !clients.MakePlace()
                 ? new SpaceRoute(null, $"the key space {name} has too many connections for its quota")
                 : new SpaceRoute(clients);
-        // A front knows the members. The list must fit into a handshake.
-        var (others, length) = (request.IsFront ? [] : space.Nodes.Shuffle().Concat(space.Leaving), 0);
-        var addresses = others.Where(node => node != Host.Self).Select(node => Host.Catalogue.Find(node)!.Endpoint)
-            .TakeWhile(address => (length += address.Length + 1) < 800);
-        return new SpaceRoute(null, $"{Host.Self} runs no replica of {name}", string.Join(',', addresses));
+        return new SpaceRoute(null, $"{Host.Self} runs no replica of {name}", Redirect(request, space));
     }
 
     /// <inheritdoc/>
@@ -70,5 +69,15 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
         await _controller.DisposeAsync();
         await Host.DisposeAsync();
         if (_calls.IsValueCreated) await Calls.DisposeAsync();
+    }
+
+    // A front knows the members. The list must fit into a handshake.
+    private string Redirect(HandshakeRequest request, SpaceRecord? space)
+    {
+        if (request.IsFront || space is null) return "";
+        var length = 0;
+        return string.Join(',', space.Nodes.Shuffle().Concat(space.Leaving).Where(node => node != Host.Self)
+            .Select(node => Host.Catalogue.Find(node)!.Endpoint)
+            .TakeWhile(address => (length += address.Length + 1) < 800));
     }
 }

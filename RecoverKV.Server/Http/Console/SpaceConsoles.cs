@@ -1,13 +1,15 @@
 using Microsoft.AspNetCore.Http;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
+using RecoverKV.Server.Spaces;
+using RecoverKV.Server.Spaces.Fronts;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
 /// <summary>The console of each key space, under <c>/spaces/NAME/</c>. This node serves the page and applies its own
 /// guards. A node with a replica serves the API.</summary>
-internal sealed class SpaceConsoles(NodeSettings settings, Routes routes, Func<string, HttpContext, Task> call)
+internal sealed class SpaceConsoles(NodeSettings settings, Routes routes, KeySpaces spaces)
 {
     public const string Prefix = "/spaces/";
 
@@ -33,7 +35,9 @@ internal sealed class SpaceConsoles(NodeSettings settings, Routes routes, Func<s
         if (!path.StartsWith(ConsoleRoutes.Api, StringComparison.Ordinal)
             || ConsoleApi.OperationOf(path[ConsoleRoutes.Api.Length..]) is not { } operation)
             return http.WriteTextAsync(StatusCodes.Status404NotFound, "the console has no such page");
-        return name == SpaceName.Default ? routes.ServeAsync(http) : CallAsync(http, name, operation);
+        return name == SpaceName.Default && !spaces.Host.ForwardsDefault
+            ? routes.ServeAsync(http)
+            : CallAsync(http, name, operation);
     }
 
     private Task CallAsync(HttpContext http, string space, ConsoleOperation operation)
@@ -47,6 +51,6 @@ internal sealed class SpaceConsoles(NodeSettings settings, Routes routes, Func<s
         // Both have been checked, and the node with the replica does not know this node's host names.
         http.Request.Headers.Host = "localhost";
         http.Request.Headers.Remove("Origin");
-        return call(space, http);
+        return spaces.Calls.ServeAsync(space, SpaceApi.Console, http);
     }
 }

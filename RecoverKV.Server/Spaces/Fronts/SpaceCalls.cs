@@ -9,6 +9,7 @@ using RecoverKV.Server.Http.WebConsole;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
+using RecoverKV.Server.Store;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Spaces.Fronts;
@@ -28,7 +29,8 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
     private const long TargetAge = 500;
     private const long SearchTime = 5000;
 
-    private readonly ConditionalWeakTable<SpaceReplica, Apis> _apis = [];
+    private readonly ConditionalWeakTable<NodeStore, Apis> _apis = [];
+    private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<Guid, Route> _routes = [];
     private readonly Lazy<TunnelClient> _client = new(() => new TunnelClient(host));
     private readonly Lock _gate = new();
@@ -41,17 +43,17 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
         public int Calls { get; set; }
     }
 
-    private sealed class Apis(SpaceReplica replica)
+    private sealed class Apis(NodeStore store, CancellationToken stopping)
     {
-        public Lazy<EtcdApi> Etcd { get; } = new(() => new EtcdApi(replica.Store, null, replica.Stopping));
+        public Lazy<EtcdApi> Etcd { get; } = new(() => new EtcdApi(store, null, stopping));
 
         public Lazy<Routes> Console { get; } = new(() =>
         {
             var routes = new Routes("this node's console is off, or has no such page");
-            if (replica.Store.Settings.Http is not { Enabled: true, Console: not Actors.Configuration.ConsoleAccess.Off })
+            if (store.Settings.Http is not { Enabled: true, Console: not Actors.Configuration.ConsoleAccess.Off })
                 return routes;
-            var console = new ConsoleRoutes(routes, replica.Store, replica.Stopping);
-            replica.Stopping.Register(() => _ = console.DisposeAsync().AsTask());
+            var console = new ConsoleRoutes(routes, store, stopping);
+            stopping.Register(() => _ = console.DisposeAsync().AsTask());
             return routes;
         });
     }
@@ -63,7 +65,7 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
         var waiting = WaitingCall.Keep(http);
         for (var end = Environment.TickCount64 + SearchTime; ; await Task.Delay(50, http.RequestAborted))
         {
-            if (!host.Catalogue.Current.Spaces.TryGetValue(name, out var space))
+            if (host.Resolve(name) is not { } space)
             {
                 // Not NotFound: a new node has yet to get the catalogue, and clients should try another endpoint.
                 await RefuseAsync(http, SpaceName.Check(name) ?? $"{SpaceName.Unknown} {name}");
@@ -85,19 +87,16 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
     /// <summary>Takes the connection of a node that forwards calls.</summary>
     public void Accept(PeerConnection connection)
     {
-        lock (_gate)
-        {
-            (_server ??= new TunnelServer(host.Default.Budget, (space, api, http) => host.Find(space) is { } replica
-                ? ServeAsync(replica, api, http)
-                : RefuseAsync(http, $"{host.Self} no longer has this key space"))).Accept(connection);
-        }
+        lock (_gate) (_server ??= new TunnelServer(host.Default.Budget, ServeForwardedAsync)).Accept(connection);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await _stopping.CancelAsync();
         if (_client.IsValueCreated) _client.Value.Dispose();
         if (_server is not null) await _server.DisposeAsync();
+        _stopping.Dispose();
     }
 
     private static Task RefuseAsync(HttpContext http, string reason)
@@ -124,9 +123,14 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    private Task ServeAsync(SpaceReplica replica, SpaceApi api, HttpContext http)
+    private Task ServeForwardedAsync(Guid space, SpaceApi api, HttpContext http) =>
+        space == Guid.Empty ? ServeAsync(host.Default, api, http, _stopping.Token)
+        : host.Find(space) is { } replica ? ServeAsync(replica.Store, api, http, replica.Stopping)
+        : RefuseAsync(http, $"{host.Self} no longer has this key space");
+
+    private Task ServeAsync(NodeStore store, SpaceApi api, HttpContext http, CancellationToken stopping)
     {
-        var apis = _apis.GetValue(replica, static key => new Apis(key));
+        var apis = _apis.GetOrAdd(store, static (key, token) => new Apis(key, token), stopping);
         return api == SpaceApi.Etcd ? apis.Etcd.Value.ServeAsync(http) : apis.Console.Value.ServeAsync(http);
     }
 
@@ -135,7 +139,7 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
         var local = host.Find(space.Id) is { IsMember: true, Store.IsRunning: true } member ? member : null;
         if (local is null || !space.Nodes.Contains(host.Self))
         {
-            var route = _routes.GetOrAdd(space.Id, static _ => new Route());
+            var route = _routes.GetValueOrDefault(space.Id) ?? AddRoute(space.Id);
             if (await TargetOf(space, route) is { } target && target != host.Self)
             {
                 await ForwardAsync(space, route, target, api, http);
@@ -143,8 +147,16 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
             }
         }
 
-        if (local is not null) await ServeAsync(local, api, http);
+        if (local is not null) await ServeAsync(local.Store, api, http, local.Stopping);
         return local is not null;
+    }
+
+    private Route AddRoute(Guid space)
+    {
+        var all = host.Catalogue.Current.ById;
+        foreach (var id in _routes.Keys.Where(id => all.GetValueOrDefault(id)?.Phase == SpacePhase.Deleted))
+            _routes.TryRemove(id, out _);
+        return _routes.GetOrAdd(space, static _ => new Route());
     }
 
     private async Task ForwardAsync(SpaceRecord space, Route route, string target, SpaceApi api, HttpContext http)

@@ -60,6 +60,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 return await SyncAsync(sync);
             case NodeCall.Fetch fetch:
                 return new NodeResponse { Delta = host.Catalogue.Current.After(fetch.Since) };
+            case NodeCall.Locate locate when locate.Space == Guid.Empty:
+                return new NodeResponse { Service = SpaceReplica.Serves(host.Default) ? Service.Full : Service.None };
             case NodeCall.Locate locate:
                 return new NodeResponse { Service = host.Find(locate.Space)?.Service ?? Service.None };
             case NodeCall.ListNodes list when host.Find(list.Space) is { } replica:

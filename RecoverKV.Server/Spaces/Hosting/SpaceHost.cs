@@ -69,6 +69,25 @@ internal sealed class SpaceHost : IAsyncDisposable
         ? Math.Max(MinDefaultQuota, Settings.Quota.Memory - Volatile.Read(ref _reserved))
         : null;
 
+    /// <summary>Whether this node is a spare in a pool with key spaces, and so passes on the default space's
+    /// clients.</summary>
+    public bool ForwardsDefault =>
+        Settings.Pool.IsSpare && Default.View is { Epoch: 0 } && Catalogue.Current.Version > 0;
+
+    /// <summary>The space with this name, or null. The default space has a record only where it is
+    /// <see cref="ForwardsDefault">forwarded</see>: with an empty id, and the nodes that may have a replica.</summary>
+    public SpaceRecord? Resolve(string name)
+    {
+        var catalogue = Catalogue.Current;
+        if (name != SpaceName.Default || !ForwardsDefault) return catalogue.Spaces.GetValueOrDefault(name);
+        var members = Default.Current!.Network.Pool.Where(node => !node.IsSpare).Select(node => node.Node);
+        // A spare that has just started has yet to hear the pool's gossip.
+        string[] nodes = members.Where(catalogue.Nodes.ContainsKey).ToArray() is [_, ..] known
+            ? known
+            : [.. catalogue.Nodes.Keys];
+        return new SpaceRecord(Guid.Empty, name, SpacePhase.Open, Settings.Quota.Memory, nodes);
+    }
+
     /// <summary>The memory for key spaces. With an automatic quota, the default space keeps twice what it
     /// uses.</summary>
     public long CapacityBeside(long defaultBytes) => Math.Max(0, Settings.Memory.Quota

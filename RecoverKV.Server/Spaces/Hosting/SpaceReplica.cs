@@ -48,13 +48,14 @@ internal sealed class SpaceReplica : ISpaceHost, IAsyncDisposable
     public RateLimits Limits => Record is var space ? new RateLimits(space.RateLimit, space.UserRateLimit) : default;
 
     /// <summary>Whether its view has it as a member.</summary>
-    public bool IsMember => Node.View is { Epoch: > 0 } view && view.Nodes.Any(node => node.Node == _host.Self);
+    public bool IsMember => IsMemberOf(Store);
 
     public Service Service =>
-        !IsMember || !Store.IsRunning
-        || Node.Progress is not { IsStarting: false, HasLeft: false, CutOff.IsCancellationRequested: false }
-            ? Service.None
-            : Record.Nodes.Contains(_host.Self) ? Service.Full : Service.Leaving;
+        !Serves(Store) ? Service.None : Record.Nodes.Contains(_host.Self) ? Service.Full : Service.Leaving;
+
+    /// <summary>Whether the replica of any space is a member that can take calls.</summary>
+    public static bool Serves(NodeStore store) => IsMemberOf(store) && store.IsRunning
+        && store.Progress is { IsStarting: false, HasLeft: false, CutOff.IsCancellationRequested: false };
 
     /// <exception cref="NodeFailedException">Its data directory cannot be used.</exception>
     public static async Task<SpaceReplica> StartAsync(SpaceHost host, SpaceRecord space, NodeLogger log)
@@ -139,6 +140,9 @@ internal sealed class SpaceReplica : ISpaceHost, IAsyncDisposable
         await Store.DisposeAsync();
         _stopping.Dispose();
     }
+
+    private static bool IsMemberOf(NodeStore store) =>
+        store.View is { Epoch: > 0 } view && view.Nodes.Any(node => node.Node == store.Settings.Self.Node.Name);
 
     private IReadOnlyList<string> EtcdUrls()
     {

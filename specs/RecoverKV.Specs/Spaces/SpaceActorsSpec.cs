@@ -25,6 +25,8 @@ public sealed class SpaceActorsSpec : ActorApiKit
         await RefusedAsync(StoreOf(pool, "B"), new Put("k", "v"), FailureReason.Invalid, "not a valid name");
         await RefusedAsync(StoreOf(pool, ""), new Put("k", "v"), FailureReason.Invalid, "not a valid name");
         Assert.Null((await AskAsync<ValueRead>(StoreOf(pool, "default"), new Get("k"))).Text);
+        await AskAsync<Written>(StoreOf(pool, "default", "node2"), new Put("k", "at the spare"));
+        Assert.Equal("at the spare", (await pool.Admin.GetAsync("k")).Text);
 
         var (store, probe) = (await StoreOf(pool, "a").ResolveOne(Poll.Limit), CreateTestProbe());
         await probe.WatchAsync(store);

@@ -50,7 +50,7 @@ public sealed class SpaceOperationsSpec
         Assert.Equal((0, false), (anonymous.Code, anonymous.Output.Contains("space", StringComparison.Ordinal)));
     }
 
-    private static async Task<string> CallAsync(
+    internal static async Task<string> CallAsync(
         int port, string space, string operation, HttpStatusCode expected = HttpStatusCode.OK, string? origin = null)
     {
         using var http = new HttpClient();
