@@ -28,7 +28,7 @@ case ${1-} in
   '') [ -x /opt/recoverkv/bin/recoverkv ] || fail "RecoverKV is not installed: name its .deb or .tar.gz" ;;
   *.deb) DEBIAN_FRONTEND=noninteractive apt-get install -y -q -o APT::Sandbox::User=root "$(realpath "$1")" ;;
   *.tar.gz)
-    [ ! -e /opt/recoverkv/bin ] || fail "RecoverKV is installed already: leave out $1, or see docs/upgrading.md"
+    [ ! -e /opt/recoverkv/bin ] || fail "RecoverKV is installed already: leave out $1, or see docs/operate/upgrading.md"
     mkdir -p /opt/recoverkv
     chmod 755 /opt/recoverkv
     tar -xzf "$1" -C /opt/recoverkv --strip-components=1 --no-same-owner

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Measures the headline figures of docs/performance.md: RecoverKV as it is released, and etcd, in alternating runs.
-# Usage: specs/compare-with-etcd.sh [--runs 5] [--results docs/performance.md]
+# Measures the headline figures of docs/reference/performance.md: RecoverKV as it is released, and etcd, in alternating runs.
+# Usage: specs/compare-with-etcd.sh [--runs 5] [--results docs/reference/performance.md]
 #        specs/compare-with-etcd.sh api [-runs 3] [-duration 4s] [-loads puts-16,watches] [-other PROGRAM]
 # The second form drives both stores through etcd's API.
 # Needs Debian's etcd and its Go client: apt-get install etcd-server golang-go golang-etcd-server-dev

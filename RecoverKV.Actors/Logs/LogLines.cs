@@ -35,7 +35,7 @@ internal static class LogLines
             $"{Time(entry)} {Level(entry)} {OneLine(text)} [{entry.Type.Id} {entry.Type.Name}]");
     }
 
-    /// <summary>A JSON object with the properties that docs/logs.md lists.</summary>
+    /// <summary>A JSON object with the properties that docs/reference/logs.md lists.</summary>
     public static string Json(string node, LoggedEvent entry)
     {
         var buffer = new ArrayBufferWriter<byte>();

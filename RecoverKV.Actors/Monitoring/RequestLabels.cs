@@ -1,6 +1,6 @@
 namespace RecoverKV.Actors.Monitoring;
 
-// The names of these members, in lower case, are label values of the metrics. docs/monitoring.md lists them.
+// The names of these members, in lower case, are label values of the metrics. docs/operate/monitoring.md lists them.
 
 /// <summary>The API through which a client reaches a node.</summary>
 internal enum Front

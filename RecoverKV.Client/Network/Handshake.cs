@@ -134,7 +134,7 @@ internal sealed record HandshakeResponse(
 {
     /// <summary>The refusal that a node of a release without this handshake is taken to have given.</summary>
     internal const string OlderRelease =
-        "the node speaks the protocol of an older release; upgrade the nodes (see docs/upgrading.md)";
+        "the node speaks the protocol of an older release; upgrade the nodes (see docs/operate/upgrading.md)";
 
     // Such a node expects Akka.Remote's handshake, and answers anything else with Akka's DISASSOCIATE instruction.
     private static ReadOnlySpan<byte> Disassociate => [0x12, 0x02, 0x08, 0x02];

@@ -36,7 +36,7 @@ internal sealed class InitArchive
         if (!isNewCluster)
             throw new UsageException(
                 "--archive applies only to a new cluster, and further nodes inherit it; for an existing cluster, see "
-                + "docs/backup.md");
+                + "docs/operate/backup.md");
         if (!ArchiveLocation.IsUrl(url) && !url.StartsWith('/'))
             throw new UsageException($"--archive: expected s3://BUCKET/PREFIX or an absolute path, got \"{url}\"");
         List<string> settings = [$"url={url}", $"key-file={NodeFile.InstallDirectory}/{Keys}"];

@@ -82,10 +82,10 @@ internal static class HelpTopics
             Starts one process per node on this machine, shows their state, and restarts any node that exits. The
             cluster runs until you press Ctrl-C, and its data is kept for the next run. With the default ports, the
             other commands find it without options, and the nodes serve a web console, metrics, etcd's API
-            (docs/etcd.md) and the remote actor API (docs/actors.md) at the addresses that are printed.
+            (docs/use/etcd.md) and the remote actor API (docs/use/actors.md) at the addresses that are printed.
 
             Each node logs to node.log in its data directory. To deploy on several machines, use `init`. For tests,
-            `--port 0 --json` starts a temporary cluster on free ports and prints its addresses (docs/embedding.md).
+            `--port 0 --json` starts a temporary cluster on free ports and prints its addresses (docs/use/embedding.md).
             """,
             "recoverkv up",
             "recoverkv up --nodes 5 --data /tmp/demo --fresh",
@@ -93,7 +93,7 @@ internal static class HelpTopics
         "node" => new(
             """
             Runs in the foreground and logs to standard error. SIGTERM, SIGINT or SIGHUP shuts the node down gracefully.
-            The settings are described in docs/configuration.md.
+            The settings are described in docs/reference/configuration.md.
             """,
             "recoverkv node --config node1.conf",
             "recoverkv node --config node1.conf --set recoverkv.data=/var/lib/recoverkv"),
@@ -105,7 +105,7 @@ internal static class HelpTopics
 
             For an existing DIR, writes the bundles of further nodes, which join the running cluster. They get the
             --set options of the first run too. A node that DIR has already gets a new certificate. Without any NODE,
-            all certificates are renewed. See docs/deploy.md.
+            all certificates are renewed. See docs/operate/deploy.md.
             """,
             "recoverkv init cluster a@10.0.0.1 b@10.0.0.2 c@10.0.0.3 --make-default",
             "recoverkv init cluster d@10.0.0.4 --spare",
@@ -311,7 +311,7 @@ internal static class HelpTopics
             """
             A new node is a learner at first: it copies the data and does not vote. The cluster promotes it to a member
             when it has caught up. The cluster keeps serving requests during a change, and refuses one that could cost
-            the quorum. Every change is safe to repeat. The procedures are in docs/operations.md.
+            the quorum. Every change is safe to repeat. The procedures are in docs/operate/capacity.md.
             """,
             "recoverkv member list",
             "recoverkv member add node4 10.0.0.4:4051 --wait",
@@ -372,7 +372,7 @@ internal static class HelpTopics
             "recoverkv sequencer move node2"),
         "limits" => new(
             """
-            The limits belong to the cluster, and a node that joins learns them. See docs/limits.md.
+            The limits belong to the cluster, and a node that joins learns them. See docs/reference/limits.md.
             """,
             "recoverkv limits show",
             "recoverkv limits raise --max-value 2000KiB"),
@@ -390,7 +390,7 @@ internal static class HelpTopics
         "user" => new(
             """
             A user logs in with a password (--user), or with a client certificate whose common name is the user's name.
-            Its roles say what it may do. Users have no effect until `auth enable`. See docs/security.md.
+            Its roles say what it may do. Users have no effect until `auth enable`. See docs/operate/security.md.
             """,
             "recoverkv user add alice",
             "recoverkv user grant-role alice shop",
@@ -437,7 +437,7 @@ internal static class HelpTopics
         "role" => new(
             """
             A role may read or write keys, prefixes and ranges. A user may do what any of its roles allows, and nothing
-            else. The role root may do everything, including administration. See docs/security.md.
+            else. The role root may do everything, including administration. See docs/operate/security.md.
             """,
             "recoverkv role add shop",
             "recoverkv role grant-permission shop readwrite shop/ --prefix"),
@@ -476,7 +476,7 @@ internal static class HelpTopics
         "auth" => new(
             """
             Authentication is off in a new cluster: whoever can connect may do everything. To turn it on, add the user
-            root and then run `auth enable`. See docs/security.md.
+            root and then run `auth enable`. See docs/operate/security.md.
             """,
             "recoverkv user add root",
             "recoverkv auth enable",
@@ -597,7 +597,7 @@ internal static class HelpTopics
             that is left. The command builds a new cluster from the best one and reports which writes may be missing.
 
             Start the new cluster with `up --data OUT`, or copy each node's directory to its machine. Read
-            docs/recovery.md first.
+            docs/operate/recovery.md first.
             """,
             "recoverkv rescue rescued data/node3 data/node1/damaged-*",
             "recoverkv rescue rescued data/node3 --bump-revision 1000000000"),

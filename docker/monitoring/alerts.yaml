@@ -14,7 +14,7 @@ groups:
         annotations:
           summary: Prometheus cannot scrape {{ $labels.instance }}.
           action: Start the node, or fix the network. If `recoverkv status` shows it ALIVE, check its HTTP port.
-          runbook: docs/recovery.md#symptoms-and-actions
+          runbook: docs/operate/recovery.md#symptoms-and-actions
 
       # Service discovery has no target for a pod without an address, so its `up` is absent and not 0. A removed node
       # may report an old number of members.
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: "Prometheus has no target for {{ $value }} of the members of {{ $labels.job }}."
           action: Find the member with `recoverkv status`. Get its pod scheduled, or add it to the scrape targets.
-          runbook: docs/kubernetes.md#monitor
+          runbook: docs/operate/kubernetes.md#monitor
 
       # The first part names a cluster that has vanished. The second covers one that has never had a target.
       - alert: RecoverKVNoTargets
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: Prometheus has no target for any node of {{ or $labels.job "RecoverKV" }}.
           action: Get the pods scheduled, or fix service discovery. Silence the alert if the cluster was uninstalled.
-          runbook: docs/kubernetes.md#monitor
+          runbook: docs/operate/kubernetes.md#monitor
 
       # A node is ALIVE only while a majority follows its sequencer. The second part covers a cluster that is all down.
       - alert: RecoverKVNoQuorum
@@ -52,7 +52,7 @@ groups:
         annotations:
           summary: No node of {{ $labels.job }} is ALIVE, so writes and linearizable reads fail.
           action: Bring back a majority of the nodes. `recoverkv status` and /readyz give each node's reason.
-          runbook: docs/recovery.md#symptoms-and-actions
+          runbook: docs/operate/recovery.md#symptoms-and-actions
 
       - alert: RecoverKVNoSequencer
         expr: recoverkv_has_sequencer == 0 unless on (job, instance) recoverkv_standing{standing="member"} == 0
@@ -61,7 +61,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no sequencer."
           action: Read the reason at the node's /readyz. Restore its network path to the other nodes, or start them.
-          runbook: docs/recovery.md#symptoms-and-actions
+          runbook: docs/operate/recovery.md#symptoms-and-actions
 
       # A member that serves from outside the in-sync set is healthy.
       - alert: RecoverKVNodeOutOfSync
@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not in sync and does not serve."
           action: Wait if its gap shrinks or its transfer advances. Otherwise fix the cause that its /readyz names.
-          runbook: docs/recovery.md#symptoms-and-actions
+          runbook: docs/operate/recovery.md#symptoms-and-actions
 
       - alert: RecoverKVMemberLagging
         expr: >-
@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: "{{ $labels.member }} lacks {{ $value | humanize }} writes and is not catching up."
           action: Start the member if it is down. Otherwise check its disk, CPU and network, or reduce the write load.
-          runbook: docs/recovery.md#symptoms-and-actions
+          runbook: docs/operate/recovery.md#symptoms-and-actions
 
       # The learners include the observers. A node of 0.2.0 does not report the latter.
       - alert: RecoverKVLearnerNotPromoted
@@ -98,7 +98,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has had a learner for an hour."
           action: Find it with `recoverkv status`. Start it, correct its address or remove it, unless it makes progress.
-          runbook: docs/operations.md#monitor-the-cluster
+          runbook: docs/operate/monitoring.md#monitor-the-cluster
 
       # A rolling restart of five nodes stays below this threshold.
       - alert: RecoverKVFrequentSequencerChanges
@@ -107,7 +107,7 @@ groups:
         annotations:
           summary: The sequencer of {{ $labels.job }} has changed more than 6 times in 15 minutes.
           action: Look for restarts, packet loss, starved CPUs and slow disks. If pauses are expected, raise `lease`.
-          runbook: docs/configuration.md#failure-detection-and-elections
+          runbook: docs/reference/configuration.md#failure-detection-and-elections
 
   - name: recoverkv-requests
     rules:
@@ -121,7 +121,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of {{ $labels.front }} {{ $labels.kind }} requests fail."
           action: Check their result. Reduce the load if busy, free space if full, or restore the quorum.
-          runbook: docs/limits.md#load-on-one-node
+          runbook: docs/reference/limits.md#load-on-one-node
 
       - alert: RecoverKVRequestsSlow
         expr: >-
@@ -132,7 +132,7 @@ groups:
         annotations:
           summary: 1% of {{ $labels.kind }} requests take more than 500 ms.
           action: Compare the journal sync time, CPU and GC pauses of the nodes. Writes wait for the in-sync ones.
-          runbook: docs/operations.md#requirements
+          runbook: docs/operate/deploy.md#requirements
 
   - name: recoverkv-resources
     rules:
@@ -143,7 +143,7 @@ groups:
         annotations:
           summary: 1% of the journal syncs of {{ $labels.instance }} take more than 250 ms.
           action: Move other I/O off the node's disk, or give it a faster one. It delays writes while it is in-sync.
-          runbook: docs/operations.md#requirements
+          runbook: docs/operate/deploy.md#requirements
 
       - alert: RecoverKVMemoryNearlyFull
         expr: recoverkv_memory_used_bytes / recoverkv_memory_quota_bytes > 0.8
@@ -152,7 +152,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory quota."
           action: Delete keys, or add memory and raise `quota.memory`, one node at a time.
-          runbook: docs/operations.md#quotas
+          runbook: docs/operate/capacity.md#quotas
 
       - alert: RecoverKVDiskNearlyFull
         expr: recoverkv_disk_used_bytes / recoverkv_disk_quota_bytes > 0.8
@@ -161,7 +161,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its disk quota."
           action: Free space on the volume, remove quarantined data, delete keys, or raise `quota.disk`.
-          runbook: docs/operations.md#disk-usage
+          runbook: docs/operate/capacity.md#disk-usage
 
       # A disk that is full of journal is free again after the next checkpoint.
       - alert: RecoverKVFull
@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is full, so writes that add data fail."
           action: Delete keys, free disk space or raise the quota. `recoverkv status` says which quota is used up.
-          runbook: docs/operations.md#quotas
+          runbook: docs/operate/capacity.md#quotas
 
       - alert: RecoverKVCertificateExpiring
         expr: recoverkv_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -179,7 +179,7 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} has less than 14 days left.
           action: Replace the certificate and key files. The node loads them without a restart.
-          runbook: docs/security.md#rotate-certificates
+          runbook: docs/operate/security.md#rotate-certificates
 
   - name: recoverkv-archive
     rules:
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: The archive of {{ $labels.job }} lacks recent writes.
           action: Read the cause in `recoverkv status`. Fix the bucket, the credentials or the sequencer's settings.
-          runbook: docs/backup.md#watch-the-archive
+          runbook: docs/operate/backup.md#watch-the-archive
 
       - alert: RecoverKVArchiveFailing
         expr: max by (job) (recoverkv_archive_failing) == 1
@@ -202,7 +202,7 @@ groups:
         annotations:
           summary: Uploads to the archive of {{ $labels.job }}, or deletions from it, keep failing.
           action: Read the cause in `recoverkv status`. Check the bucket's permissions and its free space.
-          runbook: docs/backup.md#watch-the-archive
+          runbook: docs/operate/backup.md#watch-the-archive
 
       - alert: RecoverKVArchiveHole
         expr: recoverkv_archive_holes > min_over_time(recoverkv_archive_holes[1h])
@@ -210,7 +210,7 @@ groups:
         annotations:
           summary: Some past points of {{ $labels.job }} cannot be restored.
           action: Find them with `recoverkv archive list`. Raise `log.keep` to outlast longer outages of the bucket.
-          runbook: docs/backup.md#when-the-bucket-fails
+          runbook: docs/operate/backup.md#when-the-bucket-fails
 
   - name: recoverkv-spaces
     rules:
@@ -221,7 +221,7 @@ groups:
         annotations:
           summary: The key space {{ $labels.space }} of {{ $labels.job }} has no replica that serves.
           action: Start its nodes, or read the cause in their logs.
-          runbook: docs/monitoring.md#key-spaces
+          runbook: docs/operate/monitoring.md#key-spaces
 
       - alert: RecoverKVSpaceReplicaDown
         expr: recoverkv_space_serving == 0
@@ -230,7 +230,7 @@ groups:
         annotations:
           summary: The key space {{ $labels.space }} of {{ $labels.job }} has a replica that does not serve.
           action: Read the cause in the node's log.
-          runbook: docs/monitoring.md#key-spaces
+          runbook: docs/operate/monitoring.md#key-spaces
 
       - alert: RecoverKVSpaceNearQuota
         expr: max by (job, space) (recoverkv_space_used_bytes / recoverkv_space_quota_bytes) > 0.8
@@ -239,7 +239,7 @@ groups:
         annotations:
           summary: The key space {{ $labels.space }} of {{ $labels.job }} uses over 80% of its quota.
           action: Delete keys, or raise its quota.
-          runbook: docs/monitoring.md#key-spaces
+          runbook: docs/operate/monitoring.md#key-spaces
 
       - alert: RecoverKVSpaceArchiveStale
         expr: >-
@@ -251,4 +251,4 @@ groups:
         annotations:
           summary: The key space {{ $labels.space }} of {{ $labels.job }} has no restorable point in the last minute.
           action: Read the cause in `recoverkv status --space NAME`.
-          runbook: docs/backup.md#watch-the-archive
+          runbook: docs/operate/backup.md#watch-the-archive

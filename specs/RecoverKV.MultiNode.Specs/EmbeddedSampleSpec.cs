@@ -3,7 +3,7 @@ using RecoverKV.Specs;
 
 namespace RecoverKV.MultiNode.Specs;
 
-/// <summary>The sample of docs/embedding.md, as a process of its own.</summary>
+/// <summary>The sample of docs/use/embedding.md, as a process of its own.</summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class EmbeddedSampleSpec
 {

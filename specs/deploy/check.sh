@@ -26,7 +26,7 @@ admin() { on 100 "set -eo pipefail; cd '$checkout'; $*"; }
 # The commands under a heading of the page.
 commands() {
   awk -v heading="## $1" '/^## / {mine = ($0 == heading)} /^```/ {code = ($0 == "```sh"); next} mine && code' \
-    "$checkout/docs/deploy.md" | grep .
+    "$checkout/docs/operate/deploy.md" | grep .
 }
 
 alive() { [ "$(admin recoverkv status | grep -cw ALIVE)" -eq "$1" ]; }

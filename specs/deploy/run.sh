@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/deploy.md, command by command, on machines made of Linux namespaces. Run it as root on Debian.
+# Follows docs/operate/deploy.md, command by command, on machines made of Linux namespaces. Run it as root on Debian.
 # Usage: specs/deploy/run.sh [CHECKOUT]    CHECKOUT has its packages built already (default: a new clone of HEAD).
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/operate/kubernetes.md.
 
 # The number of nodes, 1 to 9. An upgrade or a sync that changes it adds or removes the members. Do not use
 # `kubectl scale`.
@@ -57,7 +57,7 @@ etcd:
   # The ports of key spaces (`space create --etcd-port`) that the client service exposes.
   spacePorts: []
 
-# Continuous backup (see docs/backup.md).
+# Continuous backup (see docs/operate/backup.md).
 archive:
   # s3://BUCKET/PREFIX. Empty means no archive.
   url: ""
@@ -71,7 +71,7 @@ archive:
   # A role to assume with a token of the pods' service account (web identity).
   roleArn: ""
 
-# More settings for all nodes, in HOCON (see docs/configuration.md). A change restarts the pods one at a time.
+# More settings for all nodes, in HOCON (see docs/reference/configuration.md). A change restarts the pods one at a time.
 config: ""
 
 # Each pod has a volume. Kubernetes does not allow these values to change after the installation.

@@ -1,4 +1,4 @@
-// A small shop on RecoverKV. Start a cluster with `recoverkv up`, before or after this program. See docs/dotnet.md.
+// A small shop on RecoverKV. Start a cluster with `recoverkv up`, before or after this program. See docs/use/dotnet.md.
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Options;
 using OpenTelemetry;

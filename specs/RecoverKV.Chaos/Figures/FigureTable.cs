@@ -15,7 +15,7 @@ internal sealed record Figure(string What, Func<Measured, double?> Value, string
 /// <param name="Figures">Its rows.</param>
 internal sealed record Bench(string Arguments, string? EtcdArguments, params Figure[] Figures);
 
-/// <summary>The headline figures of docs/performance.md.</summary>
+/// <summary>The headline figures of docs/reference/performance.md.</summary>
 internal static class FigureTable
 {
     public static readonly Bench[] All =

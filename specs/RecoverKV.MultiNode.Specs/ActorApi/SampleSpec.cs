@@ -4,7 +4,7 @@ using RecoverKV.Specs;
 
 namespace RecoverKV.MultiNode.Specs.ActorApi;
 
-/// <summary>The sample of docs/actors.md, as a process of its own.</summary>
+/// <summary>The sample of docs/use/actors.md, as a process of its own.</summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class SampleSpec : MultiNodeSpec
 {

@@ -9,7 +9,7 @@ using RecoverKV.Specs.Host;
 
 namespace RecoverKV.MultiNode.Specs.Extensions;
 
-/// <summary>The sample of docs/dotnet.md and three nodes, each a process of its own.</summary>
+/// <summary>The sample of docs/use/dotnet.md and three nodes, each a process of its own.</summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class WebAppSpec
 {

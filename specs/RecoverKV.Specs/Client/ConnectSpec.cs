@@ -85,7 +85,7 @@ public sealed class ConnectSpec
         var reason = await ReasonAsync(Convert.FromHexString("0400000012020802"), Short);
 
         Assert.Equal(
-            "the node speaks the protocol of an older release; upgrade the nodes (see docs/upgrading.md).", reason);
+            "the node speaks the protocol of an older release; upgrade the nodes (see docs/operate/upgrading.md).", reason);
     }
 
     [Theory]

@@ -13,7 +13,7 @@ public sealed partial class LogEventsSpec
     [Fact]
     public void The_manual_lists_exactly_the_events_of_the_catalogue()
     {
-        var rows = Row().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "logs.md")));
+        var rows = Row().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs/reference/logs.md")));
         Assert.Equal(
             All.OrderBy(e => e.Id).Select(e => $"| {e.Id} | `{e.Name}` | {LevelOf(e)} |"), rows.Select(r => r.Value));
     }

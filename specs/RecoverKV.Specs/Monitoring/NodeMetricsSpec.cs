@@ -20,7 +20,7 @@ public sealed partial class NodeMetricsSpec(MonitoredCluster cluster)
         var scrape = await cluster.Http[sequencer].ScrapeUntilAsync(
             s => s.Names.Contains("member_lag_writes") && s.Names.Contains("pool_reachable"));
 
-        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs", "monitoring.md"));
+        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs/operate/monitoring.md"));
         var documented = page.Index().Where(line => line.Item.StartsWith("| Metric |", StringComparison.Ordinal))
             .SelectMany(header => page.Skip(header.Index + 2).TakeWhile(line => line.StartsWith('|')))
             .SelectMany(row => Code().Matches(row.Split('|')[1])).Select(name => name.Groups[1].Value)

@@ -55,7 +55,7 @@ public sealed class ProbesSpec
         Assert.Equal([.. printed.Select(field => field.Key), "learners", "pool"], served.Select(field => field.Key));
         Assert.All(["id", "pid", "store", "memoryQuota"], f => Assert.Equal($"{printed[f]}", $"{served[f]}"));
         Assert.Equal(1, (int?)printed["connections"]);
-        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "operations.md"));
+        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/operate/monitoring.md"));
         Assert.All(printed, field => Assert.Contains($"`{field.Key}`", manual, StringComparison.Ordinal));
 
         var release = new TaskCompletionSource();

@@ -27,7 +27,7 @@ public sealed partial class PrometheusSpec
     public void Every_alert_has_an_action_a_unit_test_and_a_row_in_the_manual_with_its_runbook()
     {
         var tests = File.ReadAllText(Path.Combine(Files, "alerts.test.yaml"));
-        var rows = File.ReadLines(Path.Combine(Repository.Root, "docs", "monitoring.md"))
+        var rows = File.ReadLines(Path.Combine(Repository.Root, "docs/operate/monitoring.md"))
             .Where(line => line.StartsWith("| `RecoverKV", StringComparison.Ordinal))
             .ToDictionary(row => row.Split('`')[1]);
         var alerts = Rules.Split("- alert: ")[1..].ToDictionary(rule => rule.Split('\n')[0]);

@@ -12,7 +12,7 @@ using Api = RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Specs.Release;
 
-/// <summary>The procedures of <c>docs/upgrading.md</c> on real processes, while an application of the earlier release
+/// <summary>The procedures of <c>docs/operate/upgrading.md</c> on real processes, while an application of the earlier release
 /// keeps its one client busy.</summary>
 [Trait(Tier.Name, Tier.Full)]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
