@@ -311,7 +311,7 @@ internal static class HelpTopics
             """
             A new node is a learner at first: it copies the data and does not vote. The cluster promotes it to a member
             when it has caught up. The cluster keeps serving requests during a change, and refuses one that could cost
-            the quorum. Every change is safe to repeat. The procedures are in docs/operate/capacity.md.
+            the quorum. Every change is safe to repeat. The procedures are in docs/operate/members.md.
             """,
             "recoverkv member list",
             "recoverkv member add node4 10.0.0.4:4051 --wait",
