@@ -42,6 +42,7 @@ internal static class Refusals
         MembershipReply reply => NeedsLogin(reply.Error),
         AdminReply reply => NeedsLogin(reply.Error),
         BackupPart reply => NeedsLogin(reply.Error),
+        PoolReply reply => NeedsLogin(PoolResult.Of(reply).AccessError),
         _ => false,
     };
 

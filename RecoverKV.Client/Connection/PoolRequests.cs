@@ -50,16 +50,12 @@ internal sealed class PoolRequests(ClusterMap map, PendingRequests requests, Fun
         {
             var reply = await attempts.AskAsync<PoolReply>(node, id => new PoolRequest(id, body), end, cancellation)
                 .ConfigureAwait(false);
-            return reply is null ? null : JsonSerializer.Deserialize(reply.Body.Span, PoolJson.Default.PoolResult);
+            return reply is null ? null : PoolResult.Of(reply);
         }
         catch (NotDoneException e) when (e.IsUnsupported)
         {
             var text = $"node {node.Node} does not support key spaces; upgrade all nodes first";
             return new PoolResult(PoolStatus.Refused, text) { Error = SpaceError.NeedsUpgrade };
-        }
-        catch (JsonException)
-        {
-            return new PoolResult(PoolStatus.Retry, $"node {node.Node} sent a malformed response");
         }
     }
 }

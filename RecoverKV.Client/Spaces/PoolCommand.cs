@@ -78,6 +78,19 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
 
     public IReadOnlyList<SpaceMove>? Moves { get; init; }
 
+    internal static PoolResult Of(PoolReply reply)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(reply.Body.Span, PoolJson.Default.PoolResult)
+                ?? throw new JsonException();
+        }
+        catch (JsonException)
+        {
+            return new PoolResult(PoolStatus.Retry, "the sequencer sent a malformed response");
+        }
+    }
+
     internal PoolReply To(PoolRequest request) =>
         new(request.Id, JsonSerializer.SerializeToUtf8Bytes(this, PoolJson.Default.PoolResult));
 }

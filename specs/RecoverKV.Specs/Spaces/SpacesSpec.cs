@@ -57,6 +57,18 @@ public sealed class SpacesSpec
     }
 
     [Fact]
+    public async Task A_client_logs_in_again_for_a_command_of_the_pool()
+    {
+        await using var pool = await TestPool.StartAsync(1);
+        var root = await pool.ConnectAsync(null, options: pool.Options with { User = "root", Password = "password" });
+        await pool.Admin.AddUserAsync("root", "password");
+        await pool.Admin.GrantRoleAsync("root", "root");
+        await pool.Admin.EnableAuthAsync();
+
+        Assert.Empty(await root.ListSpacesAsync());
+    }
+
+    [Fact]
     public async Task A_stored_pool_of_format_1_opens_at_another_address()
     {
         using var folder = new TemporaryFolder();
