@@ -11,6 +11,18 @@ public sealed partial class ManualSpec
         .. Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories),
     ];
 
+    private static readonly string Index = Path.Combine(Repository.Root, "docs", "README.md");
+
+    // Those of 0.2.0.
+    private static readonly string[] ReleasedLinks =
+    [
+        "actors.md", "configuration.md#failure-detection-and-elections", "console.md", "dotnet.md", "etcd.md",
+        "internals/architecture.md", "internals/protocol.md", "kubernetes.md", "limits.md#load-on-one-node", "logs.md",
+        "monitoring.md", "operations.md#disk-usage", "operations.md#monitor-the-cluster", "operations.md#quotas",
+        "operations.md#requirements", "original-clients.md", "pool.md", "recovery.md#symptoms-and-actions",
+        "security.md#rotate-certificates", "upgrading.md",
+    ];
+
     [Fact]
     public void Every_relative_link_has_a_target()
     {
@@ -26,8 +38,12 @@ public sealed partial class ManualSpec
         for (var i = 0; i < reached.Count; i++)
             reached.AddRange([.. LinksOf(reached[i]).Select(link => FileOf(reached[i], link))
                 .Intersect(Pages).Except(reached)]);
-        Assert.Empty(Pages.Except(reached));
+        Assert.Empty(Pages.Except(reached).Except(ReleasedLinks.Select(link => FileOf(Index, link))));
     }
+
+    [Fact]
+    public void The_links_of_released_messages_and_alerts_have_a_target() =>
+        Assert.DoesNotContain(ReleasedLinks, link => IsBroken(Index, link));
 
     [Fact]
     public void A_missing_file_and_a_missing_heading_are_found()
@@ -41,9 +57,11 @@ public sealed partial class ManualSpec
         Assert.Equal(["gone.md", "other.md#comment", "#bottom"], BrokenLinksOf(folder.File("page.md")));
     }
 
-    private static IEnumerable<string> BrokenLinksOf(string page) => LinksOf(page).Where(link =>
+    private static IEnumerable<string> BrokenLinksOf(string page) => LinksOf(page).Where(link => IsBroken(page, link));
+
+    private static bool IsBroken(string page, string link) =>
         !Path.Exists(FileOf(page, link))
-        || link.Split('#') is [_, var anchor] && !AnchorsOf(FileOf(page, link)).Contains(anchor));
+        || link.Split('#') is [_, var anchor] && !AnchorsOf(FileOf(page, link)).Contains(anchor);
 
     private static IEnumerable<string> LinksOf(string page) =>
         Link().Matches(InlineCode().Replace(Prose(page), "")).Select(link => link.Groups[1].Value)
