@@ -67,6 +67,6 @@ internal sealed record ChaosOptions
     /// run.</summary>
     public string? Folder { get; init; }
 
-    /// <summary>The page whose section gets the results.</summary>
+    /// <summary>The Markdown file that gets the results.</summary>
     public string? Results { get; init; }
 }

@@ -11,12 +11,6 @@ namespace RecoverKV.Chaos;
 /// <summary>The results of a run as a section of the results page.</summary>
 internal static class ChaosReport
 {
-    public static string Section(ChaosOptions options) => options.IsOfLocks
-        ? "locks"
-        : string.Create(
-            CultureInfo.InvariantCulture,
-            $"chaos of {options.Nodes} nodes{(options.Auth ? " with users" : options.Tls ? " with TLS" : "")}");
-
     public static string Text(ChaosOptions options, ChaosResult result)
     {
         var text = new StringBuilder();
@@ -24,6 +18,7 @@ internal static class ChaosReport
             ? ("Locks", $"locks --contenders {options.Contenders}")
             : ($"Chaos, {options.Nodes} nodes{(options.Auth ? ", TLS and users" : options.Tls ? ", TLS" : "")}",
                 $"--nodes {options.Nodes}{(options.Auth ? " --auth" : options.Tls ? " --tls" : "")}");
+        if (options.Archive) (title, command) = ($"{title}, archive", $"{command} --archive");
         text.Append(CultureInfo.InvariantCulture, $"""
             ## {title}
 
@@ -99,7 +94,7 @@ internal static class ChaosReport
         foreach (var violation in result.Violations)
             Row("Violation", violation.Split('\n')[0].Replace("|", "\\|", StringComparison.Ordinal));
 
-        text.Append(ResultsPage.Folded("Outage and recovery time by fault, in seconds", Outages(result)));
+        text.Append(ResultsPage.Titled("Outage and recovery time by fault, in seconds", Outages(result)));
         var absent = Enum.GetValues<FaultKind>().Except(result.Kinds).ToList();
         if (absent.Count > 0 && !options.IsOfLocks)
             text.Append("\nFaults not injected: ").AppendJoin("; ", absent.Select(k => k.Describe())).Append(".\n");

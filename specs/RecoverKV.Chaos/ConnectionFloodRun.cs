@@ -72,7 +72,8 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
             await ComeAsync(ports, victim, client, up, ready);
         await end.CancelAsync();
         await work;
-        return (Text(), _back.All(b => b is not null) && _failed == 0 && _growth < 200);
+        var holds = _back.All(b => b is not null) && _failed == 0 && _growth < 200;
+        return (Text(holds), holds);
     }
 
     private async Task ComeAsync(int[] ports, string victim, RecoverKvClient client, Process up, SemaphoreSlim ready)
@@ -105,7 +106,7 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
         await Task.WhenAll(flood);
     }
 
-    private string Text()
+    private string Text(bool holds)
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"""
@@ -123,6 +124,7 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
             | Build | {ResultsPage.Build} |
+            | Outcome | **{(holds ? "no put failed" : "failed")}** |
             | Connections opened, connections closed | {_connected:N0}, {_closed:N0} |
             | Puts acknowledged, puts failed, slowest put (s) | {_puts:N0}, {Failed}, {_longest / 1000.0:F1} |
             | Time until each killed node was ALIVE again | {Back} |

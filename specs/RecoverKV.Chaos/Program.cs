@@ -164,8 +164,7 @@ internal static partial class Program
         try
         {
             var result = await new ChaosRun(options, Console.Out).RunAsync(cancellation);
-            return Report(
-                ChaosReport.Text(options, result), options.Results, ChaosReport.Section(options), result.Violations);
+            return Report(ChaosReport.Text(options, result), options.Results, result.Violations);
         }
         catch (ChaosException e)
         {
@@ -188,7 +187,7 @@ internal static partial class Program
         {
             var result = await new CrashPointsRun(options, Console.Out).RunAsync(cancellation);
             return Report(
-                CrashPointsReport.Text(options, result), parsed.GetValue(Results), CrashPointsReport.Section,
+                CrashPointsReport.Text(options, result), parsed.GetValue(Results),
                 result.Violation is { } violation ? [violation] : []);
         }
         catch (ChaosException e)
@@ -203,7 +202,7 @@ internal static partial class Program
         {
             var run = new WatchersRun(TimeSpan.FromSeconds(parsed.GetValue(Stop)), Console.Out);
             var (text, violations) = await run.RunAsync(cancellation);
-            return Report(text, parsed.GetValue(Results), WatchersRun.Section, violations);
+            return Report(text, parsed.GetValue(Results), violations);
         }
         catch (ChaosException e)
         {
@@ -217,7 +216,7 @@ internal static partial class Program
         {
             var run = new SpacesRun(TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), Console.Out);
             var (text, violations) = await run.RunAsync(cancellation);
-            return Report(text, parsed.GetValue(Results), SpacesRun.Section, violations);
+            return Report(text, parsed.GetValue(Results), violations);
         }
         catch (ChaosException e)
         {
@@ -226,10 +225,10 @@ internal static partial class Program
     }
 
     /// <summary>Tells the results of a run, and writes them to their page.</summary>
-    private static int Report(string text, string? page, string section, IReadOnlyList<string> violations)
+    private static int Report(string text, string? page, IReadOnlyList<string> violations)
     {
         Console.WriteLine(text);
-        if (page is not null) ResultsPage.Write(page, section, text);
+        if (page is not null) ResultsPage.Write(page, text);
         foreach (var violation in violations) Console.Error.WriteLine("VIOLATION: " + violation);
         return violations.Count == 0 ? 0 : 1;
     }
@@ -259,12 +258,12 @@ internal static partial class Program
     {
         try
         {
-            if (parsed.GetValue(Results) is { } file) ResultsPage.Check(file, FiguresRun.Section);
+            if (parsed.GetValue(Results) is { } file) PageSection.Check(file, FiguresRun.Section);
             var run = new FiguresRun(
                 parsed.GetValue(Runs), parsed.GetValue(MeasuredProgram), parsed.GetValue(EtcdBench), Console.Out);
             var text = await run.RunAsync(cancellation);
             Console.WriteLine(text);
-            if (parsed.GetValue(Results) is { } page) ResultsPage.Write(page, FiguresRun.Section, text);
+            if (parsed.GetValue(Results) is { } page) PageSection.Write(page, FiguresRun.Section, text);
             return 0;
         }
         catch (Exception e) when (e is ChaosException or InvalidDataException)
@@ -280,7 +279,10 @@ internal static partial class Program
         try
         {
             var text = await measure(new SizeRun(keys, Console.Out, cancellation));
-            return Report(text, parsed.GetValue(Results), $"{parsed.CommandResult.Command.Name} of {keys} keys", []);
+            Console.WriteLine(text);
+            if (parsed.GetValue(Results) is { } page)
+                PageSection.Write(page, $"{parsed.CommandResult.Command.Name} of {keys} keys", text);
+            return 0;
         }
         catch (Exception e) when (e is ChaosException or Host.CommandFailedException or Client.RecoverKvException)
         {
@@ -296,8 +298,7 @@ internal static partial class Program
             var (text, holds) = await new ConnectionFloodRun(
                 parsed.GetValue(Idle), parsed.GetValue(Noisy), parsed.GetValue(Files), tls, Console.Out).RunAsync();
             Console.WriteLine(text);
-            if (parsed.GetValue(Results) is { } page)
-                ResultsPage.Write(page, tls ? "connection-flood with TLS" : "connection-flood", text);
+            if (parsed.GetValue(Results) is { } page) ResultsPage.Write(page, text);
             return holds ? 0 : 1;
         }
         catch (ChaosException e)

@@ -67,7 +67,7 @@ internal static partial class Program
 
     private static readonly Option<string?> Results = new("--results")
     {
-        Description = "The page whose section gets the results."
+        Description = "The Markdown file that gets the results."
     };
 
     private static readonly Option<bool> Tls = new("--tls")

@@ -18,9 +18,6 @@ namespace RecoverKV.Chaos;
 /// <param name="output">Gets what happens.</param>
 internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
 {
-    /// <summary>The section's name.</summary>
-    public const string Section = "watchers";
-
     private const int Nodes = 3, Kills = 5;
 
     /// <summary>So much more memory may a node have while a watcher stands still, in MiB: the load writes more in half

@@ -34,7 +34,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private readonly Option<string?> _results = new("--results")
     {
-        Description = "The page whose section gets the results.",
+        Description = "The Markdown file that gets the results.",
     };
 
     public async Task<int> RunAsync(string[] arguments)
@@ -74,13 +74,17 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         var (requests, seed) = (options.GetValue(_operations), options.GetValue(_seed));
         var (target, page) = (options.GetValue(_target), options.GetValue(_results));
         if (EtcdProcess.Missing() is { } missing) return Refuse(missing);
-        if (page is not null) ResultsPage.Check(page, Report.Section(target));
+        if (page is not null) ResultsPage.Check(page);
         var (tally, time) = (new Tally(), Stopwatch.StartNew());
         var difference = await CompareAsync(target, seed, requests, tally, cancellation);
         output.WriteLine(difference ?? $"RecoverKV answers as etcd does: {Report.Rate(tally, time.Elapsed)}");
         if (page is not null)
-            ResultsPage.Write(
-                page, Report.Section(target), Report.Page(target, seed, requests, difference, tally, time.Elapsed));
+        {
+            var report = Report.Page(target, seed, requests, difference, tally, time.Elapsed);
+            output.WriteLine(report);
+            ResultsPage.Write(page, report);
+        }
+
         return difference is null ? 0 : 1;
     }
 

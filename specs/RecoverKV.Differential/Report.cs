@@ -7,8 +7,6 @@ namespace RecoverKV.Differential;
 /// <summary>Formats the result of a comparison for the console and for the results page.</summary>
 internal static class Report
 {
-    public static string Section(Target target) => $"comparison with etcd{Through(target)}";
-
     public static string Command(Target target) =>
         $"dotnet run --project specs/RecoverKV.Differential -c Release -- --target {$"{target}".ToLowerInvariant()}";
 
@@ -37,7 +35,7 @@ internal static class Report
             """));
         var counts = tally.Counts.Select(
             c => string.Create(CultureInfo.InvariantCulture, $"| {c.Name} | {c.Count:N0} |\n"));
-        page.Append(ResultsPage.Folded("Counts", "| Item | Count |\n|---|---|\n" + string.Concat(counts)));
+        page.Append(ResultsPage.Titled("Counts", "| Item | Count |\n|---|---|\n" + string.Concat(counts)));
         return difference is null ? page.ToString() : $"{page}\n```\n{difference}\n```\n";
     }
 

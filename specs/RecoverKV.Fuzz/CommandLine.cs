@@ -10,8 +10,6 @@ namespace RecoverKV.Fuzz;
 /// </summary>
 internal sealed class CommandLine(TextWriter output, TextWriter error)
 {
-    private const string Section = "fuzzing";
-
     private readonly Option<double> _minutes = new("--minutes")
     {
         Description = "How long, shared equally by all decoders; 10.",
@@ -31,7 +29,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private readonly Option<string?> _results = new("--results")
     {
-        Description = "The page whose section gets the results."
+        Description = "The Markdown file that gets the results."
     };
 
     private readonly Option<string?> _child = new("--child")
@@ -55,7 +53,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     {
         try
         {
-            if (parsed.GetValue(_results) is { } file) ResultsPage.Check(file, Section);
+            if (parsed.GetValue(_results) is { } file) ResultsPage.Check(file);
         }
         catch (InvalidDataException e)
         {
@@ -95,7 +93,12 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         var found = tallies.Where(t => t.Found is not null).ToList();
         foreach (var tally in found) output.WriteLine(Report.Found(tally));
         if (parsed.GetValue(_results) is { } results)
-            ResultsPage.Write(results, Section, Report.Page(tallies, minutes, parsed.GetValue(_seed)));
+        {
+            var report = Report.Page(tallies, minutes, parsed.GetValue(_seed));
+            output.WriteLine(report);
+            ResultsPage.Write(results, report);
+        }
+
         return found.Count == 0 ? 0 : 1;
     }
 }

@@ -105,7 +105,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         if (mode == _mutations)
         {
             var only = Names<InjectedBugs>(options, _bug);
-            return MutationReport.Run(Threads(options), output, Page(options, MutationReport.Section), only) ? 0 : 1;
+            return MutationReport.Run(Threads(options), output, Page(options), only) ? 0 : 1;
         }
 
         var mistakes = Names<InjectedBugs>(options, _bug) ?? InjectedBugs.None;
@@ -133,16 +133,20 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
             || !TryNumber(parts[^1], out var last) || first > last)
             throw new WrongException($"--seeds {text}: expected FROM..TO or one seed, as whole numbers");
         var threads = Threads(options);
-        var page = Page(options, RunReport.Section);
+        var page = Page(options);
         return runner.Run(first, last, threads, Count(options, _failures, 1), output,
             page is null ? null : totals => page(RunReport.Text(first, last, threads, totals))) ? 0 : 1;
     }
 
-    private Action<string>? Page(ParseResult options, string section)
+    private Action<string>? Page(ParseResult options)
     {
         if (options.GetValue(_results) is not { } file) return null;
-        ResultsPage.Check(file, section);
-        return text => ResultsPage.Write(file, section, text);
+        ResultsPage.Check(file);
+        return report =>
+        {
+            output.WriteLine(report);
+            ResultsPage.Write(file, report);
+        };
     }
 
     private int Threads(ParseResult options) => Count(options, _threads, Math.Min(2, Environment.ProcessorCount));

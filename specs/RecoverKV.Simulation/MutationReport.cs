@@ -5,11 +5,9 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Simulation;
 
 /// <summary>Searches for every injected bug and reports the seed that finds it: on the console, as lines of
-/// MutationSpec, and as a section of <see cref="ResultsPage"/>.</summary>
+/// MutationSpec, and as a report for <see cref="ResultsPage"/>.</summary>
 internal static class MutationReport
 {
-    public const string Section = "mutations";
-
     /// <summary>The file that keeps the seeds.</summary>
     public const string Spec = "specs/RecoverKV.Specs/Simulation/MutationSpec.cs";
 
@@ -61,7 +59,7 @@ internal static class MutationReport
             | Simulator build id | `{BuildId.Value}` |
             | Seeds | 1 to {MutationSearch.LastSeed:N0}, on {threads} threads |
             | Outcome | **{all.Count(m => m.Found is { WithoutIt: null })} of {all.Count} found** |
-            {ResultsPage.Folded("The seed that finds each bug", table.ToString())}
+            {ResultsPage.Titled("The seed that finds each bug", table.ToString())}
             """);
     }
 

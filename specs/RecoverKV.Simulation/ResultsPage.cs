@@ -2,63 +2,52 @@ using System.Reflection;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>The page of the manual that holds the latest results of the long test runs. Each command owns one section,
-/// between two marks, and replaces only that section.</summary>
+/// <summary>The manual's table of the latest results of the long test runs. Each run prints a report in Markdown, and
+/// owns one row that summarizes it.</summary>
 public static class ResultsPage
 {
     /// <summary>The path of the page, relative to the root of the repository.</summary>
     public const string Location = "docs/internals/results.md";
 
-    private const string Heading =
-        """
-        # Results of the long test runs
-
-        Each section is written by the command that it shows.
-
-        """;
+    private static readonly string[] Header = ["| Run | Date | Outcome | Command |", "|---|---|---|---|"];
 
     /// <summary>The commit that this program was built from, as Markdown; "unknown" for a build outside a Git
     /// checkout.</summary>
     public static string Build { get; } = BuildOf(
         typeof(ResultsPage).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion);
 
-    /// <summary>Wraps a long table so that GitHub shows only its summary until the reader opens it.</summary>
-    public static string Folded(string summary, string table) =>
-        $"\n<details>\n<summary>{summary}</summary>\n\n{table.TrimEnd()}\n\n</details>\n";
+    /// <summary>A further table of a report.</summary>
+    public static string Titled(string title, string table) => $"\n### {title}\n\n{table.TrimEnd()}\n";
 
-    /// <summary>Replaces a section of the page, or adds it. Creates the page if it does not exist.</summary>
+    /// <summary>Replaces the row of a run, or adds it. Creates the page or its table if that does not exist.</summary>
     /// <param name="file">The page.</param>
-    /// <param name="section">The section's name, unique within the page.</param>
-    /// <param name="text">Markdown.</param>
-    /// <exception cref="InvalidDataException">The section has a beginning and no end.</exception>
-    public static void Write(string file, string section, string text)
+    /// <param name="report">Markdown with a heading, a command, and table rows named Date and Outcome.</param>
+    public static void Write(string file, string report)
     {
-        var page = File.Exists(file) ? File.ReadAllText(file) : Heading;
-        File.WriteAllText(file, Replace(page, section, text));
+        string Between(string begin, string end) => report.ReplaceLineEndings("\n").Split(begin, 2)[1].Split(end, 2)[0];
+
+        var start = $"| {Between("## ", "\n")} |";
+        var arguments = Between("```sh", "```").Split([' ', '\\', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        var command = string.Join(' ', arguments.TakeWhile(argument => argument != "--results"));
+        var row = $"{start} {Between("| Date | ", " ")} | {Between("| Outcome | ", " |")} | `{command}` |";
+
+        List<string> lines = File.Exists(file) ? [.. File.ReadLines(file)] : [];
+        if (!lines.Contains(Header[0])) lines.AddRange(["", .. Header]);
+        var old = lines.FindIndex(line => line.StartsWith(start, StringComparison.Ordinal));
+        if (old >= 0) lines[old] = row;
+        else lines.Insert(lines.FindLastIndex(line => line.StartsWith('|')) + 1, row);
+        File.WriteAllText(file, string.Join('\n', lines) + "\n");
     }
 
-    /// <summary>Checks that <see cref="Write"/> will succeed, so that a long run does not fail at its end.</summary>
-    /// <exception cref="InvalidDataException">The section has a beginning and no end, or the directory does not
-    /// exist.</exception>
-    public static void Check(string file, string section)
+    /// <summary>Checks the page's directory, so that a long run does not fail at its end.</summary>
+    /// <exception cref="InvalidDataException">It does not exist.</exception>
+    public static void Check(string file)
     {
-        if (Path.GetDirectoryName(Path.GetFullPath(file)) is { } folder && !Directory.Exists(folder))
-            throw new InvalidDataException($"{file}: the directory {folder} does not exist");
-        if (File.Exists(file)) Replace(File.ReadAllText(file), section, "");
+        if (Path.GetDirectoryName(Path.GetFullPath(file)) is { } directory && !Directory.Exists(directory))
+            throw new InvalidDataException($"{file}: the directory {directory} does not exist");
     }
 
     // The SDK appends the commit to the version: 0.2.0+0123456789abcdef...
     internal static string BuildOf(string? version) =>
         version?.Split('+') is [_, { Length: >= 7 } commit] ? $"commit `{commit[..7]}`" : "unknown";
-
-    internal static string Replace(string page, string section, string text)
-    {
-        string begin = $"<!-- begin {section} -->\n", end = $"<!-- end {section} -->\n";
-        var body = begin + text.TrimEnd() + "\n" + end;
-        var from = page.IndexOf(begin, StringComparison.Ordinal);
-        if (from < 0) return page.TrimEnd() + "\n\n" + body;
-        var to = page.IndexOf(end, from, StringComparison.Ordinal);
-        if (to < 0) throw new InvalidDataException($"the section {section} has no end");
-        return page[..from] + body + page[(to + end.Length)..];
-    }
 }

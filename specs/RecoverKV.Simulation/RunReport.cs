@@ -3,11 +3,9 @@ using System.Text;
 
 namespace RecoverKV.Simulation;
 
-/// <summary>The result of a run over many seeds, as a section of <see cref="ResultsPage"/>.</summary>
+/// <summary>The result of a run over many seeds, as a report for <see cref="ResultsPage"/>.</summary>
 internal static class RunReport
 {
-    public const string Section = "simulation";
-
     public static string Text(ulong first, ulong last, int threads, Totals totals)
     {
         var (total, failures, elapsed) = totals;
@@ -51,7 +49,7 @@ internal static class RunReport
         Row("State transfers", Number(total.Transfers));
         var faults = Enum.GetValues<Faults>().Where(f => f != Faults.None)
             .Select(f => $"| {f} | {Number(total.Faults.GetValueOrDefault(f))} |\n");
-        text.Append(ResultsPage.Folded("Faults injected", "| Fault | Count |\n|---|---|\n" + string.Concat(faults)));
+        text.Append(ResultsPage.Titled("Faults injected", "| Fault | Count |\n|---|---|\n" + string.Concat(faults)));
         if (failures.Count > 0)
         {
             text.Append("\n| Seed | Violation |\n|---|---|\n");

@@ -7,9 +7,6 @@ namespace RecoverKV.Chaos.CrashPoints;
 /// <summary>The results of a run as a section of the results page.</summary>
 internal static class CrashPointsReport
 {
-    /// <summary>The section's name.</summary>
-    public const string Section = "crash-points";
-
     public static string Text(CrashPointsOptions options, CrashPointsResult result)
     {
         var text = new StringBuilder();
@@ -53,6 +50,6 @@ internal static class CrashPointsReport
             table.Append(CultureInfo.InvariantCulture, $"| {well[(well.Length - 1) / 2]:F1} | {well[^1]:F1} |\n");
         }
 
-        return text + ResultsPage.Folded("Recovery time by fault, in seconds", table.ToString());
+        return text + ResultsPage.Titled("Recovery time by fault, in seconds", table.ToString());
     }
 }

@@ -11,8 +11,6 @@ namespace RecoverKV.Chaos.Spaces;
 /// <summary>Injects faults into a pool while each <see cref="Tenant"/> creates, moves and deletes key spaces.</summary>
 internal sealed class SpacesRun(TimeSpan time, int seed, TextWriter output)
 {
-    public const string Section = "spaces";
-
     private const int Nodes = 4;
 
     private static readonly FaultKind[] Kinds =

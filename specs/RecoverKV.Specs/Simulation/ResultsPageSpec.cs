@@ -1,3 +1,4 @@
+using RecoverKV.Chaos.Figures;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Specs.Simulation;
@@ -12,13 +13,29 @@ public sealed class ResultsPageSpec : IDisposable
     private string Page => _folder.File("results.md");
 
     [Fact]
+    public void A_run_replaces_only_its_own_row()
+    {
+        Write("Chaos, TLS", "old");
+        File.AppendAllText(Page, "\nafter\n");
+        Write("Chaos", "good");
+        Write("Chaos, TLS", "new");
+
+        Assert.Equal(
+            ["| Chaos, TLS | 2026-01-02 | new | `run -n 3` |", "| Chaos | 2026-01-02 | good | `run -n 3` |", "", "after"],
+            File.ReadLines(Page).Skip(3));
+
+        void Write(string run, string outcome) => ResultsPage.Write(
+            Page,
+            $"## {run}\n```sh\nrun \\\n  -n 3 --results x\n```\n| Date | 2026-01-02 03:04 |\n| Outcome | {outcome} |\n");
+    }
+
+    [Fact]
     public void A_section_is_replaced_in_place_and_the_others_are_left_alone()
     {
-        ResultsPage.Write(Page, "chaos", "## Chaos\nold\n");
-        ResultsPage.Write(Page, "chaos of five", "## Five\n\n\n");
-        ResultsPage.Write(Page, "simulation", "## Simulation");
+        PageSection.Write(Page, "chaos", "## Chaos\nold\n");
+        PageSection.Write(Page, "chaos of five", "## Five\n\n\n");
+        PageSection.Write(Page, "simulation", "## Simulation");
         var before = File.ReadAllText(Page);
-        Assert.StartsWith("# Results of the long test runs\n", before, StringComparison.Ordinal);
         Assert.EndsWith(
             """
             <!-- begin chaos -->
@@ -36,11 +53,11 @@ public sealed class ResultsPageSpec : IDisposable
 
             """.ReplaceLineEndings("\n"), before, StringComparison.Ordinal);
 
-        ResultsPage.Write(Page, "chaos of five", "## Five\nnew\nlines\n");
+        PageSection.Write(Page, "chaos of five", "## Five\nnew\nlines\n");
         Assert.Equal(
             before.Replace("## Five\n", "## Five\nnew\nlines\n", StringComparison.Ordinal), File.ReadAllText(Page));
 
-        ResultsPage.Write(Page, "chaos of five", "## Five");
+        PageSection.Write(Page, "chaos of five", "## Five");
         Assert.Equal(before, File.ReadAllText(Page));
     }
 
@@ -50,7 +67,7 @@ public sealed class ResultsPageSpec : IDisposable
         File.WriteAllText(
             Page,
             "by hand\n\n<!-- begin a -->\n1\n<!-- end a -->\nbetween\n<!-- begin b -->\n2\n<!-- end b -->\nafter\n");
-        ResultsPage.Write(Page, "a", "3");
+        PageSection.Write(Page, "a", "3");
         Assert.Equal(
             "by hand\n\n<!-- begin a -->\n3\n<!-- end a -->\nbetween\n<!-- begin b -->\n2\n<!-- end b -->\nafter\n",
             File.ReadAllText(Page));
@@ -61,12 +78,12 @@ public sealed class ResultsPageSpec : IDisposable
     {
         const string Cut = "<!-- begin b -->\n2\n<!-- end b -->\n\n<!-- begin a -->\n1\n";
         File.WriteAllText(Page, Cut);
-        var e = Assert.Throws<InvalidDataException>(() => ResultsPage.Write(Page, "a", "3"));
+        var e = Assert.Throws<InvalidDataException>(() => PageSection.Write(Page, "a", "3"));
         Assert.Contains("section a has no end", e.Message, StringComparison.Ordinal);
-        Assert.Throws<InvalidDataException>(() => ResultsPage.Check(Page, "a"));
+        Assert.Throws<InvalidDataException>(() => PageSection.Check(Page, "a"));
         Assert.Equal(Cut, File.ReadAllText(Page));
-        ResultsPage.Check(Page, "b");
-        ResultsPage.Check(Page, "c");
+        PageSection.Check(Page, "b");
+        PageSection.Check(Page, "c");
     }
 
     [Theory]
@@ -77,18 +94,10 @@ public sealed class ResultsPageSpec : IDisposable
         Assert.Equal(build, ResultsPage.BuildOf(version));
 
     [Fact]
-    public void The_commands_name_the_page_that_holds_their_sections()
-    {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, ResultsPage.Location));
-        Assert.Contains($"<!-- begin {RunReport.Section} -->", page, StringComparison.Ordinal);
-        Assert.Contains($"<!-- begin {MutationReport.Section} -->", page, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_page_in_a_folder_that_is_not_there_is_refused()
     {
-        Assert.Throws<InvalidDataException>(() => ResultsPage.Check(_folder.File("no", "such", "page.md"), "a"));
-        ResultsPage.Check(Page, "a");
+        Assert.Throws<InvalidDataException>(() => ResultsPage.Check(_folder.File("no", "such", "page.md")));
+        ResultsPage.Check(Page);
         Assert.False(File.Exists(Page));
     }
 }

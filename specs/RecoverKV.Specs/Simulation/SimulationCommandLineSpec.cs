@@ -50,34 +50,17 @@ public class SimulationCommandLineSpec
     }
 
     [Fact]
-    public void A_page_that_is_cut_off_is_refused_before_the_run()
+    public void A_run_writes_its_row_of_the_page()
     {
         using var folder = new TemporaryFolder();
         var page = folder.File("page.md");
-        File.WriteAllText(page, "<!-- begin simulation -->\nold results\n");
-        var (code, output, error) = Run("--seeds", "1", "--results", page);
-        Assert.Equal((2, ""), (code, output));
-        Assert.Contains("has no end", error, StringComparison.Ordinal);
-        Assert.Contains("old results", File.ReadAllText(page), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_run_writes_its_section_of_the_page()
-    {
-        using var folder = new TemporaryFolder();
-        var page = folder.File("page.md");
-        File.WriteAllText(page, "<!-- begin chaos -->\nas it was\n<!-- end chaos -->\n");
         var (code, output, error) = Run("--seeds", "7..8", "--results", page);
         Assert.Equal((0, ""), (code, error));
         Assert.Contains("2 runs, 0 failures", output, StringComparison.Ordinal);
         var text = File.ReadAllText(page);
-        Assert.StartsWith(
-            "<!-- begin chaos -->\nas it was\n<!-- end chaos -->\n\n<!-- begin simulation -->\n",
-            text, StringComparison.Ordinal);
-        Assert.Contains("--seeds 7..8 \\\n  --results docs/internals/results.md", text, StringComparison.Ordinal);
-        Assert.Contains($"| Simulator build id | `{BuildId.Value}` |", text, StringComparison.Ordinal);
-        Assert.Contains("| Seeds | 7 to 8, 2 runs |", text, StringComparison.Ordinal);
-        Assert.Contains("| Outcome | **no violation** |", text, StringComparison.Ordinal);
+        Assert.Matches(@"\| Simulation \| [\d-]+ \| \*\*no violation\*\* \| `dotnet run .* --seeds 7..8` \|", text);
+        Assert.Contains($"| Simulator build id | `{BuildId.Value}` |", output, StringComparison.Ordinal);
+        Assert.Contains("| Seeds | 7 to 8, 2 runs |", output, StringComparison.Ordinal);
     }
 
     [Fact]
