@@ -22,13 +22,13 @@ internal interface IStateMachine
     /// <summary>R16: the users and roles.</summary>
     AccessState Access { get; }
 
-    /// <summary>R16: the last expected uid that changes them; one that is applied if none does.</summary>
+    /// <summary>R16: the last expected uid that changes users or roles; an applied uid if there is none.</summary>
     Uid ExpectedAccessChange { get; }
 
     /// <summary>R5: the request is on this replica's disk, so it may already be committed elsewhere.</summary>
     void Expect(Uid uid, WriteRequest request);
 
-    /// <summary>R5: forgets all expected requests.</summary>
+    /// <summary>R5: clears all expected requests.</summary>
     void ExpectNothing();
 
     /// <summary>R4: applies requests in order until the limit is reached or the budget is spent.</summary>
@@ -44,7 +44,7 @@ internal interface IStateMachine
     /// <summary>By how many bytes a request can grow the state at most.</summary>
     long SpaceFor(WriteRequest request);
 
-    /// <summary>R10: begins to hand over the state as it is now, for a checkpoint.</summary>
+    /// <summary>R10: begins a capture of the current state, for a checkpoint.</summary>
     StateCapture Capture();
 
     /// <summary>R10: the last capture was not saved.</summary>

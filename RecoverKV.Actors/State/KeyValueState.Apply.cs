@@ -11,7 +11,7 @@ namespace RecoverKV.Actors.State;
 // 40, where history still shows a. The second step deletes b and completes the request: both keys vanish at once.
 public sealed partial class KeyValueState
 {
-    // Changes of history that are freed with each step, beside twice the number that the step adds.
+    // Each step frees this many compacted changes, plus twice the number that it adds.
     private const int SweptChanges = 16;
 
     private PausedCommand? _paused;
@@ -32,9 +32,9 @@ public sealed partial class KeyValueState
     /// (R9).</summary>
     /// <param name="uid">Its position.</param>
     /// <param name="request">The request.</param>
-    /// <param name="forget">Whether its answer is not kept; only for specs.</param>
-    /// <param name="maxBytes">About the most bytes that a transaction reads for its answer, which is no part of the
-    /// state.</param>
+    /// <param name="forget">Whether to skip storing the response; only for specs.</param>
+    /// <param name="maxBytes">The approximate limit on the bytes that a transaction reads for its response. It does not
+    /// affect the state.</param>
     public WriteAnswer Apply(Uid uid, WriteRequest request, bool forget = false, long maxBytes = long.MaxValue)
     {
         var budget = long.MaxValue;
@@ -60,14 +60,14 @@ public sealed partial class KeyValueState
     private WriteAnswer? Begin(Uid uid, WriteRequest request, bool forget, long maxBytes, ref long budget)
     {
         var (isOwn, rules) = (request.Session == OfSequencer, RulesFor(request.Principal));
-        if (!isOwn && RefuseStranger(request, rules) is { } refusal) return refusal;
+        if (!isOwn && RefuseNonOwner(request, rules) is { } refusal) return refusal;
         if (request.Session == 0)
         {
             Sessions.Open(uid, OwnerOf(request));
             return new WriteAnswer(0, request.Number, WriteStatus.Done, uid.Value, [], Revision: Revision);
         }
 
-        if (!isOwn && Sessions.Settled(uid, request) is { } settled) return AsFirst(request, settled, maxBytes);
+        if (!isOwn && Sessions.Settled(uid, request) is { } settled) return RebuildResponse(request, settled, maxBytes);
         var point = _keys.History.Last;
         if (!isOwn && rules.Check(request) is { } denial)
             return Complete(uid, request, forget, point, WriteStatus.Invalid, [], null, denial);
@@ -96,7 +96,7 @@ public sealed partial class KeyValueState
     {
         // All changes of a request are one revision.
         if (_keys.History.Last > point) Revision++;
-        if (LacksPast) ForgetPast();
+        if (LacksPast) CompactAll();
         var answer = new WriteAnswer(
             request.Session, request.Number, status, uid.Value, previous, denial?.Text, false, Revision, outcome)
         {

@@ -3,24 +3,23 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
 
-// R10: how the state is handed over, and comes back.
+// R10: capturing the state for a checkpoint, and restoring it.
 public sealed partial class KeyValueState
 {
-    // Up to this change earlier captures have history.
+    // The last change of the key history that earlier captures contain.
     private long _captured;
 
     // The users and roles that earlier captures have.
     private AccessState _capturedAccess = AccessState.Empty;
 
-    /// <summary>R10: what all of it has.</summary>
+    /// <summary>R10: the counts and the digest of the current state.</summary>
     internal StateTotals Totals => new(
         Revision, Count, Digest, Sessions.Count, Sessions.Bytes, LacksPast ? -Compacted : Compacted, _leases.Count,
         _keys.History.First, _keys.History.Last, _leases.Clock.Reading, _access.Records.Count);
 
-    /// <summary>R10: begins to hand over what was changed since the last capture, as it is now. One at a
-    /// time.</summary>
-    /// <param name="movesOn">Whether keys are handed over as they are when it is their turn; only for specs.</param>
-    /// <param name="losesOrder">Whether it does not tell when sessions were used; only for specs.</param>
+    /// <summary>R10: begins a capture of the changes since the last one. Only one may be in progress.</summary>
+    /// <param name="movesOn">An injected bug: keys are emitted with their latest values.</param>
+    /// <param name="losesOrder">An injected bug: the last use of each session is not recorded.</param>
     internal StateCapture Capture(bool movesOn = false, bool losesOrder = false)
     {
         var isAll = _keys.Changed.IsAll || Sessions.Changed.IsAll || _leases.IsAll;
@@ -48,37 +47,36 @@ public sealed partial class KeyValueState
         };
     }
 
-    /// <summary>R10: what a capture handed over, or may yet, is of no use: the next one has all.</summary>
+    /// <summary>R10: discards the latest capture, finished or not. The next capture is a full one.</summary>
     internal void ForgetCapture()
     {
-        _keys.Changed.Forget();
-        _leases.Forget();
-        Sessions.Changed.Forget();
+        _keys.Changed.Abandon();
+        _leases.Abandon();
+        Sessions.Changed.Abandon();
         (_captured, _capturedAccess) = (0, AccessState.Empty);
     }
 
-    /// <summary>R10: puts the users and roles of a checkpoint back.</summary>
+    /// <summary>R10: restores the users and roles from a checkpoint.</summary>
     /// <exception cref="FormatException">A record is malformed.</exception>
     internal void Restore(IEnumerable<AccessRecord> records) =>
         _capturedAccess = _access = records.Aggregate(_access, (state, record) => state.With(record));
 
-    /// <summary>R10: puts a lease of a checkpoint back, into a state that nothing was applied to; before the
-    /// keys.</summary>
+    /// <summary>R10: restores a lease into a new state. Leases must be restored before keys.</summary>
     internal void Restore(LeaseRecord lease) => _leases.Restore(lease);
 
-    /// <summary>R10: puts a key of a checkpoint back; in their order is fastest.</summary>
+    /// <summary>R10: restores a key from a checkpoint. Ascending key order is fastest.</summary>
     /// <param name="key">The key.</param>
     /// <param name="value">Its value.</param>
-    /// <param name="fields">The rest.</param>
+    /// <param name="fields">Its metadata.</param>
     /// <param name="digest">What it adds to the digest: <see cref="KeySpace.DigestOf(in KeyRecord)"/>.</param>
     internal void Restore(
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest) =>
         _keys.Restore(key, value, fields, digest);
 
-    /// <summary>R10: puts history back, when all keys are.</summary>
-    /// <param name="rows">In their order.</param>
-    /// <param name="totals">What the checkpoint has.</param>
-    /// <exception cref="FormatException">It is malformed, or not whole.</exception>
+    /// <summary>R10: restores the key history, after all keys.</summary>
+    /// <param name="rows">The rows, in order.</param>
+    /// <param name="totals">The checkpoint's totals.</param>
+    /// <exception cref="FormatException">The history is malformed or incomplete.</exception>
     internal void Restore(IEnumerable<HistoryRow> rows, StateTotals totals)
     {
         _keys.Restored();
@@ -94,8 +92,8 @@ public sealed partial class KeyValueState
         _captured = _keys.History.Last;
     }
 
-    /// <summary>R10: all of a checkpoint is back.</summary>
-    /// <exception cref="FormatException">It is not what the checkpoint should have.</exception>
+    /// <summary>R10: completes the restore and verifies it.</summary>
+    /// <exception cref="FormatException">The state does not match the checkpoint's totals.</exception>
     internal void Restored(Uid applied, StateTotals totals)
     {
         (Applied, Revision, Compacted) = (applied, totals.Revision, Math.Abs(totals.Compacted));

@@ -5,42 +5,46 @@ using Version = RecoverKV.Client.Contracts.Version;
 
 namespace RecoverKV.Actors.State;
 
-// How the state answers reads and scans, and what it tells of itself (R11).
+// Reads, scans, and the digests that replicas compare (R11).
 public sealed partial class KeyValueState
 {
     private const int MaxItemsOfPage = 4096;
 
-    // Of a page, also where few of them are to be shown: some milliseconds.
+    // Limits the work for one page to a few milliseconds, even if few keys match.
     private const int MaxKeysLookedAt = 4 * MaxItemsOfPage;
 
-    // Some tenth of a millisecond. What is longer than that are single values.
+    // These bound the time to hash a slice. Only a single large value can take longer.
     private const int SliceKeys = 1024;
     private const int MaxSliceKeys = 4 * SliceKeys;
     private const long SliceBytes = 256 * 1024;
     private const long MaxSliceBytes = 4 * SliceBytes;
     private const int SliceBound = 256;
 
-    // Of a lease, for its state: some ten milliseconds.
+    // A lease's keys are listed in sorted order up to this count, which takes tens of milliseconds.
     private const int MaxSortedKeys = 32 * 1024;
 
-    /// <summary>How many requests are prepared at once: what they need is still in the processor's cache when it is
-    /// their turn.</summary>
+    /// <summary>
+    /// The number of requests prefetched at once. It is small enough for their data to stay in the CPU cache until they
+    /// run.
+    /// </summary>
     internal const int Foreseen = 64;
 
-    /// <summary>Prepares the answers to the next <see cref="Foreseen"/> reads: together that takes far less time than
-    /// one by one. Changes nothing.</summary>
+    /// <summary>
+    /// Loads the keys of the next <see cref="Foreseen"/> reads into the CPU cache, which is much faster than one
+    /// cache miss after another. Changes nothing.
+    /// </summary>
     internal void Foresee(ReadOnlySpan<Read> reads)
     {
         Span<int> hashes = stackalloc int[Math.Min(Foreseen, reads.Length)];
-        // Of most it is the only one.
+        // Most reads have only one key.
         for (var i = 0; i < hashes.Length; i++)
             if (reads[i].Keys is { Length: > 0 } keys) hashes[i] = keys[0].GetHashCode();
         _keys.Keys.Foresee(hashes);
     }
 
-    /// <summary>The same for writes that are about to be applied.</summary>
+    /// <summary>Prefetches the keys of writes that are about to be applied.</summary>
     /// <param name="count">At most <see cref="Foreseen"/>.</param>
-    /// <param name="request">Gives each, from 0 on.</param>
+    /// <param name="request">Returns the request at a zero-based index.</param>
     internal void Foresee(int count, Func<int, WriteRequest> request)
     {
         Span<int> hashes = stackalloc int[count];
@@ -49,9 +53,9 @@ public sealed partial class KeyValueState
         _keys.Keys.Foresee(hashes, _keys.History);
     }
 
-    /// <summary>Answers a read of what is applied.</summary>
+    /// <summary>Serves a read from the applied state.</summary>
     /// <param name="read">The read.</param>
-    /// <param name="age">Of the answer, in milliseconds; 0 if it is linearizable.</param>
+    /// <param name="age">The age of the response in milliseconds; 0 if it is linearizable.</param>
     public ReadAnswer Answer(Read read, long age)
     {
         var versions = new Version?[read.Keys.Length];
@@ -59,10 +63,9 @@ public sealed partial class KeyValueState
         return new ReadAnswer(read.Id, ReadStatus.Done, versions, age);
     }
 
-    /// <summary>Answers with a page of a scan: what is applied, or was in the revision asked for, in the order of
-    /// keys.</summary>
-    /// <param name="request">The range, the direction, where it goes on, and the most items.</param>
-    /// <param name="maxBytes">About the most bytes, unless a single item has more.</param>
+    /// <summary>Returns one page of a scan in key order, from the applied state or the requested revision.</summary>
+    /// <param name="request">The range, direction, cursor and item limit.</param>
+    /// <param name="maxBytes">The approximate size limit of the page. A single item may exceed it.</param>
     public ScanReply Answer(ScanRequest request, long maxBytes)
     {
         if (ScanCursor.Rest(request) is not { } rest)
@@ -86,17 +89,17 @@ public sealed partial class KeyValueState
         ReadOnlyMemory<byte> last = default;
         foreach (var (key, found) in Within(rest, request.Reverse, point))
         {
-            if (looked++ == MaxKeysLookedAt) return Page(ScanCursor.Behind(new Key(last)));
+            if (looked++ == MaxKeysLookedAt) return Page(ScanCursor.After(new Key(last)));
             last = key;
             if (found is not { } record || query?.Admits(record.Fields.Created, record.Fields.Modified) == false)
                 continue;
             count++;
             if (query is { CountOnly: true }) continue;
             var value = query is { KeysOnly: true } ? default : record.Value;
-            // With the numbers and lengths around them.
+            // The constant allows for the encoded metadata and lengths.
             bytes += key.Length + value.Length + 64;
             if (items.Count == maxItems || (items.Count > 0 && bytes > maxBytes))
-                return Page(ScanCursor.Behind(items[^1].Key));
+                return Page(ScanCursor.After(items[^1].Key));
             items.Add(Item(record, value));
         }
 
@@ -109,7 +112,7 @@ public sealed partial class KeyValueState
 
     /// <summary>A run of a transaction on the keys as they were at a revision, which changes nothing.</summary>
     internal TransactionRun RunOnHistory(long revision) =>
-        new(_keys, _leases, Uid.Zero, revision + 1, _keys.History.LastOf(revision), isRetry: true, room: 0);
+        new(_keys, _leases, Uid.Zero, revision + 1, _keys.History.LastOf(revision), isRetry: true, maxBytes: 0);
 
     // The hash table finds one key several times faster than the order of keys does.
     private IEnumerable<(ReadOnlyMemory<byte> Key, KeyRecord? Record)> Within(
@@ -124,10 +127,10 @@ public sealed partial class KeyValueState
             fields.Numbers);
     }
 
-    /// <summary>R13: how a lease is.</summary>
+    /// <summary>R13: describes a lease for a client.</summary>
     /// <param name="id">Its id.</param>
-    /// <param name="left">How long it still has, in milliseconds.</param>
-    /// <param name="maxBytes">About the most bytes of its keys; 0: without them.</param>
+    /// <param name="left">Its remaining time in milliseconds.</param>
+    /// <param name="maxBytes">The approximate size limit of its list of keys; 0 omits the keys.</param>
     internal LeaseState StateOf(long id, long left, long maxBytes)
     {
         if (_leases.Find(id) is not { } lease) return new LeaseState(id, 0, 0, []);
@@ -148,7 +151,7 @@ public sealed partial class KeyValueState
         return new LeaseState(id, lease.Record.TimeToLive, left, keys, more);
     }
 
-    /// <summary>R11: what comes behind a slice in the order of keys; the first one behind the last.</summary>
+    /// <summary>R11: the next slice in key order. The first slice follows the last.</summary>
     public StateSlice SliceBehind(StateSlice? before)
     {
         var keys = _keys.Keys;
@@ -158,7 +161,7 @@ public sealed partial class KeyValueState
             var key = keys.Key(slot);
             if (count++ >= SliceKeys || bytes >= SliceBytes)
             {
-                // It travels with every heartbeat: of a long key the begin must do, if that is a step ahead.
+                // Every heartbeat carries the bounds, so a long key is cut to a prefix if that still makes progress.
                 var to = key[..Math.Min(key.Length, SliceBound)];
                 if (to.Span.SequenceCompareTo(from.Span) > 0) return new StateSlice(from, to.ToArray());
                 if (count == MaxSliceKeys) break;
@@ -170,8 +173,10 @@ public sealed partial class KeyValueState
         return new StateSlice(from, default);
     }
 
-    /// <summary>R11: the digest of a slice, as its keys are in memory now. Of one that is far larger than they should
-    /// be only the begin counts: replicas with equal <see cref="Applied"/> still have equal ones.</summary>
+    /// <summary>
+    /// R11: computes the digest of a slice from the keys in memory. Only the start of an oversized slice is hashed;
+    /// replicas with equal <see cref="Applied"/> still get equal digests.
+    /// </summary>
     public ulong DigestOf(StateSlice slice)
     {
         var keys = _keys.Keys;

@@ -6,19 +6,18 @@ using Version = RecoverKV.Client.Contracts.Version;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// What the log's requests mean: keys with their versions and history, leases, and the sessions. Agreement orders
-/// requests and knows nothing of keys; this is all that it asks: which writes a question must wait for
-/// (<see cref="Expect"/>,
-/// <see cref="WaitsFor"/>), to <see cref="Apply"/> a request, and to answer. The state changes only by applying
-/// committed requests in uid order, so that replicas with equal <see cref="Applied"/> are equal. Not thread-safe.
+/// The replicated state: keys with their versions and history, leases, and sessions. The protocol orders requests and
+/// knows nothing about keys. It only asks which writes a read must wait for (<see cref="Expect"/>,
+/// <see cref="WaitsFor"/>), calls <see cref="Apply"/>, and fetches responses. The state changes only by applying
+/// committed requests in uid order, so replicas with equal <see cref="Applied"/> are equal. Not thread-safe.
 /// </summary>
 public sealed partial class KeyValueState
 {
-    /// <summary>R13: the session of requests that the sequencer makes by itself: there is no such one.</summary>
+    /// <summary>R13: the session id of the sequencer's own requests. No real session has this id.</summary>
     internal const long OfSequencer = -1;
 
-    // Changes of history that are freed in one tick: some tenths of a millisecond.
-    private const int SweptInQuiet = 4096;
+    // The compacted changes freed in one tick: a few tenths of a millisecond.
+    private const int SweptPerTick = 4096;
 
     private readonly LeaseTable _leases;
     private readonly KeySpace _keys;
@@ -30,10 +29,10 @@ public sealed partial class KeyValueState
     {
     }
 
-    /// <param name="sessions">The bounds of the sessions.</param>
-    /// <param name="requests">Those of requests; none if left out.</param>
-    /// <param name="mostGone">R10: beyond so many deletions, or evictions, since a capture the next one has
-    /// all.</param>
+    /// <param name="sessions">The session limits.</param>
+    /// <param name="requests">The request limits; null for none.</param>
+    /// <param name="mostGone">R10: above this many deletions or evictions since a capture, the next capture is a full
+    /// one.</param>
     internal KeyValueState(SessionLimits sessions, RequestLimits? requests = null, int mostGone = 1 << 20)
     {
         Sessions = new SessionTable(sessions, mostGone);
@@ -54,11 +53,10 @@ public sealed partial class KeyValueState
     /// <summary>The bytes of all requests that were applied in this run of the process.</summary>
     public long AppliedBytes { get; private set; }
 
-    /// <summary>Counts the requests that changed at least one key; 1 in an empty state. (Uids count others,
-    /// too.)</summary>
+    /// <summary>Starts at 1 and counts the requests that changed at least one key. Uids count all requests.</summary>
     public long Revision { get; private set; } = 1;
 
-    /// <summary>R13: the first revision that can be read; what came before it is given up.</summary>
+    /// <summary>R13: the first readable revision. Earlier ones are compacted.</summary>
     public long Compacted { get; private set; }
 
     /// <summary>The sessions (R9).</summary>
@@ -67,7 +65,7 @@ public sealed partial class KeyValueState
     /// <summary>R13: the leases.</summary>
     internal LeaseTable Leases => _leases;
 
-    /// <summary>The keys, as they are and were.</summary>
+    /// <summary>The current keys and their history.</summary>
     internal KeySpace Keys => _keys;
 
     /// <summary>R13: the changes since <see cref="Compacted"/>.</summary>
@@ -76,9 +74,11 @@ public sealed partial class KeyValueState
     /// <summary>How many keys there are.</summary>
     public int Count => _paused?.Count ?? _keys.Keys.Count;
 
-    /// <summary>Roughly what keys, values and leases take in memory, without what deletions and overwrites leave behind
-    /// for a while, which is at most half as much; nor history, which has a bound of its own. Replicas with equal
-    /// <see cref="Applied"/> have equal ones.</summary>
+    /// <summary>
+    /// The approximate memory used by keys, values and leases. It excludes key history, which has its own limit, and
+    /// the garbage from deletions and overwrites, which adds at most half as much again. It is equal on replicas with
+    /// equal <see cref="Applied"/>.
+    /// </summary>
     public long Bytes => _keys.Keys.Bytes + _leases.Count * LeaseTable.BytesOfLease;
 
     /// <summary>
@@ -88,7 +88,7 @@ public sealed partial class KeyValueState
     /// </summary>
     public ulong Digest => _paused?.Digest ?? _keys.Digest + _leases.Digest + _access.Digest;
 
-    /// <summary>About the most that a checkpoint of it takes.</summary>
+    /// <summary>An approximate upper bound of the size of a checkpoint of this state.</summary>
     public long FileBytes => _keys.Keys.FileBytes + _keys.HistoryBytes + Sessions.Bytes + _access.Bytes;
 
     /// <summary>By how much <see cref="Bytes"/> grows at most when the request is applied; 0 if it adds
@@ -118,33 +118,32 @@ public sealed partial class KeyValueState
         if (request.Command is ChangeAccess && !HasBug(InjectedBugs.RevocationNotAwaited)) ExpectedAccessChange = uid;
     }
 
-    /// <summary>R5: nothing is expected any more.</summary>
+    /// <summary>R5: clears all expected requests.</summary>
     public void ExpectNothing()
     {
         _expected.Clear();
         ExpectedAccessChange = Uid.Zero;
     }
 
-    /// <summary>R5: the last uid that must be applied before the read is answered; one that is applied if there is
-    /// none.
+    /// <summary>
+    /// R5: the last uid that must be applied before the read is served; an applied uid if it need not wait.
     /// </summary>
     public Uid WaitsFor(Read read) => Uid.Max(_expected.LastOf(read, Applied), ExpectedAccessChange);
 
-    /// <summary>R13: takes some of the history that is given up out of memory. Changes nothing that can be
-    /// read.</summary>
-    internal void Sweep() => _keys.Sweep(SweptInQuiet);
+    /// <summary>R13: frees some memory of compacted key history. Changes nothing that can be read.</summary>
+    internal void Sweep() => _keys.Sweep(SweptPerTick);
 
-    /// <summary>R9: the answer to a request that was executed, if it is still kept. Changes nothing.</summary>
+    /// <summary>R9: the response to an executed request, if it is still stored. Changes nothing.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="maxBytes">As above.</param>
+    /// <param name="maxBytes">The approximate limit on the bytes that a transaction reads for its response.</param>
     public WriteAnswer? Answered(WriteRequest request, long maxBytes) =>
-        Sessions.Find(request) is { } answer && RefuseStranger(request, RulesFor(request.Principal)) is null
-            ? AsFirst(request, answer, maxBytes)
+        Sessions.Find(request) is { } answer && RefuseNonOwner(request, RulesFor(request.Principal)) is null
+            ? RebuildResponse(request, answer, maxBytes)
             : null;
 
-    // What a transaction read is read again as it was, if history reaches back to all of it. R16: that uses the body of
-    // the retry, which need not be the body that was checked and executed.
-    private WriteAnswer AsFirst(WriteRequest request, WriteAnswer answer, long maxBytes)
+    // Repeats a transaction's reads on the key history, unless that has been compacted. R16: this uses the body of the
+    // retry, which may differ from the body that was checked and executed.
+    private WriteAnswer RebuildResponse(WriteRequest request, WriteAnswer answer, long maxBytes)
     {
         if (answer.Transaction is not { IsOmitted: true } kept
             || request.Command is not Transaction { IsUnbounded: false } transaction)
@@ -201,7 +200,7 @@ public sealed partial class KeyValueState
                     _keys.Delete(slot, revision);
                     break;
                 case OperationKind.Increment:
-                    // It keeps its lease, as it is the same counter.
+                    // An increment keeps the key's lease.
                     var before = _keys.Find(operation.Key);
                     var sum = Counter.Add(before is { } counter ? counter.Value.Span : "0"u8, operation.Value.Span);
                     _keys.Put(operation.Key, sum, uid.Value, revision, before?.Fields.Lease ?? 0);
@@ -210,18 +209,19 @@ public sealed partial class KeyValueState
         }
     }
 
-    /// <summary>R13: this state comes from a build without history: where that begins is for the log to say, once all
-    /// members have this build. Until then there is none, so that it does not grow meanwhile, and is the same on all
-    /// replicas.</summary>
+    /// <summary>
+    /// R13: whether the state comes from a version without key history. A log entry starts the history once all members
+    /// support it. Until then none is kept, so that it cannot grow or differ between replicas.
+    /// </summary>
     internal bool LacksPast { get; private set; }
 
-    private void ForgetPast()
+    private void CompactAll()
     {
         Compacted = Revision;
         _keys.History.Compact(Revision);
     }
 
-    /// <summary>R13: gives up what came before a revision. For the log only.</summary>
+    /// <summary>R13: compacts the key history before a revision. Called only when applying the log.</summary>
     internal WriteStatus Compact(long revision)
     {
         if (revision > Revision) return WriteStatus.RevisionUnknown;

@@ -14,11 +14,11 @@ internal sealed class StateMachine : IStateMachine
     private bool _wasBegunUnanswered;
 
     /// <param name="state">The state.</param>
-    /// <param name="answerBytes">About the most bytes of one response.</param>
+    /// <param name="answerBytes">The approximate size limit of one response.</param>
     /// <param name="history">How much key history is kept.</param>
     /// <param name="notifyWatcher">Sends events to a client that watches.</param>
     /// <param name="leadingNow">The current time while this node leads; otherwise null.</param>
-    /// <param name="watchBytes">The most bytes of all watches.</param>
+    /// <param name="watchBytes">The memory limit of all watches together.</param>
     public StateMachine(
         KeyValueState state, int answerBytes, (TimeSpan Time, long Bytes) history,
         Action<ICaller, WatchAnswer> notifyWatcher, Func<TimeSpan?> leadingNow, long watchBytes)

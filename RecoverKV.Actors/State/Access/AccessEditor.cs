@@ -20,7 +20,7 @@ internal static class AccessEditor
     private static Denial RootRequired => new(
         AccessError.RootRequired, "the user root must keep the role root while authentication is enabled");
 
-    /// <summary>Applies a change. Returns why it failed, and leaves the state as it is then.</summary>
+    /// <summary>Applies a change. If it fails, returns the reason and leaves the state unchanged.</summary>
     public static Denial? Apply(ref AccessState state, Uid uid, ChangeAccess change)
     {
         var (next, failure) = Change(state, uid.Value, change);

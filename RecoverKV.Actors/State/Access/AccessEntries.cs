@@ -7,7 +7,7 @@ namespace RecoverKV.Actors.State;
 internal abstract record AccessEntry(long Id);
 
 /// <summary>R16: whether authentication is enabled.</summary>
-/// <param name="IsEnabled">Whether it is.</param>
+/// <param name="IsEnabled">Whether requests must be authenticated.</param>
 /// <param name="Revision">1, plus the number of changes to users and roles so far.</param>
 internal sealed record AccessSwitch(bool IsEnabled, long Revision) : AccessEntry(OwnId)
 {

@@ -15,7 +15,7 @@ internal readonly record struct AccessRecord(long Id, ReadOnlyMemory<byte> Bytes
 
     private const int Switch = 0, User = 1, Role = 2;
 
-    /// <summary>Its checksum, and what it adds to the digest of the state.</summary>
+    /// <summary>The record's checksum, which is also its contribution to the state's digest.</summary>
     public ulong Digest => XxHash3.HashToUInt64(Bytes.Span, Id);
 
     /// <summary>Encodes an entry.</summary>

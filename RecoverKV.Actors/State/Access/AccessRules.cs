@@ -20,7 +20,9 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
 
     private const string Reading = "read", Writing = "write";
 
-    /// <summary>The principal's rights; null if authentication is disabled, or if it is no current user.</summary>
+    /// <summary>
+    /// The principal's rights; null if authentication is disabled or the principal is not a current user.
+    /// </summary>
     public Rights? Rights { get; } = state.IsEnabled ? state.RightsOf(principal) : null;
 
     private Denial NoUser => principal switch
@@ -39,7 +41,7 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
         && (request.Command is { } command ? ReservedPrefix.Broken(command) : ReservedPrefix.Broken(request.Operations))
             is not null;
 
-    /// <summary>Checks all of a requirement but permissions on keys.</summary>
+    /// <summary>Checks a requirement, except for permissions on keys.</summary>
     /// <param name="requirement">The requirement.</param>
     /// <param name="action">What is asked for, as a verb phrase.</param>
     public Denial? Check(Requirement requirement, string action) =>

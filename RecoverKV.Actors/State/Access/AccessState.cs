@@ -32,7 +32,7 @@ internal sealed class AccessState
         ImmutableSortedDictionary<string, RoleEntry> Roles, ImmutableSortedDictionary<long, AccessRecord> Records,
         ulong Digest, long Bytes);
 
-    /// <summary>That of a cluster in which nothing has been changed yet.</summary>
+    /// <summary>The state of a cluster whose users and roles have never been changed.</summary>
     public static AccessState Empty { get; } = new(new Contents(
         new AccessSwitch(false, 1), NoUsers, NoRoles, ImmutableSortedDictionary<long, AccessRecord>.Empty, 0, 0));
 
@@ -51,7 +51,7 @@ internal sealed class AccessState
     /// <summary>The roles by their names.</summary>
     public ImmutableSortedDictionary<string, RoleEntry> Roles => _contents.Roles;
 
-    /// <summary>All of it as checkpoints store it, by id.</summary>
+    /// <summary>All entries in their checkpoint format, by id.</summary>
     public ImmutableSortedDictionary<long, AccessRecord> Records => _contents.Records;
 
     /// <summary>What it adds to the digest of the state.</summary>
@@ -60,7 +60,7 @@ internal sealed class AccessState
     /// <summary>The size of all records.</summary>
     public long Bytes => _contents.Bytes;
 
-    /// <summary>The same with this record, in place of one with its id.</summary>
+    /// <summary>Returns a copy with this record, which replaces any record with the same id.</summary>
     /// <exception cref="FormatException">The record is malformed.</exception>
     public AccessState With(AccessRecord record)
     {
@@ -79,16 +79,16 @@ internal sealed class AccessState
         });
     }
 
-    /// <summary>The same with this entry, in place of one with its id.</summary>
+    /// <summary>Returns a copy with this entry, which replaces any entry with the same id.</summary>
     public AccessState With(AccessEntry entry) => With(AccessRecord.Of(entry));
 
-    /// <summary>The same without this user.</summary>
+    /// <summary>Returns a copy without this user.</summary>
     public AccessState Without(UserEntry user) => new(WithoutRecord(user.Id) with { Users = Users.Remove(user.Name) });
 
-    /// <summary>The same without this role, which no user may have.</summary>
+    /// <summary>Returns a copy without this role, which no user may have.</summary>
     public AccessState Without(RoleEntry role) => new(WithoutRecord(role.Id) with { Roles = Roles.Remove(role.Name) });
 
-    /// <summary>What a principal may do while authentication is enabled; null if it is no current user.</summary>
+    /// <summary>A principal's rights while authentication is enabled; null if it is not a current user.</summary>
     public Rights? RightsOf(Principal? principal) =>
         (_last is { } last && ReferenceEquals(last.Principal, principal)
             ? last

@@ -4,7 +4,7 @@ namespace RecoverKV.Actors.State;
 
 /// <summary>R16: why a request is refused, or why a change of users and roles failed.</summary>
 /// <param name="Error">The reason.</param>
-/// <param name="Text">The same in one line. It names no key but those of the request.</param>
+/// <param name="Text">The reason as one line of text. It names only keys that the request contains.</param>
 internal sealed record Denial(AccessError Error, string Text)
 {
     /// <summary>The response to a write that is refused without being executed.</summary>

@@ -30,10 +30,9 @@ internal sealed class RangeSet
     /// <summary>Whether it has every key.</summary>
     public bool IsAll => Covers(KeyRange.All);
 
-    /// <summary>The same with one more range.</summary>
+    /// <summary>Returns a copy with one more range.</summary>
     public RangeSet With(KeyRange range) => new([.. _ranges, range]);
 
-    /// <summary>Whether it has this key.</summary>
     public bool Contains(ReadOnlySpan<byte> key) => LastFrom(key) is >= 0 and var at && _ranges[at].IsBelowTo(key);
 
     /// <summary>Whether it has every key that this range can hold.</summary>

@@ -39,7 +39,7 @@ internal static class Requirements
         _ => Requirement.Unknown,
     };
 
-    /// <summary>That of a client's write with this command; null stands for operations on keys.</summary>
+    /// <summary>The requirement of a client's write with this command; null stands for operations on keys.</summary>
     public static Requirement Of(Command? command) => command switch
     {
         GrantLease => Requirement.User,

@@ -26,7 +26,7 @@ internal sealed class Rights
     private Rights(UserEntry? user, bool isRoot, RangeSet readable, RangeSet writable) =>
         (User, IsRoot, Readable, Writable) = (user, isRoot, readable, writable);
 
-    /// <summary>Those of a node.</summary>
+    /// <summary>The rights of a node, which are unrestricted.</summary>
     public static Rights OfNode { get; } = new(null, true, AllKeys, AllKeys);
 
     /// <summary>The user; null for a node.</summary>
@@ -47,7 +47,7 @@ internal sealed class Rights
     /// <summary>The keys that it may write.</summary>
     public RangeSet Writable { get; }
 
-    /// <summary>The same, and the keys of the reserved prefix.</summary>
+    /// <summary>These rights, extended to the keys of the reserved prefix.</summary>
     public Rights WithReservedKeys =>
         field ??= new Rights(User, IsRoot, Readable.With(ReservedPrefix.Range), Writable.With(ReservedPrefix.Range));
 }

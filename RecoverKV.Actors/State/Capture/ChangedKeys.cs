@@ -1,26 +1,26 @@
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R10: which keys were changed since the last capture, and which of an earlier capture are still to be handed over.
-/// Of what is put again before its turn a copy is kept: so the capture shows one uid while writes go on, and has its
-/// keys in their order. What is deleted before its turn, or finds no room for a copy, is handed over at once, which
-/// costs the checkpoint a page for that key alone. Not thread-safe.
+/// R10: tracks the keys changed since the last capture, and the keys that the current capture has yet to emit. A key
+/// that is overwritten before it is emitted is copied first, so the capture shows one uid and stays in key order while
+/// writes continue. A key that is deleted, or whose copy would exceed the memory limit, is emitted at once, which costs
+/// the checkpoint a page write for that key alone. Not thread-safe.
 /// </summary>
 /// <param name="keys">The keys.</param>
-/// <param name="mostDeleted">Beyond so many deletions nothing is remembered: the next capture has all keys.</param>
-internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
+/// <param name="maxDeleted">Tracking stops above this many deletions, and the next capture is a full one.</param>
+internal sealed class ChangedKeys(KeyTable keys, int maxDeleted)
 {
-    // Looked at in one step, to find what changed: a quarter of a millisecond.
+    // The slots scanned for changes in one step: about a quarter of a millisecond.
     private const int StepSlots = 16 * 1024;
 
-    // Keys that lie far apart are a page each to write: a part that reaches over so many slots ends with so many keys.
+    // Scattered keys cost a page write each, so a part that spans more than FarSlots ends once it has FarKeys keys.
     private const int FarSlots = 2 * 1024, FarKeys = 32;
 
-    // Copies take up to this share of what the keys take, or so many bytes.
+    // Copies may use 1/CopiesShare of the keys' memory, or CopiesBytes if that is more.
     private const int CopiesShare = 8;
     private const long CopiesBytes = 8 * 1024 * 1024;
 
-    private CopyOnWriteRecords _former = new();
+    private CopyOnWriteRecords _copies = new();
     private SlotSet _changed = new();
     private SlotSet _captured = new();
     private List<byte[]> _deleted = [];
@@ -28,16 +28,16 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     private ReadOnlyMemory<byte> _next;
     private bool _movesOn;
 
-    /// <summary>Whether the next capture has all keys, as nobody knows what an earlier one left out.</summary>
+    /// <summary>Whether the next capture must contain all keys, because the set of changes is unknown.</summary>
     public bool IsAll { get; private set; }
 
-    /// <summary>The key at the slot is about to be put again.</summary>
+    /// <summary>Called before the key in the slot is overwritten.</summary>
     public void Putting(int slot)
     {
         _changed.Add(slot);
-        if (_movesOn || !IsDue(slot) || _former.Has(slot)) return;
-        if (_former.Bytes < Math.Max(CopiesBytes, keys.Bytes / CopiesShare)) _former.Add(slot, keys.Record(slot));
-        else HandOver(slot);
+        if (_movesOn || !IsDue(slot) || _copies.Has(slot)) return;
+        if (_copies.Bytes < Math.Max(CopiesBytes, keys.Bytes / CopiesShare)) _copies.Add(slot, keys.Record(slot));
+        else Emit(slot);
     }
 
     /// <summary>A key was added at the slot.</summary>
@@ -50,16 +50,16 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
     /// <summary>The key at the slot is about to be deleted.</summary>
     public void Deleting(int slot)
     {
-        if (IsDue(slot)) HandOver(slot);
+        if (IsDue(slot)) Emit(slot);
         _changed.Remove(slot);
         if (IsAll) return;
         _deleted.Add(keys.Key(slot).ToArray());
-        // What is under way is not touched by it.
-        if (_deleted.Count > mostDeleted) (IsAll, _deleted) = (true, []);
+        // This does not affect the capture in progress.
+        if (_deleted.Count > maxDeleted) (IsAll, _deleted) = (true, []);
     }
 
-    /// <summary>Begins a capture; what was left of one before is given up with <see cref="Forget"/> first.</summary>
-    /// <param name="movesOn">Whether keys are handed over as they are when it is their turn; only for specs.</param>
+    /// <summary>Begins a capture. An unfinished one must first be discarded with <see cref="Abandon"/>.</summary>
+    /// <param name="movesOn">An injected bug: keys are emitted with their latest values.</param>
     public void Begin(bool movesOn = false)
     {
         _movesOn = movesOn;
@@ -72,8 +72,9 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
         _next = default;
     }
 
-    /// <summary>The next part of the capture, about so many records beside those that could not wait; null when there
-    /// are no more.</summary>
+    /// <summary>
+    /// Returns the next part, or null at the end. Keys that had to be emitted early do not count towards the limits.
+    /// </summary>
     public StatePart? Next(int records, long bytes)
     {
         if (_part is not { } part) return null;
@@ -88,29 +89,29 @@ internal sealed class ChangedKeys(KeyTable keys, int mostDeleted)
             }
 
             if (!_captured.Contains(slot)) continue;
-            bytes -= HandOver(slot);
+            bytes -= Emit(slot);
             taken++;
         }
 
-        (_part, _former) = (null, new());
+        (_part, _copies) = (null, new());
         return part;
     }
 
-    /// <summary>The capture under way is given up, or was lost: the next one has all keys.</summary>
-    public void Forget()
+    /// <summary>Discards an unfinished or lost capture. The next one contains all keys.</summary>
+    public void Abandon()
     {
         IsAll = true;
-        (_part, _former) = (null, new());
+        (_part, _copies) = (null, new());
         _deleted = [];
         _captured.Fill(false);
     }
 
     private bool IsDue(int slot) => _part is not null && _captured.Contains(slot);
 
-    // Says of how many bytes it is.
-    private int HandOver(int slot)
+    // Returns the size of the key and value in bytes.
+    private int Emit(int slot)
     {
-        var record = _former.Has(slot) ? _former.Take(slot) : keys.Record(slot);
+        var record = _copies.Has(slot) ? _copies.Take(slot) : keys.Record(slot);
         _captured.Remove(slot);
         _part!.Keys.Add(record);
         return record.Key.Length + record.Value.Length;

@@ -1,10 +1,11 @@
 namespace RecoverKV.Actors.State;
 
-/// <summary>R10: which sessions were changed since the last capture, and which of an earlier one are still to be handed
-/// over: one that is used before its turn goes first. Sessions that were evicted are not kept here. Not
-/// thread-safe.</summary>
-/// <param name="mostEnded">Beyond so many evictions nothing is remembered: the next capture has all sessions.</param>
-internal sealed class ChangedSessions(int mostEnded)
+/// <summary>
+/// R10: tracks the sessions changed since the last capture, and those that the current capture has yet to emit. A
+/// pending session is emitted before it changes. Only the ids of evicted sessions are kept. Not thread-safe.
+/// </summary>
+/// <param name="maxEvicted">Tracking stops above this many evictions, and the next capture is a full one.</param>
+internal sealed class ChangedSessions(int maxEvicted)
 {
     private HashSet<Session> _changed = [];
     private HashSet<Session> _captured = [];
@@ -17,7 +18,7 @@ internal sealed class ChangedSessions(int mostEnded)
     /// <summary>The session is about to change, or is new.</summary>
     public void Changing(Session session)
     {
-        HandOver(session);
+        Emit(session);
         if (IsAll || session.IsChanged) return;
         session.IsChanged = true;
         _changed.Add(session);
@@ -26,16 +27,16 @@ internal sealed class ChangedSessions(int mostEnded)
     /// <summary>The session is about to be evicted.</summary>
     public void Ending(Session session)
     {
-        HandOver(session);
+        Emit(session);
         if (session.IsChanged) _changed.Remove(session);
         if (IsAll) return;
         _ended.Add(session.Id);
-        // What is under way is not touched by it.
-        if (_ended.Count > mostEnded) Overflow();
+        // This does not affect the capture in progress.
+        if (_ended.Count > maxEvicted) Overflow();
     }
 
     /// <summary>Begins a capture.</summary>
-    /// <param name="all">All sessions there are.</param>
+    /// <param name="all">All open sessions.</param>
     public void Begin(IEnumerable<Session> all)
     {
         (_captured, _changed) = (IsAll ? [.. all] : _changed, []);
@@ -45,7 +46,7 @@ internal sealed class ChangedSessions(int mostEnded)
         IsAll = false;
     }
 
-    /// <summary>The next part, with about so many sessions; null when there are no more.</summary>
+    /// <summary>Returns the next part, with about this many sessions; null at the end.</summary>
     public StatePart? Next(int sessions)
     {
         if (_part is not { } part) return null;
@@ -57,15 +58,15 @@ internal sealed class ChangedSessions(int mostEnded)
                 return part;
             }
 
-            HandOver(session);
+            Emit(session);
         }
 
         _part = null;
         return part;
     }
 
-    /// <summary>The capture under way is given up, or was lost: the next one has all sessions.</summary>
-    public void Forget()
+    /// <summary>Discards an unfinished or lost capture. The next one contains all sessions.</summary>
+    public void Abandon()
     {
         foreach (var session in _captured) session.IsCaptured = false;
         (_part, _captured) = (null, []);
@@ -78,7 +79,7 @@ internal sealed class ChangedSessions(int mostEnded)
         (IsAll, _changed, _ended) = (true, [], []);
     }
 
-    private void HandOver(Session session)
+    private void Emit(Session session)
     {
         if (!session.IsCaptured) return;
         session.IsCaptured = false;

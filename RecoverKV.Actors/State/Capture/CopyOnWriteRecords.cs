@@ -11,13 +11,11 @@ internal sealed class CopyOnWriteRecords
     private readonly List<RecordAddress[]?> _pages = [];
     private readonly RecordMemory _records;
 
-    /// <summary>None.</summary>
     public CopyOnWriteRecords() => _records = new RecordMemory((slot, address) => At(slot) = address);
 
-    /// <summary>What the records take.</summary>
+    /// <summary>The memory used by the copies.</summary>
     public long Bytes => _records.LiveBytes;
 
-    /// <summary>Whether it has that of a slot.</summary>
     public bool Has(int slot) => _slots.Contains(slot);
 
     /// <summary>Copies the record of a slot.</summary>
@@ -28,7 +26,7 @@ internal sealed class CopyOnWriteRecords
         _slots.Add(slot);
     }
 
-    /// <summary>Takes out that of a slot, which it must have. Its bytes never change.</summary>
+    /// <summary>Removes and returns the copy for a slot, which must exist. Its bytes never change.</summary>
     public KeyRecord Take(int slot)
     {
         var record = _records.Record(At(slot));

@@ -3,9 +3,10 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R10: the state at one uid, handed over in small parts while it goes on changing: what changed since the capture
-/// before, or all. Of one that was not written to its end nothing may be used; the next one then has all
-/// (<see cref="KeyValueState.ForgetCapture"/>). Used by the state's thread only; a part may be read by any.
+/// R10: a snapshot of the state at one uid, emitted in small parts while the state keeps changing. It is either full or
+/// contains the changes since the previous capture. A capture that was not written completely must not be used, and the
+/// next one is then full (<see cref="KeyValueState.ForgetCapture"/>). Only the state's thread may use a capture, but
+/// any thread may read a part.
 /// </summary>
 internal sealed class StateCapture
 {
@@ -26,21 +27,21 @@ internal sealed class StateCapture
         (Uid, Totals, IsAll, _history, _leases, _keys, _sessions, _access, _losesOrder) =
         (uid, totals, isAll, new(history), leases.GetEnumerator(), keys, sessions, access, losesOrder);
 
-    /// <summary>The point of the log that it shows.</summary>
+    /// <summary>The log position of the snapshot.</summary>
     public Uid Uid { get; }
 
-    /// <summary>What there was at that point.</summary>
+    /// <summary>The state's totals at that position.</summary>
     public StateTotals Totals { get; }
 
-    /// <summary>Whether it has everything, and not only what changed: nothing of before counts then.</summary>
+    /// <summary>Whether this is a full capture, which replaces all earlier ones.</summary>
     public bool IsAll { get; }
 
     /// <summary>The next part; null at the end.</summary>
-    /// <param name="records">About so many keys at most.</param>
-    /// <param name="bytes">About so many bytes of them, or of history.</param>
+    /// <param name="records">The approximate limit on the number of keys.</param>
+    /// <param name="bytes">The approximate limit on the bytes of keys and values, or of key history.</param>
     public StatePart? Next(int records, long bytes)
     {
-        // History last: it does not change meanwhile, as keys do that wait.
+        // Key history comes last because it is immutable, whereas pending keys may be overwritten.
         var part = NextLeases(records) ?? _keys.Next(records, bytes) ?? _sessions.Next(PartSessions)
             ?? NextAccess() ?? NextHistory(bytes);
         if (part is null) return null;
@@ -57,7 +58,7 @@ internal sealed class StateCapture
         return part;
     }
 
-    // Under load it is most of what changed.
+    // Under load, key history is the largest part of a capture.
     private StatePart? NextHistory(long most)
     {
         if (_isAtHistory && _history.Count == 0) return null;
@@ -74,7 +75,7 @@ internal sealed class StateCapture
         for (var i = 0; i < most && _leases.MoveNext(); i++)
         {
             part ??= new StatePart();
-            // It may have been there before, and be there again.
+            // The id may have been reused, so any earlier lease with it is removed first.
             part.EndedLeases.Add(_leases.Current.Id);
             if (_leases.Current.Record is { } lease) part.Leases.Add(lease);
         }

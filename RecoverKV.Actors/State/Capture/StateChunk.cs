@@ -2,7 +2,7 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R10: the kinds of records that a state has, in the order in which a transfer has them.</summary>
+/// <summary>R10: the kinds of records in a state, in transfer order.</summary>
 internal enum StateKind
 {
     /// <summary>Keys, in their order.</summary>
@@ -21,30 +21,30 @@ internal enum StateKind
     Access = 4,
 }
 
-/// <summary>R10: where the transfer of a state has come.</summary>
-/// <param name="Kind">What came last.</param>
-/// <param name="Key">Of keys the last one.</param>
-/// <param name="Number">Of the others the last one.</param>
-/// <param name="Answers">How many answers of the last session there are; the next part may begin with more.</param>
+/// <summary>R10: the position that a state transfer has reached.</summary>
+/// <param name="Kind">The kind of the last record.</param>
+/// <param name="Key">The last key, if that record is a key.</param>
+/// <param name="Number">The id or number of the last record, for the other kinds.</param>
+/// <param name="Answers">The responses transferred for the last session; the next part may begin with more.</param>
 internal sealed record StateCursor(StateKind Kind, ReadOnlyMemory<byte> Key, long Number = 0, int Answers = 0);
 
-/// <summary>R10: what was taken of a state that is not all there.</summary>
+/// <summary>R10: the progress of a partly received state.</summary>
 /// <param name="At">Its uid.</param>
-/// <param name="After">Where it goes on.</param>
-/// <param name="Keys">About how many keys there are.</param>
-/// <param name="Bytes">About how much they take.</param>
+/// <param name="After">Where the transfer resumes.</param>
+/// <param name="Keys">The approximate number of keys received.</param>
+/// <param name="Bytes">Their approximate size.</param>
 internal sealed record TakenState(Uid At, StateCursor After, long Keys, long Bytes);
 
-/// <summary>R10: what a state at one uid has as a whole.</summary>
+/// <summary>R10: the counts and the digest of a whole state at one uid.</summary>
 /// <param name="Revision">Its revision.</param>
 /// <param name="Keys">How many keys it has.</param>
 /// <param name="Digest">The digest of its keys, leases, users and roles.</param>
 /// <param name="Sessions">How many sessions it has.</param>
-/// <param name="SessionBytes">Roughly what their answers take in memory.</param>
-/// <param name="Compacted">R13: the first revision that can be read; below 0 if the log has not said so yet: see
-/// <see cref="KeyValueState.LacksPast"/>.</param>
+/// <param name="SessionBytes">The approximate memory used by their stored responses.</param>
+/// <param name="Compacted">R13: the first readable revision; negative until the log has set it (see
+/// <see cref="KeyValueState.LacksPast"/>).</param>
 /// <param name="Leases">How many leases it has.</param>
-/// <param name="FirstChange">The first change that history needs; there may be more.</param>
+/// <param name="FirstChange">The first change that key history needs; earlier ones may still be stored.</param>
 /// <param name="LastChange">The last change.</param>
 /// <param name="LeaseClock">R13: the reading of the lease clock.</param>
 /// <param name="Access">R16: how many records of users and roles it has.</param>
@@ -55,12 +55,14 @@ internal sealed record StateTotals(
     /// <summary>How many changes its history has.</summary>
     public long Changes => Math.Max(0, LastChange - FirstChange + 1);
 
-    /// <summary>Those of a build that had neither history nor leases: what was before cannot be read.</summary>
+    /// <summary>
+    /// The totals of a state from a version without key history or leases. Earlier revisions cannot be read.
+    /// </summary>
     public static StateTotals WithoutHistory(long revision, long keys, ulong digest, long sessions, long bytes) =>
         new(revision, keys, digest, sessions, bytes, Compacted: -revision);
 
-    /// <summary>What is wrong with a state that should have these totals; null if nothing is.</summary>
-    /// <param name="found">What it has. Its revisions are in no record.</param>
+    /// <summary>Describes how a state differs from these expected totals; null if it matches.</summary>
+    /// <param name="found">The actual totals. Revisions are not compared, because no record stores them.</param>
     public string? Differs(StateTotals found)
     {
         var first = LastChange < FirstChange ? FirstChange : Math.Max(found.FirstChange, FirstChange);
@@ -74,9 +76,11 @@ internal sealed record StateTotals(
     }
 }
 
-/// <summary>R10: a part of a state at one uid, for another replica. Of a session that is too large for one part the
-/// next part has more answers.</summary>
+/// <summary>
+/// R10: a part of a state at one uid, sent to another replica. The responses of a large session continue in the next
+/// part.
+/// </summary>
 /// <param name="Part">The records.</param>
 /// <param name="Next">Where the next part begins; null if this is the last one.</param>
-/// <param name="Totals">What all parts together have.</param>
+/// <param name="Totals">The totals of the whole state.</param>
 internal sealed record StateChunk(StatePart Part, StateCursor? Next, StateTotals Totals);

@@ -2,25 +2,25 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>A key as it stands in a checkpoint, or stood at some point. The bytes never change.</summary>
+/// <summary>One version of a key, in memory or in a checkpoint. The bytes never change.</summary>
 internal readonly record struct KeyRecord(
     ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, RecordFields Fields)
 {
-    /// <summary>As clients are told of it.</summary>
+    /// <summary>Converts the record to the type that clients receive.</summary>
     public KeyValue ToKeyValue(bool withValue = true) => new(
         new Client.Key(Key), withValue ? Value : default, Fields.Created, Fields.Modified, Fields.Version, Fields.Lease,
         Fields.Uid);
 }
 
-/// <summary>A session as it stands in a checkpoint.</summary>
+/// <summary>A session as stored in a checkpoint.</summary>
 /// <param name="Id">The uid that opened it.</param>
 /// <param name="LowWater">Requests with lower numbers are not answered any more.</param>
-/// <param name="Used">The uid of its last use: sessions are evicted in the order of these.</param>
-/// <param name="Answers">The kept answers, ascending by their numbers.</param>
+/// <param name="Used">The uid of its last use, which determines the eviction order.</param>
+/// <param name="Answers">The stored responses, in ascending order of request number.</param>
 /// <param name="Owner">R16: the <see cref="Rights.Owner"/> that opened it; 0 if no user did.</param>
 internal sealed record SessionRecord(long Id, long LowWater, long Used, WriteAnswer[] Answers, long Owner = 0)
 {
-    /// <summary>With the answers of another part of it, which may have come before.</summary>
+    /// <summary>Appends the responses from another part of the same session, skipping duplicates.</summary>
     public SessionRecord With(SessionRecord part)
     {
         var last = Answers.Length == 0 ? long.MinValue : Answers[^1].Number;
@@ -28,33 +28,33 @@ internal sealed record SessionRecord(long Id, long LowWater, long Used, WriteAns
     }
 }
 
-/// <summary>R13: a lease as it stands in a checkpoint. Its keys say that they are.</summary>
+/// <summary>R13: a lease as stored in a checkpoint. It does not list its keys; each key names its lease.</summary>
 /// <param name="Id">Its id.</param>
 /// <param name="Granted">The uid of its grant.</param>
-/// <param name="TimeToLive">For how long it lives without being kept alive, in milliseconds.</param>
+/// <param name="TimeToLive">Its lifetime without a keep-alive, in milliseconds.</param>
 /// <param name="CountedFrom">The reading of the <see cref="LeaseClock"/> from which its age is counted; 0 if its age
 /// is unknown, because the sequencer may renew it without a log entry.</param>
 internal readonly record struct LeaseRecord(long Id, long Granted, long TimeToLive, long CountedFrom = 0);
 
-/// <summary>A part of what a checkpoint changes: first what is gone, then what is there.</summary>
+/// <summary>A batch of changes to a checkpoint. Removals are applied before additions.</summary>
 internal sealed class StatePart
 {
-    /// <summary>Keys that were deleted; one of them may be there again.</summary>
+    /// <summary>Keys that were deleted. They may have been created again since.</summary>
     public List<byte[]> Deleted { get; init; } = [];
 
     /// <summary>Keys that were put.</summary>
     public List<KeyRecord> Keys { get; } = [];
 
-    /// <summary>Leases that have ended; one of them may be there again.</summary>
+    /// <summary>The ids of leases to remove. They may have been granted again since.</summary>
     public List<long> EndedLeases { get; init; } = [];
 
     /// <summary>Leases that were granted.</summary>
     public List<LeaseRecord> Leases { get; init; } = [];
 
-    /// <summary>Changes below this number are of no use any more.</summary>
+    /// <summary>Changes below this number are compacted and can be removed.</summary>
     public long HistoryFrom { get; set; }
 
-    /// <summary>Changes that came, in their order.</summary>
+    /// <summary>New changes of the key history, in order.</summary>
     public List<HistoryRow> History { get; init; } = [];
 
     /// <summary>Sessions that were evicted.</summary>
@@ -74,7 +74,7 @@ internal sealed class StatePart
         .Concat(Leases.Select(LeaseTable.DigestOf)).Concat(Access.Select(record => record.Digest))
         .Aggregate(0UL, (sum, digest) => sum + digest);
 
-    /// <summary>Roughly what it takes.</summary>
+    /// <summary>The approximate size of the records.</summary>
     public long Bytes => Keys.Sum(k => (long)k.Key.Length + k.Value.Length)
         + History.Sum(r => (long)r.Bytes.Length) + 32L * Leases.Count
         + Sessions.Sum(s => s.Answers.Sum(SessionTable.Size)) + Access.Sum(r => (long)r.Bytes.Length);

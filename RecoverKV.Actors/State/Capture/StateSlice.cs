@@ -2,15 +2,14 @@ using System.Text;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R11: a part of a state in its order, small enough to be compared between replicas within a
-/// heartbeat.</summary>
-/// <param name="From">What is at or above this is in it.</param>
-/// <param name="To">What is below this is in it; empty: up to the end.</param>
+/// <summary>R11: a range of keys that is small enough to be compared between replicas within a heartbeat.</summary>
+/// <param name="From">The inclusive lower bound.</param>
+/// <param name="To">The exclusive upper bound; empty if there is none.</param>
 public sealed record StateSlice(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To)
 {
     private const int MaxShown = 64;
 
-    /// <summary>In words, in one line.</summary>
+    /// <summary>Describes the range in one line.</summary>
     public override string ToString() =>
         $"keys from {(From.IsEmpty ? "the first one" : Show(From.Span))}"
         + (To.IsEmpty ? " to the last one" : $" up to but excluding {Show(To.Span)}");

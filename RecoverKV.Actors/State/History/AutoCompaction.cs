@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.State;
 /// <param name="requests">Creates the requests.</param>
 /// <param name="keepFor">For how long history is kept, unless it is larger than <paramref name="maxBytes"/>;
 /// <see cref="TimeSpan.MaxValue"/> leaves compaction to the clients.</param>
-/// <param name="maxBytes">About how much history is kept at most.</param>
+/// <param name="maxBytes">The approximate size limit of the key history.</param>
 internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, TimeSpan keepFor, long maxBytes)
 {
     // History that is too large is cut to this share of the limit, so that the next cut does not follow at once.

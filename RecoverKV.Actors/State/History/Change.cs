@@ -2,13 +2,15 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R13: a change of a key: what the key was before it.</summary>
+/// <summary>R13: one change of a key, with the record that it replaced.</summary>
 /// <param name="Revision">The revision that it is part of.</param>
 /// <param name="Key">The key.</param>
-/// <param name="Before">Its record before; null if it was absent.</param>
+/// <param name="Before">The previous record; null if the key was absent.</param>
 internal readonly record struct Change(long Revision, Key Key, KeyRecord? Before)
 {
-    /// <summary>Reads the one at the begin of some bytes, as <see cref="History"/> writes it.</summary>
+    /// <summary>
+    /// Decodes the change at the start of the bytes, in the format that <see cref="History"/> writes.
+    /// </summary>
     /// <exception cref="FormatException">It is malformed.</exception>
     public static Change Read(ReadOnlyMemory<byte> bytes)
     {
@@ -23,7 +25,7 @@ internal readonly record struct Change(long Revision, Key Key, KeyRecord? Before
         return new Change(revision, new Key(key), new KeyRecord(key, value, fields));
     }
 
-    /// <summary>Finds the parts of the one at the begin of some bytes.</summary>
+    /// <summary>Locates the parts of the change at the start of the bytes.</summary>
     /// <exception cref="FormatException">It is malformed.</exception>
     public static ChangeExtent Measure(ReadOnlySpan<byte> bytes)
     {
@@ -45,9 +47,10 @@ internal readonly record struct Change(long Revision, Key Key, KeyRecord? Before
         : throw new FormatException("a change in the key history is truncated");
 }
 
-/// <summary>Where the parts of a <see cref="Change"/> are among its bytes.</summary>
-/// <param name="KeyAt">The key.</param>
+/// <summary>The offsets within an encoded <see cref="Change"/>.</summary>
+/// <param name="KeyAt">The offset of the key.</param>
 /// <param name="KeyLength">Its length.</param>
-/// <param name="FieldsAt">The fields of the record before, which its value follows; the end if there was none.</param>
-/// <param name="Length">The end.</param>
+/// <param name="FieldsAt">The offset of the previous record's fields, which its value follows; the total length if the
+/// key was absent.</param>
+/// <param name="Length">The total length.</param>
 internal readonly record struct ChangeExtent(int KeyAt, int KeyLength, int FieldsAt, int Length);

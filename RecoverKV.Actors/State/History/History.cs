@@ -5,17 +5,40 @@ using RecoverKV.Client;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R13: the changes of all keys since a revision, in their order, each with what was before it: so every version is in
-/// memory once, as the key's own record or here. The changes of one key are linked, so that one finds what it was at
-/// any point. They have consecutive numbers, which mean something in this replica only. To the garbage collector they
-/// are a few large arrays. Not thread-safe.
+/// R13: the key history: an ordered log of the changes to all keys since a revision. Each change stores the record that
+/// it replaced, so every version is in memory once, either in the key table or here. The changes of one key are linked
+/// in both directions. Changes have consecutive numbers, which are local to this replica. They are packed into a few
+/// large arrays to keep garbage collection cheap. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// For example, four writes to an empty state (revision 1) make five changes:
+/// <code>
+/// change  revision  operation  stored record  previous  next
+/// 1       2         put a=x    (absent)       -         2
+/// 2       3         put a=y    a=x            1         4
+/// 3       3         put b=p    (absent)       -         5
+/// 4       4         put a=z    a=y            2         -
+/// 5       5         delete b   b=p            3         -
+/// </code>
+/// <para>
+/// <see cref="KeySpace"/> now holds a=z with last change 4, and a tombstone for b with last change 5.
+/// </para>
+/// <para>
+/// To read a at revision 2, <c>LastOf(2)</c> gives point 1. <c>FirstAfter(4, 1)</c> follows the links back to change 2,
+/// which stores the result, a=x. At revision 4 the point is 4 and <c>FirstAfter(4, 4)</c> is 0, so the current record
+/// a=z applies. A watch finds the value that change 2 wrote in change <c>Next(2)</c> = 4, which stores a=y.
+/// </para>
+/// <para>
+/// <c>Compact(4)</c> sets <see cref="First"/> to 4, and <see cref="Sweep"/> later drops changes 1 to 3. Change 4 stays,
+/// so a watch can still start at revision 4. The tombstone of b is removed when change 5 is swept.
+/// </para>
+/// </remarks>
 internal sealed class History
 {
     private const int PageBits = 10;
     private const int PageSize = 1 << PageBits;
     private const int SegmentSize = 256 * 1024;
-    private readonly List<Place[]> _pages = [];
+    private readonly List<Entry[]> _pages = [];
     private readonly List<Segment> _segments = [];
     private long _firstPage;
     private int _firstSegment;
@@ -23,14 +46,13 @@ internal sealed class History
     // The latest segment of small changes.
     private Segment? _small;
 
-    // The first change that is in memory; of those below First nothing is asked any more.
+    // The first change still in memory. Those below First are compacted and wait for Sweep.
     private long _from = 1;
 
-    private struct Place
+    private struct Entry
     {
-        /// <summary>How many changes before this one, and behind it, the key was changed; 0: not, as far as is
-        /// known.</summary>
-        public int Before, Behind;
+        /// <summary>The distances to the previous and the next change of the same key; 0 if none is known.</summary>
+        public int Previous, Next;
         public int Segment, Offset;
     }
 
@@ -40,40 +62,41 @@ internal sealed class History
         public int Used { get; set; }
     }
 
-    /// <summary>The number of the first change that there is; above <see cref="Last"/> if there is none.</summary>
+    /// <summary>
+    /// The number of the first change that is not compacted; above <see cref="Last"/> if there is none.
+    /// </summary>
     public long First { get; private set; } = 1;
 
-    /// <summary>The number of the last change that there was; 0 before the first.</summary>
+    /// <summary>The number of the latest change; 0 before the first.</summary>
     public long Last { get; private set; }
 
-    /// <summary>Roughly what it takes in memory.</summary>
+    /// <summary>The approximate memory used, including compacted changes that are not yet freed.</summary>
     public long Bytes { get; private set; }
 
-    // Somewhat more than it takes: builds before this one count so, and what a store keeps is to stay the same.
-    private const int PlaceBytes = 24;
+    // More than the real size. Earlier versions count 24 bytes, and the amount of retained history must not change.
+    private const int EntryBytes = 24;
 
-    /// <summary>Roughly what the changes from <see cref="First"/> on take.</summary>
+    /// <summary>The approximate size of the changes from <see cref="First"/> on.</summary>
     public long KeptBytes => First > Last ? 0 : BytesFrom(First);
 
-    /// <summary>The revision of a change.</summary>
     public long RevisionOf(long number)
     {
         var bytes = BytesAt(At(number)).Span;
         return Varint.Next(ref bytes);
     }
 
-    // From a change on.
-    private ReadOnlyMemory<byte> BytesAt(Place place)
+    // The bytes from the start of a change to the end of its segment.
+    private ReadOnlyMemory<byte> BytesAt(Entry entry)
     {
-        var segment = _segments[place.Segment - _firstSegment];
-        return segment.Bytes[place.Offset..segment.Used];
+        var segment = _segments[entry.Segment - _firstSegment];
+        return segment.Bytes[entry.Offset..segment.Used];
     }
 
-    /// <summary>Adds a change, and says its number.</summary>
+    /// <summary>Appends a change and returns its number.</summary>
     /// <param name="revision">The revision that it is part of.</param>
     /// <param name="key">The key.</param>
     /// <param name="previous">The number of the last change of this key; 0 if there is none.</param>
-    /// <param name="before">The key's record before; null if it was absent.</param>
+    /// <param name="before">The key's previous record; null if it was absent.</param>
     public long Add(long revision, ReadOnlySpan<byte> key, long previous, in KeyRecord? before)
     {
         Span<byte> numbers = stackalloc byte[3 * Varint.MaxBytes + RecordFields.MaxBytes];
@@ -88,50 +111,50 @@ internal sealed class History
             length += record.Fields.Write(numbers[length..]);
         }
         else numbers[length++] = 0;
-        var to = Room(length + key.Length + value.Length, out var segment, out var offset);
+        var to = Allocate(length + key.Length + value.Length, out var segment, out var offset);
         numbers[..head].CopyTo(to);
         key.CopyTo(to[head..]);
         numbers[head..length].CopyTo(to[(head + key.Length)..]);
         value.CopyTo(to[(length + key.Length)..]);
-        return Add(new Place { Segment = segment, Offset = offset }, previous, to.Length);
+        return Add(new Entry { Segment = segment, Offset = offset }, previous, to.Length);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private long Add(Place place, long previous, int bytes)
+    private long Add(Entry entry, long previous, int bytes)
     {
-        Bytes += bytes + PlaceBytes;
+        Bytes += bytes + EntryBytes;
         var number = ++Last;
         if (previous >= _from)
         {
-            place.Before = (int)(number - previous);
-            At(previous).Behind = place.Before;
+            entry.Previous = (int)(number - previous);
+            At(previous).Next = entry.Previous;
         }
 
         var page = (number >> PageBits) - _firstPage;
-        if (page == _pages.Count) _pages.Add(new Place[PageSize]);
-        At(number) = place;
+        if (page == _pages.Count) _pages.Add(new Entry[PageSize]);
+        At(number) = entry;
         return number;
     }
 
-    /// <summary>A change. Its bytes never change.</summary>
+    /// <summary>The change with this number. Its bytes are immutable.</summary>
     public Change this[long number] => Change.Read(BytesAt(At(number)));
 
-    /// <summary>Fetches what the next change of the same key is linked to.</summary>
+    /// <summary>Loads a change's links into the CPU cache, before the key's next change updates them.</summary>
     public void Prefetch(long number)
     {
         if (number >= _from) Cache.Prefetch(ref At(number));
     }
 
     /// <summary>The next change of the same key; 0 if this one is its last.</summary>
-    public long Behind(long number) => At(number).Behind is > 0 and var distance ? number + distance : 0;
+    public long Next(long number) => At(number).Next is > 0 and var distance ? number + distance : 0;
 
-    /// <summary>Of a key's changes the first one behind a point; 0 if there is none.</summary>
+    /// <summary>The first change of a key after a point; 0 if there is none.</summary>
     /// <param name="last">The key's last change; 0 if there is none.</param>
-    /// <param name="point">The last change that counts.</param>
-    public long FirstBehind(long last, long point)
+    /// <param name="point">The last change that is visible to the reader.</param>
+    public long FirstAfter(long last, long point)
     {
         if (last <= point) return 0;
-        while (At(last).Before is > 0 and var distance && last - distance > point) last -= distance;
+        while (At(last).Previous is > 0 and var distance && last - distance > point) last -= distance;
         return last;
     }
 
@@ -150,12 +173,12 @@ internal sealed class History
         return low - 1;
     }
 
-    /// <summary>The lowest revision whose changes, and those behind it, take no more than so many bytes; above all that
-    /// there are if none does.</summary>
+    /// <summary>
+    /// The lowest revision from which all changes fit in this many bytes; one above the last revision if none does.
+    /// </summary>
     public long RevisionWithin(long bytes)
     {
         long low = First, high = Last + 1;
-        // What the changes from a number on take is known by the segments between.
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -170,27 +193,27 @@ internal sealed class History
 
     private long BytesFrom(long number)
     {
-        var place = At(number);
-        long bytes = (Last + 1 - number) * PlaceBytes - place.Offset;
-        for (var i = place.Segment - _firstSegment; i < _segments.Count; i++) bytes += _segments[i].Used;
+        var entry = At(number);
+        long bytes = (Last + 1 - number) * EntryBytes - entry.Offset;
+        for (var i = entry.Segment - _firstSegment; i < _segments.Count; i++) bytes += _segments[i].Used;
         return bytes;
     }
 
-    /// <summary>Changes below this revision are of no use any more.</summary>
+    /// <summary>Compacts the changes below this revision. <see cref="Sweep"/> frees their memory later.</summary>
     public void Compact(long revision) => First = LastOf(revision - 1) + 1;
 
     /// <summary>Whether <see cref="Sweep"/> has nothing left to do.</summary>
     public bool IsSwept => _from >= First;
 
-    /// <summary>Takes changes that are of no use out of memory, in small steps.</summary>
-    /// <param name="most">At most so many.</param>
-    /// <param name="gone">Told of each: its number and its key.</param>
-    public void Sweep(int most, Action<long, Key>? gone)
+    /// <summary>Frees the memory of compacted changes, in small steps.</summary>
+    /// <param name="limit">The maximum number of changes to free.</param>
+    /// <param name="onFreed">Called with the number and the key of each freed change.</param>
+    public void Sweep(int limit, Action<long, Key>? onFreed)
     {
-        for (; most > 0 && _from < First; most--, _from++)
+        for (; limit > 0 && _from < First; limit--, _from++)
         {
-            gone?.Invoke(_from, this[_from].Key);
-            Bytes -= PlaceBytes;
+            onFreed?.Invoke(_from, this[_from].Key);
+            Bytes -= EntryBytes;
         }
 
         var page = (int)((_from >> PageBits) - _firstPage);
@@ -201,7 +224,7 @@ internal sealed class History
             _firstPage += page;
         }
 
-        // The last one is written to.
+        // The last segment is kept, because new changes are appended to it.
         var segment = _from > Last ? _segments.Count - 1 : At(_from).Segment - _firstSegment;
         if (segment <= 0) return;
         for (var i = 0; i < segment; i++) Bytes -= _segments[i].Used;
@@ -209,17 +232,17 @@ internal sealed class History
         _firstSegment += segment;
     }
 
-    /// <summary>All changes behind a number that are in memory, as they stand in a checkpoint.</summary>
+    /// <summary>All changes in memory after this number, as checkpoint rows.</summary>
     public List<HistoryRow> RowsBehind(long number)
     {
         var rows = new List<HistoryRow>();
         for (var next = Math.Max(number + 1, _from); next <= Last;)
         {
-            var place = At(next);
-            var segment = _segments[place.Segment - _firstSegment];
+            var entry = At(next);
+            var segment = _segments[entry.Segment - _firstSegment];
             var first = next;
-            next = LastIn(place.Segment, next) + 1;
-            rows.Add(new HistoryRow(first, next - 1, segment.Bytes[place.Offset..segment.Used]));
+            next = LastIn(entry.Segment, next) + 1;
+            rows.Add(new HistoryRow(first, next - 1, segment.Bytes[entry.Offset..segment.Used]));
         }
 
         return rows;
@@ -238,7 +261,7 @@ internal sealed class History
         return low;
     }
 
-    /// <summary>R10: goes on from a checkpoint whose changes begin with this number, or which has none.</summary>
+    /// <summary>R10: sets the number of the first change, before a checkpoint's rows, if any, are restored.</summary>
     public void Begin(long first)
     {
         (_from, First, Last) = (first, first, first - 1);
@@ -251,30 +274,32 @@ internal sealed class History
 
     /// <summary>R10: adds the changes of a row of a checkpoint, whose bytes are not copied.</summary>
     /// <param name="row">The row.</param>
-    /// <param name="keys">Where most of their keys are.</param>
-    /// <param name="gone">Asked for the others.</param>
+    /// <param name="keys">The existing keys, whose last changes are updated.</param>
+    /// <param name="tombstone">Locates the last change of a key that is not in that table.</param>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
-    public void Add(HistoryRow row, KeyTable keys, LastChange gone)
+    public void Add(HistoryRow row, KeyTable keys, LastChange tombstone)
     {
         if (row.First != Last + 1)
             throw new FormatException($"the key history has change {row.First} directly after change {Last}");
-        // Full, so that nothing is written behind it.
+        // The segment is marked as full, so that nothing is appended to it.
         _segments.Add(new Segment(MemoryMarshal.AsMemory(row.Bytes)) { Used = row.Bytes.Length });
-        var place = new Place { Segment = _firstSegment + _segments.Count - 1 };
+        var entry = new Entry { Segment = _firstSegment + _segments.Count - 1 };
         Span<ChangeExtent> some = stackalloc ChangeExtent[KeyValueState.Foreseen];
         Span<int> hashes = stackalloc int[some.Length];
         var bytes = row.Bytes.Span;
-        while (place.Offset < bytes.Length)
+        while (entry.Offset < bytes.Length)
         {
-            var count = MeasureSome(bytes[place.Offset..], some, hashes);
+            var count = MeasureBatch(bytes[entry.Offset..], some, hashes);
             keys.Foresee(hashes[..count], this, keysOnly: true);
             for (var i = 0; i < count; i++)
             {
-                var (at, length) = (place.Offset + some[i].KeyAt, some[i].KeyLength);
+                var (at, length) = (entry.Offset + some[i].KeyAt, some[i].KeyLength);
                 var slot = keys.Find(bytes.Slice(at, length), hashes[i]);
-                ref var number = ref slot >= 0 ? ref keys.Change(slot) : ref gone(new Key(row.Bytes.Slice(at, length)));
-                number = Add(place, number, some[i].Length);
-                place.Offset += some[i].Length;
+                ref var number = ref slot >= 0
+                    ? ref keys.Change(slot)
+                    : ref tombstone(new Key(row.Bytes.Slice(at, length)));
+                number = Add(entry, number, some[i].Length);
+                entry.Offset += some[i].Length;
             }
         }
 
@@ -282,8 +307,8 @@ internal sealed class History
             throw new FormatException("a key history row does not contain the changes that it declares");
     }
 
-    // As many changes as there are, and have room; says how many.
-    private static int MeasureSome(ReadOnlySpan<byte> bytes, Span<ChangeExtent> changes, Span<int> hashes)
+    // Measures as many changes as fit in the spans, and returns their count.
+    private static int MeasureBatch(ReadOnlySpan<byte> bytes, Span<ChangeExtent> changes, Span<int> hashes)
     {
         var count = 0;
         for (; count < changes.Length && !bytes.IsEmpty; count++)
@@ -297,10 +322,10 @@ internal sealed class History
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private ref Place At(long number) =>
+    private ref Entry At(long number) =>
         ref _pages[(int)((number >> PageBits) - _firstPage)][number & (PageSize - 1)];
 
-    private Span<byte> Room(int length, out int segment, out int offset)
+    private Span<byte> Allocate(int length, out int segment, out int offset)
     {
         if (_segments.Count == 0 || _segments[^1] is var last && last.Bytes.Length - last.Used < length)
         {
@@ -317,6 +342,6 @@ internal sealed class History
 
     private Memory<byte> BytesForSmall(int length) => _small?.Bytes.Length - _small?.Used >= length
         ? _small!.Bytes[_small.Used..]
-        // Small stores have small ones.
+        // Segments grow with the history, so that a small one uses little memory.
         : GC.AllocateUninitializedArray<byte>(Math.Max((int)Math.Clamp(Bytes, 4 * 1024, SegmentSize), length));
 }

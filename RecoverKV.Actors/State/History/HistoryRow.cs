@@ -3,13 +3,12 @@ using System.IO.Hashing;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R13: consecutive changes as they stand in a checkpoint, one behind the other.</summary>
+/// <summary>R13: consecutive changes, concatenated as a checkpoint stores them.</summary>
 /// <param name="First">The number of the first one.</param>
 /// <param name="Last">The number of the last one.</param>
 /// <param name="Bytes">Their bytes, which never change.</param>
 internal readonly record struct HistoryRow(long First, long Last, ReadOnlyMemory<byte> Bytes)
 {
-    /// <summary>Its checksum.</summary>
     public ulong Checksum
     {
         get
@@ -21,8 +20,10 @@ internal readonly record struct HistoryRow(long First, long Last, ReadOnlyMemory
         }
     }
 
-    /// <summary>The changes from a number on, about so many bytes of them but at least one; the number must be in
-    /// it.</summary>
+    /// <summary>
+    /// Returns the changes that start at a number and fit in the byte limit, but at least one. The row must contain
+    /// that number.
+    /// </summary>
     /// <exception cref="FormatException">It is malformed.</exception>
     public HistoryRow Cut(long from, long maxBytes)
     {

@@ -14,14 +14,14 @@ internal sealed class DirtyKeys(Func<Key, bool> isLeased)
     // Each read is compared with every expected range, so their number is bounded. Further ones block all keys.
     private const int MaxRanges = 16;
 
-    // Those that came behind the last read: where none comes, nobody has to know their keys.
+    // The requests added since the last read. Their keys are indexed only when a read arrives.
     private readonly Queue<(Uid Uid, WriteRequest Request)> _unread = new();
     private readonly Dictionary<Key, Uid> _lastOf = [];
     private readonly Queue<(Uid Uid, KeyRange Range)> _ranges = new();
     private Uid _lastOfAny;
     private Uid _lastLeaseEnd;
 
-    /// <summary>The request is expected at the uid, which is above all others so far.</summary>
+    /// <summary>Expects a request at a uid, which must be higher than all earlier ones.</summary>
     public void Add(Uid uid, WriteRequest request) => _unread.Enqueue((uid, request));
 
     private void AddKeys(Uid uid, WriteRequest request)
@@ -38,7 +38,7 @@ internal sealed class DirtyKeys(Func<Key, bool> isLeased)
         }
     }
 
-    /// <summary>The request at the uid is expected no more, nor are those below it.</summary>
+    /// <summary>Stops expecting the request at this uid and all earlier ones.</summary>
     public void Remove(Uid uid, WriteRequest request)
     {
         while (_unread.TryPeek(out var first) && first.Uid <= uid) _unread.Dequeue();
@@ -56,7 +56,6 @@ internal sealed class DirtyKeys(Func<Key, bool> isLeased)
         if (_lastOf.TryGetValue(key, out var last) && last <= uid) _lastOf.Remove(key);
     }
 
-    /// <summary>Nothing is expected.</summary>
     public void Clear()
     {
         _unread.Clear();
@@ -65,7 +64,7 @@ internal sealed class DirtyKeys(Func<Key, bool> isLeased)
         _lastOfAny = _lastLeaseEnd = Uid.Zero;
     }
 
-    /// <summary>The last uid that may write a key of the read; one that is applied if none is expected to.</summary>
+    /// <summary>The last expected uid that may write a key of the read; an applied uid if there is none.</summary>
     public Uid LastOf(Read read, Uid applied)
     {
         while (_unread.TryDequeue(out var next)) AddKeys(next.Uid, next.Request);

@@ -3,13 +3,14 @@ using System.Runtime.CompilerServices;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// The slots of a table in the order of their keys' bytes: for ranges, beside the table that finds single keys. Leaves
-/// of some hundred slots stand in one list, each with a copy of what separates it from the one before, so that half of
-/// the comparisons of a search need no key of the table. It takes four bytes a slot, or eight in bad cases. Not
-/// thread-safe.
+/// An index of a table's slots in bytewise key order, used for ranges. It is one list of leaves with a few hundred
+/// slots each. Each leaf stores its own separator key, so half of a search's comparisons do not touch the table. It
+/// uses four bytes per slot, or eight in bad cases. Not thread-safe.
 /// </summary>
-/// <remarks>Invariants: the keys of a leaf are at or above its own <see cref="Leaf.From"/> and below the next one's;
-/// the first leaf's is empty; two neighbours together have more than half a leaf of slots.</remarks>
+/// <remarks>
+/// Invariants: the keys of a leaf are at or above its <see cref="Leaf.From"/> and below that of the next leaf. The
+/// first leaf's separator is empty. Two neighbours together hold more than half a leaf of slots.
+/// </remarks>
 /// <param name="keyOf">The key at a slot.</param>
 internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
 {
@@ -17,7 +18,7 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
     private const int SmallestLeaf = 8;
     private readonly List<Leaf> _leaves = [new Leaf([])];
 
-    // Where a slot was added last. It is a hint only: anything may have happened there since.
+    // The position of the last insert. It is only a hint and may be stale.
     private int _nearLeaf, _nearAt;
 
     private sealed class Leaf(byte[] from)
@@ -54,20 +55,19 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         }
     }
 
-    /// <summary>How many leaves there are.</summary>
     internal int LeafCount => _leaves.Count;
 
     /// <summary>Adds a slot, whose key no other slot has.</summary>
     public void Add(int slot, ReadOnlySpan<byte> key)
     {
-        // Keys often come in their order, or almost, whatever others there are behind them.
+        // Keys often arrive in nearly ascending order, even in the middle of the index.
         var isNear = IsOf(_nearLeaf, key);
         var number = isNear ? _nearLeaf : LeafOf(key);
         var leaf = _leaves[number];
         var at = isNear ? IndexNear(leaf, key, _nearAt) : IndexIn(leaf, key);
         if (leaf.Count == LeafSize)
         {
-            // Those that come behind all others fill the leaves.
+            // An append at the very end leaves the old leaf full.
             Split(number, at == LeafSize && number == _leaves.Count - 1 ? LeafSize : LeafSize / 2, key);
             number = LeafOf(key);
             leaf = _leaves[number];
@@ -78,7 +78,7 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         (_nearLeaf, _nearAt) = (number, at);
     }
 
-    /// <summary>Takes a slot out, whose key is still in the table.</summary>
+    /// <summary>Removes a slot. Its key must still be in the table.</summary>
     public void Remove(int slot)
     {
         var key = keyOf(slot);
@@ -128,7 +128,7 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         number < _leaves.Count && key.SequenceCompareTo(_leaves[number].From) >= 0
         && (number == _leaves.Count - 1 || key.SequenceCompareTo(_leaves[number + 1].From) < 0);
 
-    // The leaf that has the key, or would.
+    // The leaf whose range contains the key.
     private int LeafOf(ReadOnlySpan<byte> key)
     {
         int low = 1, high = _leaves.Count;
@@ -142,10 +142,10 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         return low - 1;
     }
 
-    // The first place of the leaf whose key is not below this one.
+    // The first index in the leaf whose key is not below this one.
     private int IndexIn(Leaf leaf, ReadOnlySpan<byte> key) => IndexIn(leaf, key, 0, leaf.Count);
 
-    // The same, in steps that double from where it is likely to be (Bentley, Yao: An almost optimal algorithm for
+    // Like IndexIn, but by exponential search from a likely index (Bentley, Yao: An almost optimal algorithm for
     // unbounded searching, 1976).
     private int IndexNear(Leaf leaf, ReadOnlySpan<byte> key, int at)
     {
@@ -171,7 +171,7 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         return low;
     }
 
-    // What is at the place and above moves to a leaf of its own; if that is nothing, the new leaf is for the key.
+    // Moves the slots from this index on to a new leaf. If there are none, the new leaf is for the key being added.
     private void Split(int number, int at, ReadOnlySpan<byte> key)
     {
         var leaf = _leaves[number];
@@ -182,7 +182,9 @@ internal sealed class KeyOrder(Func<int, ReadOnlySpan<byte>> keyOf)
         _leaves.Insert(number + 1, next);
     }
 
-    /// <summary>The shortest key that is above the one and not above the other, which follows it.</summary>
+    /// <summary>
+    /// The shortest key that is greater than <paramref name="below"/> and not greater than <paramref name="first"/>.
+    /// </summary>
     internal static byte[] Separator(ReadOnlySpan<byte> below, ReadOnlySpan<byte> first) =>
         first[..(below.CommonPrefixLength(first) + 1)].ToArray();
 

@@ -5,9 +5,8 @@ using RecoverKV.Client;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R13: the keys as they are, and as they were while history has it. A *point* is the number of the last change that
-/// counts: what is read at a point does not change as long as history reaches back to it. Changes only by applying the
-/// log. Not thread-safe.
+/// R13: the current keys and their history. A <i>point</i> is the number of the last change that a read sees. A read at
+/// a point gives the same result until that point is compacted. Changes only by applying the log. Not thread-safe.
 /// </summary>
 internal sealed class KeySpace
 {
@@ -16,19 +15,19 @@ internal sealed class KeySpace
 
     private readonly KeyTable _keys = new();
 
-    // Deleted keys of which history tells: each has its last change, and no value.
-    private readonly KeyTable _gone = new();
+    // Tombstones: deleted keys that are still in the history. Each has the number of its last change and no value.
+    private readonly KeyTable _deleted = new();
     private readonly LeaseTable _leases;
 
-    /// <param name="leases">The leases that keys may end with.</param>
-    /// <param name="mostGone">R10: beyond so many deletions since a capture the next one has all keys.</param>
+    /// <param name="leases">The leases that keys can be attached to.</param>
+    /// <param name="mostGone">R10: above this many deletions since a capture, the next capture is a full one.</param>
     public KeySpace(LeaseTable leases, int mostGone) =>
         (_leases, Changed) = (leases, new ChangedKeys(_keys, mostGone));
 
-    /// <summary>The keys as they are.</summary>
+    /// <summary>The current keys.</summary>
     public KeyTable Keys => _keys;
 
-    /// <summary>What they were.</summary>
+    /// <summary>Their earlier versions.</summary>
     public History History { get; } = new();
 
     /// <summary>R10: which keys the next checkpoint must have.</summary>
@@ -42,7 +41,7 @@ internal sealed class KeySpace
     /// <param name="value">Its value.</param>
     /// <param name="uid">The write.</param>
     /// <param name="revision">The revision that the write makes.</param>
-    /// <param name="lease">The lease that the key ends with, which must be there; 0: none.</param>
+    /// <param name="lease">The lease to attach the key to, which must exist; 0 for none.</param>
     public void Put(Key key, ReadOnlySpan<byte> value, long uid, long revision, long lease = 0)
     {
         var fields = new RecordFields(uid, revision, revision, 1, lease);
@@ -60,7 +59,7 @@ internal sealed class KeySpace
         }
         else
         {
-            var change = History.Add(revision, key.Bytes.Span, TakeGone(key), null);
+            var change = History.Add(revision, key.Bytes.Span, TakeTombstone(key), null);
             slot = _keys.Add(key, value, fields);
             _keys.Change(slot) = change;
             Changed.Added(slot);
@@ -79,51 +78,53 @@ internal sealed class KeySpace
         _leases.Release(slot, before.Fields.Lease);
         var change = History.Add(revision, before.Key.Span, _keys.Change(slot), before);
         var key = new Key(before.Key);
-        _gone.Change(_gone.Add(key, default, default)) = change;
+        _deleted.Change(_deleted.Add(key, default, default)) = change;
         _keys.Remove(slot);
     }
 
-    private long TakeGone(Key key)
+    private long TakeTombstone(Key key)
     {
-        if (_gone.Count == 0 || _gone.Find(key) is not (>= 0 and var slot)) return 0;
-        var change = _gone.Change(slot);
-        _gone.Remove(slot);
+        if (_deleted.Count == 0 || _deleted.Find(key) is not (>= 0 and var slot)) return 0;
+        var change = _deleted.Change(slot);
+        _deleted.Remove(slot);
         return change;
     }
 
-    /// <summary>Takes history that is of no use any more out of memory, in small steps.</summary>
-    public void Sweep(int most) => History.Sweep(most, _gone.Count == 0 ? null : Forget);
+    /// <summary>Frees compacted history and its tombstones, in small steps.</summary>
+    public void Sweep(int limit) => History.Sweep(limit, _deleted.Count == 0 ? null : DropTombstone);
 
-    private void Forget(long change, Key key)
+    private void DropTombstone(long change, Key key)
     {
-        if (_gone.Find(key) is >= 0 and var slot && _gone.Change(slot) == change) _gone.Remove(slot);
+        if (_deleted.Find(key) is >= 0 and var slot && _deleted.Change(slot) == change) _deleted.Remove(slot);
     }
 
-    /// <summary>Roughly what all of it takes in memory beyond the keys as they are.</summary>
-    public long HistoryBytes => History.Bytes + _gone.Bytes;
+    /// <summary>The approximate memory used by the history and the tombstones.</summary>
+    public long HistoryBytes => History.Bytes + _deleted.Bytes;
 
     /// <summary>A key at a point; null if it was absent.</summary>
     public KeyRecord? Find(Key key, long point = Newest)
     {
         if (_keys.Find(key) is >= 0 and var slot) return At(_keys, slot, point);
-        return point < History.Last && _gone.Find(key) is >= 0 and var gone ? At(_gone, gone, point) : null;
+        return point < History.Last && _deleted.Find(key) is >= 0 and var deleted ? At(_deleted, deleted, point) : null;
     }
 
     private KeyRecord? At(KeyTable table, int slot, long point)
     {
-        var change = point >= History.Last ? 0 : History.FirstBehind(table.Change(slot), point);
+        var change = point >= History.Last ? 0 : History.FirstAfter(table.Change(slot), point);
         return change != 0 ? History[change].Before : table == _keys ? _keys.Record(slot) : null;
     }
 
-    /// <summary>What a key was after a change of it; null if that deleted it.</summary>
+    /// <summary>The key's record after one of its changes; null if the change deleted it.</summary>
     public KeyRecord? After(long change, Key key)
     {
-        if (History.Behind(change) is not 0 and var next) return History[next].Before;
+        if (History.Next(change) is not 0 and var next) return History[next].Before;
         return _keys.Find(key) is >= 0 and var slot ? _keys.Record(slot) : null;
     }
 
-    /// <summary>The keys of a range at a point, in their order or the other way round; null for those that were not
-    /// there then. Nothing may change meanwhile.</summary>
+    /// <summary>
+    /// The keys of a range at a point, ascending or descending. The record is null for a key that was absent then.
+    /// Nothing may change during the enumeration.
+    /// </summary>
     public IEnumerable<(ReadOnlyMemory<byte> Key, KeyRecord? Record)> Within(KeyRange range, bool reverse, long point)
     {
         if (point >= History.Last)
@@ -138,37 +139,41 @@ internal sealed class KeySpace
         }
 
         using var keys = _keys.Within(range, reverse).GetEnumerator();
-        using var gone = _gone.Within(range, reverse).GetEnumerator();
-        var (hasKey, hasGone) = (keys.MoveNext(), gone.MoveNext());
-        while (hasKey || hasGone)
+        using var deleted = _deleted.Within(range, reverse).GetEnumerator();
+        var (hasKey, hasDeleted) = (keys.MoveNext(), deleted.MoveNext());
+        while (hasKey || hasDeleted)
         {
-            var isKey = !hasGone || hasKey && IsFirst(_keys.Key(keys.Current), _gone.Key(gone.Current), reverse);
-            var (table, slot) = isKey ? (_keys, keys.Current) : (_gone, gone.Current);
+            var isKey = !hasDeleted
+                || hasKey && IsFirst(_keys.Key(keys.Current), _deleted.Key(deleted.Current), reverse);
+            var (table, slot) = isKey ? (_keys, keys.Current) : (_deleted, deleted.Current);
             yield return (table.Key(slot), At(table, slot, point));
             if (isKey) hasKey = keys.MoveNext();
-            else hasGone = gone.MoveNext();
+            else hasDeleted = deleted.MoveNext();
         }
     }
 
     private static bool IsFirst(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> other, bool reverse) =>
         key.Span.SequenceCompareTo(other.Span) < 0 != reverse;
 
-    /// <summary>How many keys are passed to find those of a range in the past. Another replica may pass more or
-    /// fewer.</summary>
-    public long PassedWithin(KeyRange range) => _keys.CountWithin(range) + _gone.CountWithin(range);
+    /// <summary>
+    /// The number of keys and tombstones that a historical read of the range visits. It may differ between replicas.
+    /// </summary>
+    public long PassedWithin(KeyRange range) => _keys.CountWithin(range) + _deleted.CountWithin(range);
 
     /// <summary>How many keys a range has at a point.</summary>
     public long Count(KeyRange range, long point) => point >= History.Last
         ? _keys.CountWithin(range)
         : Within(range, false, point).LongCount(k => k.Record is not null);
 
-    /// <summary>R10: puts a key of a checkpoint back; in their order is fastest. Leases come before, and
-    /// <see cref="Restored"/> behind.</summary>
+    /// <summary>
+    /// R10: restores a key from a checkpoint; ascending order is fastest. Restore the leases first, and call
+    /// <see cref="Restored"/> after the last key.
+    /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="value">Its value.</param>
-    /// <param name="fields">The rest.</param>
+    /// <param name="fields">Its metadata.</param>
     /// <param name="digest">What it adds to the digest.</param>
-    /// <exception cref="FormatException">Its lease is not there.</exception>
+    /// <exception cref="FormatException">Its lease does not exist.</exception>
     public void Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest)
     {
         if (fields.Lease != 0 && _leases.Find(fields.Lease) is null)
@@ -179,17 +184,17 @@ internal sealed class KeySpace
         Digest += digest;
     }
 
-    /// <summary>R10: all keys are back, and are found from now on.</summary>
+    /// <summary>R10: indexes the restored keys, so that lookups find them.</summary>
     public void Restored() => _keys.Index();
 
-    /// <summary>R10: puts a row of history back, when all keys are.</summary>
+    /// <summary>R10: restores a row of history, after all keys.</summary>
     /// <exception cref="FormatException">It is malformed, or does not follow the one before.</exception>
-    public void Restore(HistoryRow row) => History.Add(row, _keys, LastChangeOfGone);
+    public void Restore(HistoryRow row) => History.Add(row, _keys, LastChangeOfDeleted);
 
-    private ref long LastChangeOfGone(Key key)
+    private ref long LastChangeOfDeleted(Key key)
     {
-        var gone = _gone.Find(key);
-        return ref _gone.Change(gone >= 0 ? gone : _gone.Add(key, default, default));
+        var deleted = _deleted.Find(key);
+        return ref _deleted.Change(deleted >= 0 ? deleted : _deleted.Add(key, default, default));
     }
 
     /// <summary>What a key adds to the digest.</summary>
@@ -204,7 +209,7 @@ internal sealed class KeySpace
         BinaryPrimitives.WriteInt64LittleEndian(numbers[16..], fields.Modified);
         BinaryPrimitives.WriteInt64LittleEndian(numbers[24..], fields.Version);
         BinaryPrimitives.WriteInt64LittleEndian(numbers[32..], fields.Lease);
-        // As before there were leases.
+        // A key without a lease has the same digest as in versions that had no leases.
         if (fields.Lease == 0) numbers = numbers[..32];
         var hash = XxHash3.HashToUInt64(key, (long)XxHash3.HashToUInt64(numbers));
         return XxHash3.HashToUInt64(value, (long)hash);

@@ -3,8 +3,8 @@ using RecoverKV.Client;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// Keys, each with a value, in numbered slots: a key that stays keeps its slot. The slots stand by the hashes of the
-/// keys, and for ranges in their order. Grows in small steps, so that no single write waits for all keys to be copied.
+/// Keys and their values in numbered slots. A key keeps its slot until it is removed. Slots are indexed by hash for
+/// lookups and by key order for ranges. The table grows in small steps, so no write waits for all keys to be copied.
 /// Not thread-safe.
 /// </summary>
 internal sealed class KeyTable
@@ -14,30 +14,29 @@ internal sealed class KeyTable
     private readonly SlotsByHash _byHash = new();
     private readonly KeyOrder _order;
 
-    // The first free slot + 1, from which the others follow; 0 if there is none.
+    // The head of the list of free slots, plus 1; 0 if the list is empty.
     private int _free;
 
     private struct Entry
     {
         public RecordAddress Record;
 
-        /// <summary>R13: the key's last change in <see cref="History"/>; of a free slot the next one + 1, or
-        /// 0. Between <see cref="Append"/> and <see cref="Index"/> the key's hash.</summary>
+        /// <summary>
+        /// R13: the key's last change in <see cref="History"/>. In a free slot, it is the next free slot plus 1, or 0.
+        /// Between <see cref="Append"/> and <see cref="Index"/>, it is the key's hash.
+        /// </summary>
         public long Change;
     }
 
-    /// <summary>An empty table.</summary>
     public KeyTable()
     {
         _records = new RecordMemory((slot, record) => _slots[slot].Record = record);
         _order = new KeyOrder(slot => _records.KeyBytes(_slots[slot].Record));
     }
 
-    /// <summary>How many keys there are.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Roughly what the keys take in memory, each with its entry, its hash, and its place in the
-    /// order.</summary>
+    /// <summary>The approximate memory used by the records, their entries and both indexes.</summary>
     public long Bytes => _records.LiveBytes + BytesOfKey * (long)Count;
 
     /// <inheritdoc cref="RecordMemory.Quota"/>
@@ -47,20 +46,20 @@ internal sealed class KeyTable
         set => _records.Quota = value;
     }
 
-    /// <summary>About the most that the keys take in a checkpoint.</summary>
+    /// <summary>An approximate upper bound of the keys' size in a checkpoint.</summary>
     public long FileBytes => _records.FileBytes;
 
     /// <summary>What a key adds to <see cref="Bytes"/> at most.</summary>
     public static long MaxBytes(Key key, int valueLength) =>
         BytesOfKey + RecordMemory.Header + key.Length + valueLength + RecordFields.MaxBytes;
 
-    // The entry, some of a bucket, and a place in the order with as much room.
+    // The entry, a share of a hash bucket, and a position in a half-full leaf of the ordered index.
     private const int BytesOfKey = 16 + 20 + 2 * sizeof(int);
 
     /// <summary>The slot of a key; -1 if it is absent.</summary>
     public int Find(Key key) => Find(key.Bytes.Span, key.GetHashCode());
 
-    /// <summary>The same, by its bytes and its hash.</summary>
+    /// <summary>The slot of a key whose hash is known; -1 if it is absent.</summary>
     public int Find(ReadOnlySpan<byte> key, int hash)
     {
         var search = _byHash.Find(hash);
@@ -69,11 +68,12 @@ internal sealed class KeyTable
         return -1;
     }
 
-    /// <summary>Looks at the places of many keys before each is searched for: the processor fetches them from memory
-    /// beside each other then, and not one behind the other. Changes nothing.</summary>
-    /// <param name="hashes">Those of the keys.</param>
-    /// <param name="history">Where their last changes are, if they are about to be changed.</param>
-    /// <param name="keysOnly">Whether nobody will look at their values.</param>
+    /// <summary>
+    /// Prefetches the data of many keys before they are looked up, so that their cache misses overlap. Changes nothing.
+    /// </summary>
+    /// <param name="hashes">The hashes of the keys.</param>
+    /// <param name="history">The key history, if the keys are about to be changed.</param>
+    /// <param name="keysOnly">Whether to skip the values.</param>
     public void Foresee(ReadOnlySpan<int> hashes, History? history = null, bool keysOnly = false)
     {
         foreach (var hash in hashes) _byHash.Prefetch(hash);
@@ -92,7 +92,6 @@ internal sealed class KeyTable
     /// <summary>R13: the number of the last change of the key at the slot, if history still has it.</summary>
     public ref long Change(int slot) => ref _slots[slot].Change;
 
-    /// <summary>All of the record at the slot.</summary>
     public KeyRecord Record(int slot) => _records.Record(_slots[slot].Record);
 
     /// <summary>The key at the slot. Its bytes never change.</summary>
@@ -101,11 +100,10 @@ internal sealed class KeyTable
     /// <summary>The value at the slot. Its bytes never change.</summary>
     public ReadOnlyMemory<byte> Value(int slot) => _records.Value(_slots[slot].Record);
 
-    /// <summary>The fields of the record at the slot.</summary>
     public RecordFields Fields(int slot) => _records.Fields(_slots[slot].Record);
 
-    /// <summary>The slots of the range in the order of their keys, or the other way round. The table must not change
-    /// meanwhile.
+    /// <summary>
+    /// The slots of a range in ascending or descending key order. The table must not change during the enumeration.
     /// </summary>
     public IEnumerable<int> Within(KeyRange range, bool reverse)
     {
@@ -116,7 +114,7 @@ internal sealed class KeyTable
         }
     }
 
-    /// <summary>How many keys a range has; at the cost of a few hundred of them.</summary>
+    /// <summary>Counts the keys in a range, at about the cost of visiting a few hundred keys.</summary>
     public int CountWithin(KeyRange range) =>
         range.IsEmpty ? 0 : _order.CountBelow(range.To) - _order.CountBelow(range.From);
 
@@ -124,7 +122,7 @@ internal sealed class KeyTable
     /// meanwhile.</summary>
     public IEnumerable<int> From(ReadOnlyMemory<byte> key) => _order.Ascending(key);
 
-    /// <summary>Adds a key that is absent, and says at which slot.</summary>
+    /// <summary>Adds a key that is absent and returns its slot.</summary>
     public int Add(Key key, ReadOnlySpan<byte> value, RecordFields fields)
     {
         var slot = Keep(key.Bytes.Span, value, fields);
@@ -132,12 +130,14 @@ internal sealed class KeyTable
         return slot;
     }
 
-    /// <summary>Adds a key that is absent, to a table that was empty, and says at which slot. It cannot be found before
-    /// <see cref="Index"/>, which is faster for many of them.</summary>
+    /// <summary>
+    /// Adds a key during the bulk load of a new table and returns its slot. Lookups find it only after
+    /// <see cref="Index"/>, which is faster than indexing each key.
+    /// </summary>
     public int Append(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields)
     {
         var slot = Keep(key, value, fields);
-        // Now, while the key is at hand.
+        // Hash the key now, while it is in the CPU cache.
         _slots[slot].Change = Client.Key.HashOf(key);
         return slot;
     }
@@ -151,11 +151,11 @@ internal sealed class KeyTable
         return slot;
     }
 
-    /// <summary>Lets all keys that were appended be found.</summary>
+    /// <summary>Adds all appended keys to the hash index.</summary>
     public void Index()
     {
         const int Ahead = 16;
-        _byHash.MakeRoom(Count);
+        _byHash.EnsureCapacity(Count);
         for (var slot = 0; slot < Count; slot++)
         {
             if (slot + Ahead < Count) _byHash.Prefetch((int)_slots[slot + Ahead].Change);

@@ -7,26 +7,28 @@ namespace RecoverKV.Actors.State;
 internal readonly record struct RecordAddress(int Segment, int Offset);
 
 /// <summary>
-/// Log-structured memory (Rumble, Kejriwal, Ousterhout: Log-structured Memory for DRAM-based Storage, FAST 2014):
-/// records, each a key with its value, one behind the other in large segments. To the garbage collector millions of
-/// records are a few hundred objects without references, so that its pauses do not grow with them; and a record takes
-/// its bytes, a header of thirteen, and some for its <see cref="RecordFields"/>. Keys and values never change where
-/// they are: readers keep slices of them as long as they like. Not thread-safe.
+/// Log-structured memory (Rumble, Kejriwal, Ousterhout: Log-structured Memory for DRAM-based Storage, FAST 2014).
+/// Records are appended to large segments. The garbage collector sees millions of records as a few hundred objects
+/// without references, so its pauses do not grow with the data. A record consists of a 13-byte header, the key, the
+/// value and its <see cref="RecordFields"/>. Keys and values are never overwritten in place, so readers may keep slices
+/// of them indefinitely. Not thread-safe.
 /// </summary>
-/// <remarks>Invariant: removed records take at most half as many bytes as the others, apart from a few segments. Beyond
-/// that, what is left in the emptiest segment moves to the end: so for two bytes that are copied one is freed at
-/// least. Near the <see cref="Quota"/> they take at most an eighth, at the cost of more copying.</remarks>
-/// <param name="moved">Told which slot's record is where from now on.</param>
+/// <remarks>
+/// Invariant: removed records use at most half as many bytes as live ones, plus a few segments. Above that, the live
+/// records of the emptiest segment move to the end, which frees at least one byte for every two copied. Near the
+/// <see cref="Quota"/> the bound is an eighth, at the cost of more copying.
+/// </remarks>
+/// <param name="moved">Called with the slot and the new address of each moved record.</param>
 internal sealed class RecordMemory(Action<int, RecordAddress> moved)
 {
     private const int FirstSegmentSize = 4 * 1024;
     private const int SegmentSize = 256 * 1024;
 
-    // A record: its slot or -1 once it is removed, the lengths of the key, of the value and of its fields; the key, the
-    // value, the fields.
+    // The layout of a record: its slot (-1 once removed), the lengths of key, value and fields, and then the key, the
+    // value and the fields.
     private const int KeyLengthAt = 4, ValueLengthAt = 8, FieldsLengthAt = 12;
 
-    /// <summary>What a record takes beside its key, value and fields.</summary>
+    /// <summary>The size of a record's header in bytes.</summary>
     internal const int Header = 13;
 
     private const int Removed = -1;
@@ -34,38 +36,36 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     private readonly Stack<int> _freeSegments = new();
     private int _last = -1;
 
-    // A number that is free has one that is all zero.
+    // An unused segment number holds the default value.
     private struct Segment(int size)
     {
-        // Every byte that is read was written before. Large ones are pinned: not to stay where they are, as all large
-        // arrays do, but to lie apart from those that are needed for seconds. What these leave between others is not
-        // given back.
+        // No byte is read before it is written. Large arrays do not move anyway; pinning puts them on a heap apart from
+        // short-lived ones, which would leave gaps between them that are not returned to the operating system.
         public byte[] Bytes { get; } = GC.AllocateUninitializedArray<byte>(size, pinned: size > SegmentSize / 4);
         public int Used { get; set; }
         public int Live { get; set; }
-        public readonly int Room => Bytes.Length - Used;
+        public readonly int FreeBytes => Bytes.Length - Used;
     }
 
-    /// <summary>What the records take.</summary>
+    /// <summary>The size of the live records.</summary>
     public long LiveBytes { get; private set; }
 
-    /// <summary>About the most that the records take in a checkpoint.</summary>
+    /// <summary>An approximate upper bound of the records' size in a checkpoint.</summary>
     public long FileBytes { get; private set; }
 
-    /// <summary>What the records and those that were removed but not cleaned away take.</summary>
+    /// <summary>The size of the live records, plus removed ones that are not yet reclaimed.</summary>
     public long UsedBytes { get; private set; }
 
     /// <summary>The memory that the records should stay within, removed ones included.</summary>
     public long Quota { get; set; } = long.MaxValue;
 
-    /// <summary>The key of a record.</summary>
     public ReadOnlyMemory<byte> Key(RecordAddress address)
     {
         var bytes = _segments[address.Segment].Bytes;
         return bytes.AsMemory(address.Offset + Header, KeyLength(bytes, address.Offset));
     }
 
-    /// <summary>The same, for who does not keep it.</summary>
+    /// <summary>The key as a span, for callers that do not keep it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> KeyBytes(RecordAddress address)
     {
@@ -73,7 +73,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         return bytes.AsSpan(address.Offset + Header, KeyLength(bytes, address.Offset));
     }
 
-    /// <summary>The value of a record.</summary>
     public ReadOnlyMemory<byte> Value(RecordAddress address)
     {
         var bytes = _segments[address.Segment].Bytes;
@@ -81,7 +80,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         return bytes.AsMemory(address.Offset + Header + keyLength, ValueLength(bytes, address.Offset));
     }
 
-    /// <summary>The fields of a record.</summary>
     public RecordFields Fields(RecordAddress address)
     {
         var bytes = _segments[address.Segment].Bytes;
@@ -89,7 +87,6 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         return RecordFields.Read(bytes.AsSpan(at));
     }
 
-    /// <summary>All of a record.</summary>
     public KeyRecord Record(RecordAddress address)
     {
         var bytes = _segments[address.Segment].Bytes;
@@ -100,7 +97,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
             new(bytes, key, value - key), new(bytes, value, fields - value), RecordFields.Read(bytes.AsSpan(fields)));
     }
 
-    /// <summary>Fetches so many bytes from the begin of a record on.</summary>
+    /// <summary>Loads the first bytes of a record into the CPU cache.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Prefetch(RecordAddress address, int length)
     {
@@ -110,7 +107,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         Cache.Prefetch(ref bytes[end - 1]);
     }
 
-    /// <summary>Adds a record, which has a slot by which its owner knows it.</summary>
+    /// <summary>Adds a record. The slot identifies it to its owner when it moves.</summary>
     public RecordAddress Add(int slot, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields)
     {
         Span<byte> written = stackalloc byte[RecordFields.MaxBytes];
@@ -135,7 +132,7 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
         return new RecordAddress(number, offset);
     }
 
-    /// <summary>Removes a record. Slices of it stay as they are.</summary>
+    /// <summary>Removes a record. Existing slices of it stay valid.</summary>
     public void Remove(RecordAddress address)
     {
         Release(address);
@@ -162,19 +159,20 @@ internal sealed class RecordMemory(Action<int, RecordAddress> moved)
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private int SegmentFor(int length) => _last >= 0 && _segments[_last].Room >= length ? _last : AddSegment(length);
+    private int SegmentFor(int length) =>
+        _last >= 0 && _segments[_last].FreeBytes >= length ? _last : AddSegment(length);
 
     private int AddSegment(int length)
     {
         var size = (int)Math.Clamp(UsedBytes, FirstSegmentSize, SegmentSize);
-        // A large record has a segment of its own: it would leave too much room at the end of another one.
+        // A large record gets its own segment, to avoid wasting the end of a shared one.
         var alone = length > size / 4;
         if (!_freeSegments.TryPop(out var number)) number = _segments.Add();
         _segments[number] = new Segment(alone ? length : size);
         if (alone) return number;
         var before = _last;
         _last = number;
-        // What was removed to the last record while it was the last segment.
+        // Release does not drop the segment being appended to, so that one may be empty by now.
         if (before >= 0 && _segments[before].Live == 0) Drop(before);
         return number;
     }

@@ -5,34 +5,33 @@ using System.Runtime.Intrinsics;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// Slots of a table by the hashes of their keys. A bucket has up to seven of them with their hashes beside each other,
-/// so that a search seldom waits for memory more than once until it knows the slot; what is more stands in further
-/// lines. Grows by one bucket at a time (Litwin: Linear Hashing, VLDB 1980) and page by page, so that no single write
-/// waits for all of them to be copied. Not thread-safe.
+/// A hash index of a table's slots. A bucket stores up to seven slots next to their hashes, so a lookup seldom has more
+/// than one cache miss. More slots go to overflow lines. The index grows one bucket at a time (Litwin: Linear Hashing,
+/// VLDB 1980) and page by page, so no write waits for a full rehash. Not thread-safe.
 /// </summary>
 internal sealed class SlotsByHash
 {
     private const int LineSize = 7;
 
-    // Of slots in a bucket: one that was not split yet since their number last doubled has up to twice as many.
+    // The average number of slots per bucket. A bucket not yet split in this round has up to twice as many.
     private const int Average = 4;
 
     private readonly Paged<Line> _buckets = new();
-    private readonly Paged<Line> _further = new();
+    private readonly Paged<Line> _overflow = new();
     private int _count;
 
     // One less than the power of two that is not below the number of buckets.
     private int _mask;
 
-    // The first free one of the further lines + 1, from which the others follow; 0 if there is none.
+    // The head of the list of free overflow lines, plus 1; 0 if the list is empty.
     private int _free;
 
-    // The size of a line of a processor's cache.
+    // Has the size of a CPU cache line.
     private struct Line
     {
         public int Count;
 
-        /// <summary>The further line that goes on, or the next free one, + 1; 0 at the end.</summary>
+        /// <summary>The next overflow line, or the next free line, plus 1; 0 at the end.</summary>
         public int Next;
         public Seven Hashes;
         public Seven Slots;
@@ -44,13 +43,12 @@ internal sealed class SlotsByHash
         private int _first;
     }
 
-    /// <summary>None.</summary>
     public SlotsByHash() => AddBucket();
 
     /// <summary>The slots with a hash. Nothing may change meanwhile.</summary>
     public Search Find(int hash) => new(this, hash);
 
-    /// <summary>Goes through the slots with a hash.</summary>
+    /// <summary>Enumerates the slots with a hash.</summary>
     public ref struct Search
     {
         private readonly SlotsByHash _slots;
@@ -64,57 +62,57 @@ internal sealed class SlotsByHash
             _line = ref slots.BucketOf(hash);
         }
 
-        /// <summary>The next one; -1 if there is none.</summary>
+        /// <summary>The next slot; -1 if there is none.</summary>
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public int Next()
         {
             while (true)
             {
-                // All of them at once: at which one a loop would end no processor can guess.
+                // Compare all hashes at once, because the CPU cannot predict where a loop would exit.
                 var equal = Equal(_line.Hashes[..4]) | Equal(_line.Hashes[3..]) << 3;
                 _at = Math.Min(BitOperations.TrailingZeroCount(equal >> _at << _at), LineSize);
                 if (_at < _line.Count) return _line.Slots[_at++];
                 if (_line.Next == 0) return -1;
-                _line = ref _slots.Further(_line.Next);
+                _line = ref _slots.Overflow(_line.Next);
                 _at = 0;
             }
         }
 
-        // A bit for each of four.
+        // Returns one bit for each of four hashes, set if it matches.
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         private readonly uint Equal(ReadOnlySpan<int> hashes) =>
             Vector128.Equals(Vector128.Create(hashes), Vector128.Create(_hash)).ExtractMostSignificantBits();
     }
 
-    /// <summary>Fetches the place where a search for the hash begins.</summary>
+    /// <summary>Loads the bucket of a hash into the CPU cache.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Prefetch(int hash)
     {
-        // An array does not begin where a line of the cache does.
+        // Arrays are not aligned to cache lines, so a bucket may span two.
         ref var line = ref BucketOf(hash);
         Cache.Prefetch(ref line);
         Cache.Prefetch(ref line.Slots[LineSize - 1]);
     }
 
-    /// <summary>Adds a slot that is not there.</summary>
+    /// <summary>Adds a slot, which must not be in the index.</summary>
     public void Add(int hash, int slot)
     {
-        MakeRoom(++_count);
+        EnsureCapacity(++_count);
         Link(hash, slot);
     }
 
-    /// <summary>Has enough buckets for so many slots from now on.</summary>
-    public void MakeRoom(int count)
+    /// <summary>Adds buckets until there are enough for this many slots.</summary>
+    public void EnsureCapacity(int count)
     {
         while (_buckets.Count < count / Average) AddBucket();
     }
 
-    /// <summary>Takes out a slot that is there.</summary>
+    /// <summary>Removes a slot, which must be in the index.</summary>
     public void Remove(int hash, int slot)
     {
         ref var line = ref BucketOf(hash);
         int at;
-        while ((at = line.Slots[..line.Count].IndexOf(slot)) < 0) line = ref Further(line.Next);
+        while ((at = line.Slots[..line.Count].IndexOf(slot)) < 0) line = ref Overflow(line.Next);
         var last = --line.Count;
         (line.Hashes[at], line.Slots[at]) = (line.Hashes[last], line.Slots[last]);
         _count--;
@@ -126,7 +124,7 @@ internal sealed class SlotsByHash
         while (line.Count == LineSize)
         {
             if (line.Next == 0) line.Next = TakeLine();
-            line = ref Further(line.Next);
+            line = ref Overflow(line.Next);
         }
 
         var at = line.Count++;
@@ -135,15 +133,15 @@ internal sealed class SlotsByHash
 
     private int TakeLine()
     {
-        if (_free == 0) return _further.Add() + 1;
+        if (_free == 0) return _overflow.Add() + 1;
         var number = _free;
-        ref var line = ref Further(number);
+        ref var line = ref Overflow(number);
         _free = line.Next;
         line = default;
         return number;
     }
 
-    // What each search does: the compiler finds it too long to put it there by itself.
+    // Every lookup calls this, and the JIT considers it too long to inline by default.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref Line BucketOf(int hash)
     {
@@ -151,9 +149,9 @@ internal sealed class SlotsByHash
         return ref _buckets[number < _buckets.Count ? number : hash & (_mask >> 1)];
     }
 
-    private ref Line Further(int number) => ref _further[number - 1];
+    private ref Line Overflow(int number) => ref _overflow[number - 1];
 
-    // The slots of one bucket are shared out between it and the new one.
+    // Splits one bucket's slots between that bucket and the new one.
     private void AddBucket()
     {
         var added = _buckets.Add();
@@ -167,8 +165,8 @@ internal sealed class SlotsByHash
             for (var i = 0; i < line.Count; i++) Link(line.Hashes[i], line.Slots[i]);
             if (line.Next == 0) return;
             var number = line.Next;
-            line = Further(number);
-            Further(number).Next = _free;
+            line = Overflow(number);
+            Overflow(number).Next = _free;
             _free = number;
         }
     }

@@ -33,7 +33,9 @@ internal sealed class LeaseClock(LeaseTable leases)
     /// <summary>R10: sets the reading of a checkpoint.</summary>
     public void Restore(long reading) => Reading = reading;
 
-    /// <summary>The age of a lease after a takeover that comes so many milliseconds after the last entry.</summary>
+    /// <summary>
+    /// The age of a lease at a takeover <paramref name="elapsed"/> milliseconds after the last entry.
+    /// </summary>
     public long AgeAtTakeover(LeaseRecord lease, long elapsed)
     {
         if (lease.CountedFrom == 0 || lease.CountedFrom > Reading) return 0;

@@ -21,7 +21,7 @@ internal sealed class LeaseExpiry
 
     /// <param name="state">The state.</param>
     /// <param name="requests">Creates the requests.</param>
-    /// <param name="answerBytes">About the most bytes of one response.</param>
+    /// <param name="answerBytes">The approximate size limit of one response.</param>
     /// <param name="leadingNow">The current time while this node leads, also between two of its views; otherwise
     /// null.</param>
     public LeaseExpiry(KeyValueState state, OwnRequests requests, int answerBytes, Func<TimeSpan?> leadingNow)
@@ -57,12 +57,12 @@ internal sealed class LeaseExpiry
     }
 
     /// <summary>This node leads the next view too. It keeps counting, but its proposals may be lost.</summary>
-    public void Continue() => _times.GoOn();
+    public void Continue() => _times.Continue();
 
     /// <summary>Called on each tick, on every replica.</summary>
     public void Observe(TimeSpan now) => _clock.Observe(now);
 
-    /// <summary>The request that ends the leases whose time is over; null if there are none.</summary>
+    /// <summary>The request that removes the expired leases; null if there are none.</summary>
     public WriteRequest? Expired(TimeSpan now)
     {
         var due = _times.Due(now, MaxExpiredAtOnce);

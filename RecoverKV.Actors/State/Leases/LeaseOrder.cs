@@ -1,60 +1,62 @@
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R10: the leases in the order in which they came, so that a capture can go through all of them step by step while
-/// others come and go: there may be one for each key, too many for a copy. Not thread-safe.
+/// R10: a linked list of the leases in insertion order. A capture can walk it in steps while leases are added and
+/// removed. There may be one lease per key, which is too many to copy. Not thread-safe.
 /// </summary>
 internal sealed class LeaseOrder
 {
     private Lease? _first, _last;
     private long _added;
 
-    // Of the walk under way: where it is, the number of its last one, and those that went before their turn.
+    // The current walk: its next lease, the number of its last one, and the leases removed before it reached them.
     private Lease? _next;
     private long _end;
-    private Queue<Lease> _gone = new();
+    private Queue<Lease> _removed = new();
 
-    /// <summary>Adds one behind all others.</summary>
+    /// <summary>Appends a lease.</summary>
     public void Add(Lease lease)
     {
-        (lease.Number, lease.Before) = (++_added, _last);
+        (lease.Number, lease.Previous) = (++_added, _last);
         if (_last is null) _first = lease;
-        else _last.Behind = lease;
+        else _last.Next = lease;
         _last = lease;
     }
 
-    /// <summary>Takes one out that is there.</summary>
+    /// <summary>Removes a lease, which must be in the list.</summary>
     public void Remove(Lease lease)
     {
-        if (lease.Number >= _next?.Number && lease.Number <= _end) _gone.Enqueue(lease);
-        if (lease == _next) _next = lease.Behind;
-        if (lease.Before is null) _first = lease.Behind;
-        else lease.Before.Behind = lease.Behind;
-        if (lease.Behind is null) _last = lease.Before;
-        else lease.Behind.Before = lease.Before;
-        (lease.Before, lease.Behind) = (null, null);
+        if (lease.Number >= _next?.Number && lease.Number <= _end) _removed.Enqueue(lease);
+        if (lease == _next) _next = lease.Next;
+        if (lease.Previous is null) _first = lease.Next;
+        else lease.Previous.Next = lease.Next;
+        if (lease.Next is null) _last = lease.Previous;
+        else lease.Next.Previous = lease.Previous;
+        (lease.Previous, lease.Next) = (null, null);
     }
 
-    /// <summary>All that there are now, whatever changes until they are gone through. One walk at a time.</summary>
+    /// <summary>
+    /// Enumerates the leases that exist now, regardless of later changes. Only one walk may be in progress.
+    /// </summary>
     public IEnumerable<Lease> Walk()
     {
-        (_next, _end, _gone) = (_first, _added, new());
+        (_next, _end, _removed) = (_first, _added, new());
         return Rest();
     }
 
-    /// <summary>The walk under way is given up.</summary>
-    public void EndWalk() => (_next, _gone) = (null, new());
+    /// <summary>Abandons the current walk.</summary>
+    public void EndWalk() => (_next, _removed) = (null, new());
 
     private IEnumerable<Lease> Rest()
     {
         while (_next is { } lease && lease.Number <= _end)
         {
-            _next = lease.Behind;
+            _next = lease.Next;
             yield return lease;
         }
 
         _next = null;
-        while (_gone.TryDequeue(out var lease)) yield return lease;
+        while (_removed.TryDequeue(out var lease)) yield return lease;
         EndWalk();
     }
 }

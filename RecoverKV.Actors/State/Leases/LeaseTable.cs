@@ -3,11 +3,11 @@ using System.IO.Hashing;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R13: a lease of a client: keys that end with it. Not thread-safe.</summary>
-/// <param name="record">What all replicas know of it.</param>
+/// <summary>R13: a client lease. Its keys are deleted when it expires or is revoked. Not thread-safe.</summary>
+/// <param name="record">The replicated part of the lease.</param>
 internal sealed class Lease(LeaseRecord record)
 {
-    /// <summary>What all replicas know of it.</summary>
+    /// <summary>The replicated part of the lease.</summary>
     public LeaseRecord Record { get; set; } = record;
 
     /// <summary>The latest capture after which its record changed, and what that capture must show as
@@ -17,53 +17,54 @@ internal sealed class Lease(LeaseRecord record)
     /// <summary>Whether the sequencer has logged that it is being renewed. It is not part of the state.</summary>
     public Renewal Renewal { get; set; }
 
-    /// <summary>Its keys, by their slots; null while it never had one.</summary>
+    /// <summary>The slots of its keys; null until the first key is attached.</summary>
     public HashSet<int>? Slots { get; set; }
 
     /// <summary>R16: rights that are known to cover writing all of its keys. It is not part of the state.</summary>
     public Rights? WritableBy { get; set; }
 
-    /// <summary>When it ends, by the clock of the sequencer: no part of the state.</summary>
+    /// <summary>When it expires, by the sequencer's clock. It is not part of the state.</summary>
     public TimeSpan Ends { get; set; }
 
-    /// <summary>The sequencer has let it end: it cannot be kept alive any more.</summary>
+    /// <summary>Whether the sequencer has proposed its expiry, after which it cannot be renewed.</summary>
     public bool IsEnding { get; set; }
 
-    /// <summary>Its place in <see cref="LeaseOrder"/>: no part of the state.</summary>
+    /// <summary>Its position in <see cref="LeaseOrder"/>. It is not part of the state.</summary>
     public long Number { get; set; }
 
-    /// <summary>The one before it there.</summary>
-    public Lease? Before { get; set; }
+    /// <summary>Its predecessor in <see cref="LeaseOrder"/>.</summary>
+    public Lease? Previous { get; set; }
 
-    /// <summary>The one behind it there.</summary>
-    public Lease? Behind { get; set; }
+    /// <summary>Its successor in <see cref="LeaseOrder"/>.</summary>
+    public Lease? Next { get; set; }
 }
 
-/// <summary>R13: the leases. Their ids are above 0; one below it was made with a key, and ends when that has no use of
-/// it any more. Changes only by applying the log. Not thread-safe.</summary>
-/// <param name="mostChanged">Beyond so many changes nothing is remembered: the next capture has all leases.</param>
-internal sealed class LeaseTable(int mostChanged)
+/// <summary>
+/// R13: the client leases. Those that clients request have positive ids. A lease with a negative id implements the TTL
+/// of one key, and is removed when that key is detached. Changes only by applying the log. Not thread-safe.
+/// </summary>
+/// <param name="maxChanged">Tracking stops above this many changes, and the next capture is a full one.</param>
+internal sealed class LeaseTable(int maxChanged)
 {
-    /// <summary>Roughly what one takes in memory.</summary>
+    /// <summary>The approximate memory used by one lease.</summary>
     public const long BytesOfLease = 256;
 
     private readonly Dictionary<long, Lease> _leases = [];
     private readonly LeaseOrder _order = new();
 
-    // What became of each: null if it has ended.
+    // The leases changed since the last capture; null for a removed one.
     private Dictionary<long, Lease?> _changed = [];
     private long _capture = 1;
 
     /// <summary>The clock on which their ages are counted.</summary>
     public LeaseClock Clock => field ??= new LeaseClock(this);
 
-    /// <summary>How many there are.</summary>
     public int Count => _leases.Count;
 
-    /// <summary>A sum over all of them, which is part of the state's digest.</summary>
+    /// <summary>The sum of all leases' digests, which is part of the state's digest.</summary>
     public ulong Digest { get; private set; }
 
-    /// <summary>Told of each that is granted.</summary>
+    /// <summary>Called for each granted lease.</summary>
     public Action<Lease>? Granted { get; set; }
 
     /// <summary>R16: the rights under which the current write was allowed; null if it was not checked.</summary>
@@ -72,14 +73,14 @@ internal sealed class LeaseTable(int mostChanged)
     /// <summary>The lease with this id.</summary>
     public Lease? Find(long id) => _leases.GetValueOrDefault(id);
 
-    /// <summary>All of them, in no order.</summary>
+    /// <summary>All leases, unordered.</summary>
     public IEnumerable<Lease> All => _leases.Values;
 
-    /// <summary>Those of clients with this id or a higher one, by their ids.</summary>
+    /// <summary>The leases with a positive id at or above this one, in id order.</summary>
     public IEnumerable<Lease> From(long id) =>
         _leases.Values.Where(l => l.Record.Id >= Math.Max(id, 1)).OrderBy(l => l.Record.Id);
 
-    /// <summary>Makes one whose id no other one has.</summary>
+    /// <summary>Creates a lease. Its id must not be in use.</summary>
     public Lease Grant(LeaseRecord record)
     {
         var lease = Restore(record with { CountedFrom = Clock.AfterGrant });
@@ -88,7 +89,7 @@ internal sealed class LeaseTable(int mostChanged)
         return lease;
     }
 
-    /// <summary>R10: puts one of a checkpoint back.</summary>
+    /// <summary>R10: restores a lease from a checkpoint.</summary>
     public Lease Restore(LeaseRecord record)
     {
         var lease = new Lease(record);
@@ -107,7 +108,7 @@ internal sealed class LeaseTable(int mostChanged)
         Change(lease.Record.Id, lease);
     }
 
-    /// <summary>Ends one that has no keys any more.</summary>
+    /// <summary>Removes a lease that has no keys left.</summary>
     public void Remove(Lease lease)
     {
         _leases.Remove(lease.Record.Id);
@@ -116,7 +117,7 @@ internal sealed class LeaseTable(int mostChanged)
         Change(lease.Record.Id, null);
     }
 
-    /// <summary>The key at a slot ends with this lease from now on; 0: with none.</summary>
+    /// <summary>Attaches the key in a slot to a lease. Does nothing for id 0.</summary>
     public void Bind(int slot, long id)
     {
         if (id == 0) return;
@@ -125,7 +126,7 @@ internal sealed class LeaseTable(int mostChanged)
         if (lease.WritableBy != Writer) lease.WritableBy = null;
     }
 
-    /// <summary>The key at a slot does not end with this lease any more.</summary>
+    /// <summary>Detaches the key in a slot from a lease.</summary>
     public void Release(int slot, long id)
     {
         if (id == 0) return;
@@ -134,8 +135,10 @@ internal sealed class LeaseTable(int mostChanged)
         if (id < 0 && lease.Slots.Count == 0) Remove(lease);
     }
 
-    /// <summary>R10: what became of those that changed since the last capture, null if they have ended; all that there
-    /// are, if an earlier capture was lost. It does not change any more.</summary>
+    /// <summary>
+    /// R10: the leases changed since the last capture, with null for removed ones, or all leases if <see cref="IsAll"/>
+    /// is set. Later changes do not affect the result.
+    /// </summary>
     public IEnumerable<(long Id, LeaseRecord? Record)> Capture()
     {
         var captured = IsAll ? _order.Walk().Select(l => new KeyValuePair<long, Lease?>(l.Record.Id, l)) : _changed;
@@ -148,11 +151,11 @@ internal sealed class LeaseTable(int mostChanged)
         ? lease.Record with { CountedFrom = lease.Captured.CountedFrom }
         : lease?.Record;
 
-    /// <summary>R10: whether the next capture has all of them.</summary>
+    /// <summary>R10: whether the next capture must contain all leases.</summary>
     public bool IsAll { get; private set; }
 
-    /// <summary>R10: what was captured last is of no use.</summary>
-    public void Forget()
+    /// <summary>R10: discards the latest capture. The next one contains all leases.</summary>
+    public void Abandon()
     {
         _order.EndWalk();
         (_changed, IsAll) = ([], true);
@@ -162,8 +165,8 @@ internal sealed class LeaseTable(int mostChanged)
     {
         if (IsAll) return;
         _changed[id] = lease;
-        // What is under way is not touched by it.
-        if (_changed.Count > mostChanged) (_changed, IsAll) = ([], true);
+        // This does not affect the capture in progress.
+        if (_changed.Count > maxChanged) (_changed, IsAll) = ([], true);
     }
 
     /// <summary>The checksum of a lease in a checkpoint.</summary>

@@ -1,17 +1,17 @@
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R13: when leases end, as the sequencer counts it. Its clock passes over times in which this process did not run, as
-/// keep-alives may have waited then: late is possible, early never. Not thread-safe.
+/// R13: the expiry times of client leases on the sequencer. Its clock skips pauses of the process, during which
+/// keep-alives may have been waiting. A lease can therefore expire late, but never early. Not thread-safe.
 /// </summary>
 /// <param name="leases">The leases.</param>
 internal sealed class LeaseTimes(LeaseTable leases)
 {
-    // A longer gap between two looks at the clock is a pause of the process.
+    // A longer interval between two clock readings counts as a pause of the process.
     private static readonly TimeSpan MaxStep = TimeSpan.FromMilliseconds(100);
 
-    // A proposal to end a lease may get lost with a view.
-    private static readonly TimeSpan Again = TimeSpan.FromSeconds(1);
+    // A proposed expiry can be lost in a view change.
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly PriorityQueue<Lease, TimeSpan> _ends = new();
     private TimeSpan _seen;
@@ -19,12 +19,12 @@ internal sealed class LeaseTimes(LeaseTable leases)
 
     /// <summary>From now on this node counts, and no other one does. Each lease has its full time to live until
     /// <see cref="DeductAges"/> is called.</summary>
-    /// <param name="from">When the last one who may have answered a keep-alive cannot do so any more.</param>
+    /// <param name="from">The time from which no earlier sequencer can acknowledge a keep-alive.</param>
     public void Begin(TimeSpan from)
     {
         (_seen, _time) = (from, TimeSpan.Zero);
         foreach (var lease in leases.All) Renew(lease);
-        GoOn();
+        Continue();
     }
 
     /// <summary>Deducts from each lease the age that the log proves, unless it was renewed since
@@ -42,55 +42,58 @@ internal sealed class LeaseTimes(LeaseTable leases)
             hasChanged = true;
         }
 
-        if (hasChanged) Order();
+        if (hasChanged) RebuildQueue();
     }
 
     /// <summary>The time that has been counted since <see cref="Begin"/>.</summary>
     public TimeSpan Counted(TimeSpan now)
     {
-        Pass(now);
+        Advance(now);
         return _time;
     }
 
-    /// <summary>This node goes on counting; what it proposed may be lost.</summary>
-    public void GoOn()
+    /// <summary>Continues counting in a new view. Expiries that were proposed earlier may be lost.</summary>
+    public void Continue()
     {
         foreach (var lease in leases.All) lease.IsEnding = false;
-        Order();
+        RebuildQueue();
     }
 
     /// <summary>A lease was granted.</summary>
     public void Granted(TimeSpan now, Lease lease)
     {
-        Pass(now);
+        Advance(now);
         Renew(lease);
         _ends.Enqueue(lease, lease.Ends);
-        // Leases that ended otherwise stand there until their time is over: those of keys that are put again and again.
-        if (_ends.Count > 2 * leases.Count + 1024) Order();
+        // Removed leases stay queued until their expiry time, and pile up if keys with a TTL are often overwritten.
+        if (_ends.Count > 2 * leases.Count + 1024) RebuildQueue();
     }
 
-    /// <summary>Gives a lease its whole time again; false if there is none, or it is ending.</summary>
+    /// <summary>Resets a lease to its full time to live. Returns false if it is unknown or expiring.</summary>
     public bool KeepAlive(TimeSpan now, long id)
     {
-        Pass(now);
+        Advance(now);
         if (leases.Find(id) is not { IsEnding: false } lease) return false;
-        // Where it stands among the others is found out when its turn comes.
+        // Its queue position is corrected when it reaches the head.
         Renew(lease);
         return true;
     }
 
-    /// <summary>How many ends are waited for; some are of leases that have ended otherwise.</summary>
+    /// <summary>The number of queued expiry times, including those of removed leases.</summary>
     public int Waiting => _ends.Count;
 
-    /// <summary>How long a lease still has.</summary>
+    /// <summary>The remaining time of a lease.</summary>
     public TimeSpan Left(Lease lease) => lease.Ends > _time ? lease.Ends - _time : TimeSpan.Zero;
 
-    /// <summary>Leases whose time is over, so many at most; each again after a while, if it does not end.</summary>
-    public List<(long Lease, long Granted)> Due(TimeSpan now, int most)
+    /// <summary>
+    /// Returns up to <paramref name="limit"/> expired leases. A lease that is not removed is returned again after a
+    /// delay.
+    /// </summary>
+    public List<(long Lease, long Granted)> Due(TimeSpan now, int limit)
     {
-        Pass(now);
+        Advance(now);
         var due = new List<(long, long)>();
-        while (due.Count < most && _ends.TryPeek(out var lease, out var ends) && ends <= _time)
+        while (due.Count < limit && _ends.TryPeek(out var lease, out var ends) && ends <= _time)
         {
             _ends.Dequeue();
             if (leases.Find(lease.Record.Id) != lease) continue;
@@ -102,7 +105,7 @@ internal sealed class LeaseTimes(LeaseTable leases)
 
             lease.IsEnding = true;
             due.Add((lease.Record.Id, lease.Record.Granted));
-            _ends.Enqueue(lease, _time + Again);
+            _ends.Enqueue(lease, _time + RetryAfter);
         }
 
         return due;
@@ -111,15 +114,15 @@ internal sealed class LeaseTimes(LeaseTable leases)
     private void Renew(Lease lease) =>
         lease.Ends = _time + TimeSpan.FromMilliseconds(lease.Record.TimeToLive);
 
-    // All at once, which is much faster than one by one.
-    private void Order()
+    // A bulk insert is much faster than single inserts.
+    private void RebuildQueue()
     {
         _ends.Clear();
         _ends.EnqueueRange(leases.All.Select(l => (l, l.Ends)));
     }
 
-    // The view may not be open yet.
-    private void Pass(TimeSpan now)
+    // The start time given to Begin may still be in the future, because the view may not be open yet.
+    private void Advance(TimeSpan now)
     {
         if (now <= _seen) return;
         var step = now - _seen;

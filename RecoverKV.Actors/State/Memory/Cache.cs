@@ -3,14 +3,16 @@ using System.Runtime.Intrinsics.X86;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>The processor's cache. Stateless.</summary>
+/// <summary>Prefetching into the CPU cache.</summary>
 internal static class Cache
 {
-    /// <summary>Bytes of one of its lines.</summary>
+    /// <summary>The size of a cache line in bytes.</summary>
     public const int Line = 64;
 
-    /// <summary>Fetches the line of a place, where the processor can without waiting for it. It is a hint: no harm is
-    /// done if the collector moves the place meanwhile.</summary>
+    /// <summary>
+    /// Loads the cache line of a location, without waiting if the CPU supports that. It is only a hint, so the garbage
+    /// collector may safely move the location meanwhile.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static unsafe void Prefetch<T>(ref T place)
         where T : unmanaged

@@ -4,9 +4,9 @@ using System.Runtime.CompilerServices;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// A list that grows page by page: nothing is ever copied, and references to its items stay good. The first pages are
-/// small, each twice as large as the one before. The others are large, as each access reads the length of its page:
-/// those of thousands of pages would not stay in the processor's cache. Not thread-safe.
+/// A list that grows page by page, so items are never copied and references to them stay valid. Pages start small and
+/// double in size up to a limit. That limit is large because each access reads its page's length, and the lengths of
+/// thousands of pages would not stay in the CPU cache. Not thread-safe.
 /// </summary>
 internal sealed class Paged<T>
     where T : struct
@@ -17,10 +17,8 @@ internal sealed class Paged<T>
 
     private static int MaxBits => BitOperations.Log2(PageBytes / (uint)Unsafe.SizeOf<T>());
 
-    /// <summary>How many items it has.</summary>
     public int Count { get; private set; }
 
-    /// <summary>An item.</summary>
     public ref T this[int index]
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -31,7 +29,7 @@ internal sealed class Paged<T>
         }
     }
 
-    /// <summary>Adds an item that is all zero, and says its index.</summary>
+    /// <summary>Appends a zeroed item and returns its index.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Add()
     {

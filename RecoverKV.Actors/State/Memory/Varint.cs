@@ -2,13 +2,13 @@ using System.Runtime.CompilerServices;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>Numbers in few bytes: seven bits a byte, the lowest first (LEB128). Stateless.</summary>
+/// <summary>Variable-length integers: seven bits per byte, least significant first (LEB128).</summary>
 internal static class Varint
 {
-    /// <summary>The most bytes of one.</summary>
+    /// <summary>The maximum encoded length.</summary>
     public const int MaxBytes = 10;
 
-    /// <summary>Writes a number, and says in how many bytes.</summary>
+    /// <summary>Writes a number and returns the number of bytes written.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Write(Span<byte> to, long number)
     {
@@ -18,8 +18,8 @@ internal static class Varint
         return at + 1;
     }
 
-    /// <summary>Reads a number, and goes on behind it.</summary>
-    /// <exception cref="FormatException">The bytes end within it.</exception>
+    /// <summary>Reads a number and advances the span past it.</summary>
+    /// <exception cref="FormatException">The varint is not terminated.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long Next(ref ReadOnlySpan<byte> from)
     {
@@ -32,8 +32,8 @@ internal static class Varint
             return (long)number;
         }
 
-        throw Endless();
+        throw Unterminated();
     }
 
-    private static FormatException Endless() => new("a varint is not terminated");
+    private static FormatException Unterminated() => new("a varint is not terminated");
 }

@@ -15,7 +15,7 @@ internal sealed class CommandRun
     /// <param name="state">The state that it changes.</param>
     /// <param name="uid">The command's position in the log.</param>
     /// <param name="command">The command.</param>
-    /// <param name="maxBytes">About the most bytes that a transaction reads for its response.</param>
+    /// <param name="maxBytes">The approximate limit on the bytes that a transaction reads for its response.</param>
     public CommandRun(KeyValueState state, Uid uid, Command command, long maxBytes)
     {
         _state = state;

@@ -7,7 +7,7 @@ namespace RecoverKV.Actors.State;
 /// thread-safe.</summary>
 internal sealed class OwnRequests
 {
-    /// <summary>The session that these requests bear.</summary>
+    /// <summary>The session id of these requests.</summary>
     public const long Session = KeyValueState.OfSequencer;
 
     // In the range that clients cannot write.

@@ -5,7 +5,7 @@ namespace RecoverKV.Actors.State;
 
 /// <summary>R5: the read-only side of a <see cref="KeyValueState"/>. Not thread-safe.</summary>
 /// <param name="state">The state.</param>
-/// <param name="answerBytes">About the most bytes of one response.</param>
+/// <param name="answerBytes">The approximate size limit of one response.</param>
 internal sealed class Queries(KeyValueState state, int answerBytes)
 {
     /// <summary>How many reads <see cref="Prefetch"/> prepares.</summary>

@@ -3,16 +3,17 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>What a request must keep to before it enters the log, or is answered: every later reader may rely on
-/// it.</summary>
+/// <summary>
+/// The limits that a request must satisfy before it is logged or served. Later code may rely on them.
+/// </summary>
 /// <param name="Request">The longest write, in bytes.</param>
 /// <param name="Key">The longest key, in bytes.</param>
 /// <param name="Value">The longest value, in bytes.</param>
-/// <param name="Transaction">The most conditions, or operations, of a transaction.</param>
+/// <param name="Transaction">The maximum number of conditions, or operations, in a transaction.</param>
 internal sealed record RequestLimits(int Request, int Key, int Value,
     int Transaction = RequestLimits.TransactionDefault)
 {
-    /// <summary>As etcd's.</summary>
+    /// <summary>The same default as in etcd.</summary>
     public const int TransactionDefault = 128;
 
     /// <summary>The highest limit of keys that a cluster can have.</summary>
@@ -92,7 +93,7 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
 
     private string? Check(KeyRange range)
     {
-        // The next one behind the longest key has a byte more.
+        // The successor of the longest key is one byte longer.
         if (range.From.Length - 1 > Key || range.To?.Length - 1 > Key)
             return $"a range bound must not exceed {Key} bytes";
         return range.To is { } to && to.Span.SequenceCompareTo(range.From.Span) < 0
@@ -140,7 +141,7 @@ internal sealed record RequestLimits(int Request, int Key, int Value,
         milliseconds is > 0 and <= ClientLimits.TimeToLive ? null
         : $"a time to live must be 1 to {ClientLimits.TimeToLive} milliseconds";
 
-    // As in etcd each level counts with its longest list.
+    // As in etcd, each nesting level counts the length of its longest list.
     private string? Check(Transaction transaction, int left)
     {
         left -= Math.Max(transaction.Conditions.Count, Math.Max(transaction.Then.Count, transaction.Else.Count));

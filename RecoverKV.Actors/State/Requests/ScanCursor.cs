@@ -3,17 +3,18 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>Where a scan goes on: behind the last key that it gave, so that the cursor is good on every node.
-/// Stateless.</summary>
+/// <summary>
+/// The position at which a scan resumes. It holds the last key visited, so it is valid on every node.
+/// </summary>
 internal static class ScanCursor
 {
-    // Cursors of builds that numbered keys by their place in memory have 12 bytes of numbers.
+    // The tag distinguishes these cursors from those of older versions, which held a memory position in 12 bytes.
     private static ReadOnlySpan<byte> Tag => "key "u8;
 
-    /// <summary>The cursor that goes on behind a key.</summary>
-    public static byte[] Behind(Key key) => [.. Tag, .. key.Bytes.Span];
+    /// <summary>The cursor that resumes after a key.</summary>
+    public static byte[] After(Key key) => [.. Tag, .. key.Bytes.Span];
 
-    /// <summary>What is left of a scan; null if its cursor is not one of these.</summary>
+    /// <summary>The remaining range of a scan; null if its cursor has another format.</summary>
     public static KeyRange? Rest(ScanRequest request)
     {
         if (request.Cursor.IsEmpty) return request.Range;

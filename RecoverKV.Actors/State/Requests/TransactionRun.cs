@@ -5,22 +5,24 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R13: one run of a transaction. It reads at points, each behind its own writes so far: so the same run over history,
-/// without writing, gives the answer once more (R9). As in etcd, which way nested transactions go, and whether all can
-/// be done, is settled before the first write.
+/// R13: one execution of a transaction. Each read uses the point after the transaction's own writes so far, so
+/// replaying it on the key history without writing reproduces the response (R9). As in etcd, the branches of nested
+/// transactions are chosen, and all operations are validated, before the first write.
 /// </summary>
 /// <param name="keys">The keys.</param>
 /// <param name="leases">The leases.</param>
 /// <param name="uid">The write.</param>
 /// <param name="revision">The revision that it makes if it changes anything.</param>
 /// <param name="point">The last change before it.</param>
-/// <param name="isRetry">Whether it was done already.</param>
-/// <param name="room">About the most bytes of keys and values in the outcome.</param>
+/// <param name="isRetry">Whether the transaction was already executed and is only replayed.</param>
+/// <param name="maxBytes">The approximate limit on the bytes of keys and values in the outcome.</param>
 internal sealed class TransactionRun(
-    KeySpace keys, LeaseTable leases, Uid uid, long revision, long point, bool isRetry, long room)
+    KeySpace keys, LeaseTable leases, Uid uid, long revision, long point, bool isRetry, long maxBytes)
 {
-    /// <summary>Of so many keys conditions and reads may look at each; beyond it the transaction breaks a limit. All
-    /// replicas do nothing else meanwhile. What is found by its place in the order does not count.</summary>
+    /// <summary>
+    /// The maximum number of keys that conditions and reads may examine one by one, which blocks all replicas. A
+    /// transaction that needs more is refused. Reads that the ordered index serves directly do not count.
+    /// </summary>
     internal const int MaxLookedAt = 100_000;
 
     private const int DeletedAtOnce = 256;
@@ -31,8 +33,8 @@ internal sealed class TransactionRun(
     private readonly long _before = point;
     private readonly Queue<bool> _path = new();
     private long _point = point;
-    private readonly bool _isHeard = room > 0;
-    private long _room = room;
+    private readonly bool _needsResults = maxBytes > 0;
+    private long _bytesLeft = maxBytes;
     private int _operation;
     private long _looked;
     private bool _isUnbounded;
@@ -143,8 +145,8 @@ internal sealed class TransactionRun(
         _ => null,
     };
 
-    // How many there are is the same on all replicas. A retry looks for all of them in the past, where none is found by
-    // its place; its answer is no part of the state.
+    // The key count is the same on all replicas. A retry must visit every key and tombstone, because the history has no
+    // ordered index. That count may differ, but a retry's response is not part of the state.
     private bool MayLookAt(KeyRange range) =>
         _isUnbounded || (_looked += isRetry ? keys.PassedWithin(range) : keys.Keys.CountWithin(range)) <= MaxLookedAt;
 
@@ -203,7 +205,7 @@ internal sealed class TransactionRun(
         return put.ReturnPrevious && before is { } previous ? Fit([previous], 0) : new OperationOutcome([]);
     }
 
-    // Its id is no other's: each operation of each write has its own.
+    // The id is unique, because it is derived from the uid and the operation's number.
     private long GrantToKey(long timeToLive) =>
         leases.Grant(
             new LeaseRecord(-(uid.Value * CommandCodec.Elements + _operation), uid.Value, timeToLive)).Record.Id;
@@ -232,7 +234,7 @@ internal sealed class TransactionRun(
         outcomes.Add(outcome with { Count = _point - before });
     }
 
-    // The gRPC endpoint's own keys are nobody else's, and not meant by a range around them.
+    // The gRPC endpoint's reserved keys are not deleted by a range that merely encloses them.
     private static bool IsKept(in KeyRecord record, KeyRange range) =>
         ReservedPrefix.Begins(new Key(record.Key)) && !ReservedPrefix.Begins(new Key(range.From));
 
@@ -244,7 +246,7 @@ internal sealed class TransactionRun(
 
     private OperationOutcome Do(RangeQuery query)
     {
-        if (!_isHeard || _isUnbounded) return new OperationOutcome([], More: true);
+        if (!_needsResults || _isUnbounded) return new OperationOutcome([], More: true);
         var at = query.Revision > 0 ? keys.History.LastOf(query.Revision) : _point;
         var count = keys.Count(query.Range, at);
         if (query.CountOnly) return new OperationOutcome([], count);
@@ -255,16 +257,16 @@ internal sealed class TransactionRun(
         return Fit(found, count, query.Limit, !query.KeysOnly);
     }
 
-    // As many as the limit lets in, and a message.
+    // Returns as many records as the item limit and the remaining response size allow.
     private OperationOutcome Fit(IEnumerable<KeyRecord> records, long count, long limit = 0, bool withValues = true)
     {
         var items = new List<KeyValue>();
         foreach (var record in records)
         {
             var item = record.ToKeyValue(withValues);
-            if (limit > 0 && items.Count == limit || RangesCodec.SizeOf(item) > _room)
+            if (limit > 0 && items.Count == limit || RangesCodec.SizeOf(item) > _bytesLeft)
                 return new OperationOutcome(items, count, More: true);
-            _room -= RangesCodec.SizeOf(item);
+            _bytesLeft -= RangesCodec.SizeOf(item);
             items.Add(item);
         }
 

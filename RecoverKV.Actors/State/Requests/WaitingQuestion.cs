@@ -3,13 +3,14 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R5: what a read or a scan takes while it waits for a write, in memory of its own. Stateless.</summary>
+/// <summary>
+/// R5: estimates the memory of requests that wait for a write, and copies them out of their messages.
+/// </summary>
 internal static class WaitingQuestion
 {
-    // Roughly what it takes besides its keys, and each key besides its bytes.
+    // The approximate fixed memory of a request, and of each of its keys.
     private const int Overhead = 128, KeyOverhead = 64;
 
-    /// <summary>Roughly its bytes.</summary>
     public static long Bytes(Read read)
     {
         long bytes = Overhead;
@@ -17,13 +18,11 @@ internal static class WaitingQuestion
         return bytes;
     }
 
-    /// <summary>Roughly its bytes.</summary>
     public static long Bytes(ScanRequest request) => Overhead + request.Cursor.Length + request.Range.Bytes;
 
-    /// <summary>Roughly its bytes.</summary>
     public static long Bytes(WatchRequest request) => Overhead + request.Range.Bytes;
 
-    /// <summary>The same, apart from the message that it came with.</summary>
+    /// <summary>Returns a copy that does not refer to the buffer of its message.</summary>
     public static Read Detach(Read read)
     {
         var keys = new Key[read.Keys.Length];
@@ -31,7 +30,7 @@ internal static class WaitingQuestion
         return read with { Keys = keys };
     }
 
-    /// <summary>The same, apart from the message that it came with.</summary>
+    /// <summary>Returns a copy that does not refer to the buffer of its message.</summary>
     public static ScanRequest Detach(ScanRequest request) =>
         request with { Cursor = request.Cursor.ToArray(), Range = request.Range.Detach() };
 }

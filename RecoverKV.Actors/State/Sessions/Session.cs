@@ -1,6 +1,6 @@
 namespace RecoverKV.Actors.State;
 
-/// <summary>R9: what is known of one client. Not thread-safe.</summary>
+/// <summary>R9: the state that deduplicates one client's writes. Not thread-safe.</summary>
 /// <param name="id">The uid that opened it.</param>
 internal sealed class Session(long id)
 {
@@ -10,27 +10,29 @@ internal sealed class Session(long id)
     /// <summary>R16: the <see cref="Rights.Owner"/> that opened it; 0 if no user did.</summary>
     public long Owner { get; init; }
 
-    /// <summary>The client needs no answer to requests with lower numbers, or it kept too many.</summary>
+    /// <summary>
+    /// Responses below this number are dropped: the client no longer needs them, or there were too many.
+    /// </summary>
     public long LowWater { get; set; } = 1;
 
     /// <summary>The uid of its last use.</summary>
     public long Used { get; set; }
 
-    /// <summary>Roughly what its answers take in memory.</summary>
+    /// <summary>The approximate memory used by its responses.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>The answers that it may ask for again.</summary>
+    /// <summary>The responses stored for retries.</summary>
     public NumberedAnswers Answers { get; } = new();
 
-    /// <summary>Its place among all sessions.</summary>
+    /// <summary>Its node in the least-recently-used list.</summary>
     public LinkedListNode<Session> Node { get; set; } = null!;
 
     /// <summary>R10: changed since the last capture.</summary>
     public bool IsChanged { get; set; }
 
-    /// <summary>R10: still to be handed over to the capture under way.</summary>
+    /// <summary>R10: whether the current capture has yet to emit it.</summary>
     public bool IsCaptured { get; set; }
 
-    /// <summary>R10: as it is now.</summary>
+    /// <summary>R10: a snapshot for a checkpoint.</summary>
     public SessionRecord Record => new(Id, LowWater, Used, Answers.ToArray(), Owner);
 }

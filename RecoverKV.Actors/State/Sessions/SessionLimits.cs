@@ -1,29 +1,26 @@
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R9: how much of their answers sessions keep. Constants of the state machine: what is evicted follows from the log
-/// and from these, so that replicas with others would have another state. Nodes have the standard ones; others are for
-/// the simulator and for specs.
+/// R9: the limits on stored responses. They are constants of the state machine: eviction depends on the log and on
+/// these limits, so replicas with different limits would diverge. Only the simulator and specs change them.
 /// </summary>
 internal sealed record SessionLimits
 {
-    /// <summary>Those of every node.</summary>
+    /// <summary>The limits that every node uses.</summary>
     public static readonly SessionLimits Standard = new();
 
     /// <summary>The least recently used session is evicted beyond this many.</summary>
     public int Sessions { get; init; } = 10_000;
 
-    /// <summary>A session that keeps more answers than this loses those with the lowest numbers.</summary>
+    /// <summary>Above this many responses, a session drops those with the lowest numbers.</summary>
     public int AnswersPerSession { get; init; } = 4_096;
 
-    /// <summary>The least recently used sessions are evicted while all answers take more than this many
-    /// bytes.</summary>
+    /// <summary>The least recently used sessions are evicted while all responses together exceed this size.</summary>
     public long Bytes { get; init; } = 256L * 1024 * 1024;
 
     /// <summary>
-    /// The versions that a write replaced are kept with its answer if they take no more bytes than this together. So a
-    /// full session takes 17 MiB, whatever it wrote, and no single write evicts other sessions by the size of what was
-    /// there before it.
+    /// The versions that a write replaced are stored with its response only if they fit in this size. A full session
+    /// therefore uses at most 17 MiB, and a write cannot evict other sessions by replacing large values.
     /// </summary>
     public int PreviousBytes { get; init; } = 4 * 1024;
 }

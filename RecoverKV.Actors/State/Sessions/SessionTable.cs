@@ -4,9 +4,9 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.State;
 
 /// <summary>
-/// R9: the answers that clients may still ask for again. Part of the replicated state: it changes only by applying
-/// the log, so every replica has the same, and eviction follows from the log alone. Whatever numbers clients choose,
-/// its work and memory are bounded by the answers that it keeps. Not thread-safe.
+/// R9: the responses that are stored for retries. The table is part of the replicated state: it changes only by
+/// applying the log, so every replica stores and evicts the same responses. Its work and memory are bounded by the
+/// stored responses, whatever request numbers clients choose. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// A session is opened by an entry, and the entry's uid is its id, so that a late copy of a request can never revive
@@ -14,13 +14,13 @@ namespace RecoverKV.Actors.State;
 /// </remarks>
 public sealed class SessionTable
 {
-    /// <summary>Roughly what an answer takes in memory, without the versions before the write.</summary>
+    /// <summary>The approximate memory used by a response, without previous versions.</summary>
     internal const long AnswerBytes = 96;
 
-    /// <summary>Roughly what a version takes in memory, without its value.</summary>
+    /// <summary>The approximate memory used by a version, without its value.</summary>
     internal const long VersionBytes = 16;
 
-    /// <summary>Roughly what it takes to know how a transaction went, without what it read.</summary>
+    /// <summary>The approximate memory used by a transaction's outcome, without its read results.</summary>
     internal const long TransactionBytes = 40;
 
     private readonly SessionLimits _limits;
@@ -28,19 +28,19 @@ public sealed class SessionTable
     private readonly LinkedList<Session> _leastRecentFirst = new();
     private readonly ChangedSessions _changed;
 
-    internal SessionTable(SessionLimits limits, int mostEnded) =>
-        (_limits, _changed) = (limits, new ChangedSessions(mostEnded));
+    internal SessionTable(SessionLimits limits, int maxEvicted) =>
+        (_limits, _changed) = (limits, new ChangedSessions(maxEvicted));
 
     /// <summary>How many sessions are open.</summary>
     public int Count => _sessions.Count;
 
-    /// <summary>Roughly what all kept answers take in memory.</summary>
+    /// <summary>The approximate memory used by all stored responses.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Opens a session whose id is the uid of the entry.</summary>
     public void Open(Uid uid) => Open(uid, 0);
 
-    /// <summary>R16: the same for a user.</summary>
+    /// <summary>R16: opens a session that a user owns.</summary>
     internal void Open(Uid uid, long owner)
     {
         var session = new Session(uid.Value) { Used = uid.Value, Owner = owner };
@@ -50,7 +50,7 @@ public sealed class SessionTable
         Evict();
     }
 
-    /// <summary>The answer to a request that was executed, if it is still kept. Changes nothing.</summary>
+    /// <summary>The response to an executed request, if it is still stored. Changes nothing.</summary>
     public WriteAnswer? Find(WriteRequest request) =>
         SessionOf(request.Session) is { } session ? Find(session, request) : null;
 
@@ -62,8 +62,8 @@ public sealed class SessionTable
         _leastRecentFirst.Last?.Value is { } last && last.Id == id ? last : _sessions.GetValueOrDefault(id);
 
     /// <summary>
-    /// The answer that settles a request without executing it: its first answer, or that its session is unknown or
-    /// its number expired. Null if it must be executed now.
+    /// Returns the response to a request that must not be executed: its original response, or a refusal because its
+    /// session is unknown or its number has expired. Returns null if it must be executed now.
     /// </summary>
     /// <param name="uid">Where the request is in the log.</param>
     /// <param name="request">The request.</param>
@@ -78,14 +78,16 @@ public sealed class SessionTable
             _leastRecentFirst.AddLast(session.Node);
         }
 
-        while (session.Answers.Count > 0 && session.Answers.Lowest.Number < request.LowWater) ForgetLowest(session);
+        while (session.Answers.Count > 0 && session.Answers.Lowest.Number < request.LowWater) DropLowest(session);
         session.LowWater = Math.Max(session.LowWater, request.LowWater);
         if (request.Number < session.LowWater) return Refusal(request, WriteStatus.Expired);
         return Find(session, request);
     }
 
-    /// <summary>Keeps the answer of a request that was executed: its own bytes, and of the versions before the write no
-    /// more than a little.</summary>
+    /// <summary>
+    /// Stores the response to an executed request. Previous versions are copied if they are small, and omitted
+    /// otherwise.
+    /// </summary>
     public void Keep(WriteAnswer answer)
     {
         var session = SessionOf(answer.Session)!;
@@ -97,9 +99,9 @@ public sealed class SessionTable
         session.Bytes += size;
         while (session.Answers.Count > _limits.AnswersPerSession)
         {
-            // Not the only one, hence not the highest number that there is.
+            // A higher number is stored too, so adding 1 cannot overflow.
             session.LowWater = Math.Max(session.LowWater, session.Answers.Lowest.Number + 1);
-            ForgetLowest(session);
+            DropLowest(session);
         }
 
         Evict();
@@ -111,7 +113,7 @@ public sealed class SessionTable
     /// <summary>R10: all sessions, the least recently used one first.</summary>
     internal IEnumerable<Session> All => _leastRecentFirst;
 
-    /// <summary>R10: puts a session of a checkpoint back, of all the one that was used last.</summary>
+    /// <summary>R10: restores a session from a checkpoint, as the most recently used one.</summary>
     internal void Restore(SessionRecord record)
     {
         var session = new Session(record.Id) { Used = record.Used, LowWater = record.LowWater, Owner = record.Owner };
@@ -137,7 +139,7 @@ public sealed class SessionTable
             : answer;
     }
 
-    /// <summary>Roughly what a kept answer takes in memory.</summary>
+    /// <summary>The approximate memory used by a stored response.</summary>
     internal static long Size(WriteAnswer answer) =>
         AnswerBytes + SizeOfPrevious(answer) + (answer.Transaction is null ? 0 : TransactionBytes);
 
@@ -151,19 +153,19 @@ public sealed class SessionTable
 
     private WriteAnswer Kept(WriteAnswer answer)
     {
-        // What a transaction read can be read again, while history has it.
+        // A transaction's reads can be repeated on the key history until that is compacted.
         if (answer.Transaction is { } transaction)
             return answer with { Transaction = transaction with { Outcomes = [], IsOmitted = true } };
         if (answer.Previous.Length == 0) return answer;
         if (SizeOfPrevious(answer) > _limits.PreviousBytes) return answer with { Previous = [] };
-        // A slice would keep all around it too.
+        // Copy the values, because a slice would keep its whole segment alive.
         return answer with
         {
             Previous = [.. answer.Previous.Select(v => v is null ? null : v with { Value = v.Value.ToArray() })],
         };
     }
 
-    private void ForgetLowest(Session session)
+    private void DropLowest(Session session)
     {
         var size = Size(session.Answers.Lowest);
         session.Answers.RemoveLowest();

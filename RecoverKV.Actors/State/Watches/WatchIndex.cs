@@ -2,8 +2,10 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R14: who watches a key, found without a look at all watches: single keys and prefixes, which almost all
-/// are, by hash tables; other ranges one by one. Not thread-safe.</summary>
+/// <summary>
+/// R14: finds the watches of a key. Almost all watches are on single keys or prefixes, which are in hash tables. Other
+/// ranges are checked one by one. Not thread-safe.
+/// </summary>
 internal sealed class WatchIndex
 {
     private readonly Dictionary<Key, HashSet<Watch>> _keys = [];
@@ -12,13 +14,11 @@ internal sealed class WatchIndex
     private readonly SortedDictionary<int, Dictionary<Key, HashSet<Watch>>> _prefixes = [];
     private readonly HashSet<Watch> _ranges = [];
 
-    /// <summary>How many there are.</summary>
     public int Count { get; private set; }
 
-    /// <summary>How many of them are looked at for each key.</summary>
+    /// <summary>The number of watches that must be checked for every key.</summary>
     public int Ranges => _ranges.Count;
 
-    /// <summary>Adds a watch.</summary>
     public void Add(Watch watch)
     {
         Count++;
@@ -27,7 +27,6 @@ internal sealed class WatchIndex
         else table.Add(key, [watch]);
     }
 
-    /// <summary>Takes a watch out.</summary>
     public void Remove(Watch watch)
     {
         Count--;
@@ -44,7 +43,7 @@ internal sealed class WatchIndex
         if (table.Count == 0 && table != _keys) _prefixes.Remove(key.Length);
     }
 
-    /// <summary>Adds to a list who watches the key.</summary>
+    /// <summary>Appends the watches of a key to the list.</summary>
     public void Find(Key key, List<Watch> watches)
     {
         FindHashed(key, watches);
@@ -86,7 +85,7 @@ internal sealed class WatchIndex
         }
     }
 
-    /// <summary>Whether a watch of this range would be looked at for each key.</summary>
+    /// <summary>Whether a watch of this range must be checked for every key.</summary>
     public static bool IsSlow(KeyRange range) => range.Single is null && !range.IsPrefix;
 
     private Dictionary<Key, HashSet<Watch>>? TableFor(KeyRange range, out Key key)

@@ -4,9 +4,9 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.State;
 
-/// <summary>R14: what one client watches.</summary>
+/// <summary>R14: one watch of a client.</summary>
 /// <param name="caller">The client.</param>
-/// <param name="request">What it asked for, in memory of its own.</param>
+/// <param name="request">The request, detached from the buffer of its message.</param>
 internal sealed class Watch(ICaller caller, WatchRequest request)
 {
     public ICaller Caller { get; } = caller;
@@ -14,20 +14,22 @@ internal sealed class Watch(ICaller caller, WatchRequest request)
     public long Id { get; } = request.Id;
     public KeyRange Range { get; } = request.Range;
 
-    /// <summary>The first revision to tell of.</summary>
+    /// <summary>The first revision to report.</summary>
     public required long From { get; init; }
 
-    /// <summary>While it is late: the first change that it has not been told of.</summary>
+    /// <summary>While the watch is late, the first change that it has not received.</summary>
     public long Next { get; set; }
 
-    /// <summary>It is told of changes from history, until it has come to the newest.</summary>
+    /// <summary>Whether the watch is catching up from the key history.</summary>
     public bool IsLate { get; set; }
 
-    /// <summary>While it is late: whether it gets what is being read from history. That is settled before the first
-    /// change: a client that takes no more, or takes more again, in between would miss some.</summary>
+    /// <summary>
+    /// Whether a late watch takes part in the current catch-up step. This is decided before the first change is read;
+    /// otherwise a client that stalls or resumes during the step would miss changes.
+    /// </summary>
     public bool IsReading { get; set; }
 
-    /// <summary>What is about to be told.</summary>
+    /// <summary>The changes collected for the next response.</summary>
     public List<WatchChange> Changes { get; set; } = [];
 
     public bool Wants(bool isPut) => isPut ? !request.WithoutPuts : !request.WithoutDeletes;
@@ -36,68 +38,70 @@ internal sealed class Watch(ICaller caller, WatchRequest request)
 }
 
 /// <summary>
-/// R14: the watches at this replica. Each change is told when it is applied, to who takes it; who does not, or begins
-/// with an older revision, is late and reads history, all of these together. So nothing is kept for anybody, and who is
-/// slower than history loses it and is told so. Not thread-safe.
+/// R14: the watches on this replica. Each change is sent as it is applied to the clients that can accept it. A watch
+/// whose client cannot, or that starts at an older revision, is <i>late</i>. Late watches catch up together from the
+/// key history, so no events are queued per watch. A watch that compaction overtakes is cancelled, and its client is
+/// notified. Not thread-safe.
 /// </summary>
 /// <param name="state">The state.</param>
-/// <param name="tell">Tells a client.</param>
-/// <param name="maxBytes">About the most bytes of changes at once, unless a single one has more.</param>
-internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswer> tell, long maxBytes)
+/// <param name="notify">Sends a response to a client.</param>
+/// <param name="maxBytes">The approximate size limit of one response. A single change may exceed it.</param>
+internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswer> notify, long maxBytes)
 {
-    /// <summary>Most watches at a replica; one client has three quarters at most.</summary>
+    /// <summary>The maximum number of watches on a replica. One client may use three quarters of them.</summary>
     public const int MaxWatches = 64 * 1024;
 
-    /// <summary>Of ranges that are neither a key nor a prefix: each write looks at all of them.</summary>
+    /// <summary>
+    /// The limit on watches of ranges other than a key or a prefix, because each write checks them all.
+    /// </summary>
     public const int MaxRanges = 4096;
 
-    // What a watch takes beside the bounds of its range.
+    // The memory used by a watch, without the bounds of its range.
     private const int BytesOfWatch = 640;
 
-    // What is read from history in one step: a millisecond or so. With each change all ranges are looked at.
+    // The budget of one catch-up step: about a millisecond. Each change also costs a check of all ranges.
     private const int StepCost = 8192 * ChangeCost;
     private const int ChangeCost = 16;
 
-    // A revision that changes more is read from history, in steps.
+    // A revision with more changes than this is read from the key history, in steps.
     private const int MaxAtOnce = 1024;
     private const long StepBytes = 1024 * 1024;
 
-    // Beyond it a change that many watch is told to the others in the next steps.
-    private const long MaxBytesTold = 8 * StepBytes;
+    // Once this much is sent, the remaining watches of a change receive it in later steps.
+    private const long MaxBytesSent = 8 * StepBytes;
 
     // See _sharers.
     private const int MinSharers = 128;
 
-    // Of an answer, besides its changes.
+    // The size of a response without its changes.
     private const long BytesOfAnswer = 128;
     private readonly Dictionary<ICaller, Dictionary<long, Watch>> _watches = [];
     private readonly WatchIndex _present = new();
     private readonly WatchIndex _late = new();
     private readonly HashSet<Watch> _allLate = [];
     private readonly List<Watch> _found = [];
-    private readonly HashSet<Watch> _told = [];
+    private readonly HashSet<Watch> _toNotify = [];
 
     private long _bytes;
 
-    // Since the last step that read history: many revisions may be applied at once.
-    private long _bytesTold;
+    // Counted since the last catch-up step, because many revisions may be applied at once.
+    private long _bytesSent;
 
-    // Where the next step goes on reading history. Only when that has come to the newest change, or to nobody, it
-    // begins again with who is furthest behind: else those who are ahead would wait for ever for others who begin.
+    // The change at which the next catch-up step resumes. It returns to the slowest watch only when it reaches the
+    // newest change or no watch is ahead of it. Otherwise new watches could starve those that are further along.
     private long _reader;
 
-    // How many late watches get the same change in one step. The others wait for their turn. It falls while there is a
-    // backlog, so that each watch gets many changes in one answer, which costs its client far less than one for each.
+    // The number of late watches that get the same change in one step; the others wait. It falls during a backlog, so
+    // that each watch gets many changes in one response, which is much cheaper for its client.
     private int _sharers = MaxWatches;
 
     // The last change that PartlyApplied has looked at, and the bounds of that revision's keys so far.
     private long _checked;
     private (Key Lowest, Key Highest)? _checkedKeys;
 
-    /// <summary>How many there are.</summary>
     public int Count => _present.Count + _late.Count;
 
-    /// <summary>The most bytes of all watches, with the bounds of their ranges.</summary>
+    /// <summary>The memory limit of all watches, including the bounds of their ranges.</summary>
     public long MaxBytes { get; init; } = long.MaxValue;
 
     /// <summary>For specs: the most late watches that get the same change in one step.</summary>
@@ -107,27 +111,27 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
 
     private History History => state.Keys.History;
 
-    /// <summary>Begins a watch, or says why not.</summary>
+    /// <summary>Starts a watch, or sends the client a refusal.</summary>
     public void Begin(ICaller caller, WatchRequest request)
     {
         if (state.RulesFor(caller.Share.Principal).CheckReading(request.Range) is { } denial)
         {
             End(caller, request.Id);
-            tell(caller, denial.ToWatch(request.Id));
+            notify(caller, denial.ToWatch(request.Id));
             return;
         }
 
         var from = request.From == 0 ? state.Revision + 1 : request.From;
         if (from < state.Compacted)
         {
-            tell(caller, new WatchAnswer(request.Id, WatchStatus.Compacted, [], state.Compacted));
+            notify(caller, new WatchAnswer(request.Id, WatchStatus.Compacted, [], state.Compacted));
             return;
         }
 
         if (Count >= MaxWatches || caller.Share.Watches >= Share.Of(MaxWatches) || _bytes >= MaxBytes
             || WatchIndex.IsSlow(request.Range) && _present.Ranges + _late.Ranges >= MaxRanges)
         {
-            tell(caller, new WatchAnswer(request.Id, WatchStatus.Busy, [], 0));
+            notify(caller, new WatchAnswer(request.Id, WatchStatus.Busy, [], 0));
             return;
         }
 
@@ -137,14 +141,14 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         own.Add(watch.Id, watch);
         caller.Share.Watches++;
         _bytes += BytesOfWatch + watch.Range.Bytes;
-        tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], from - 1));
+        notify(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], from - 1));
         var hasMissed = state.IsPaused && from == state.Revision + 1 && _checkedKeys is var (lowest, highest)
             && watch.Range.IsAtOrAboveFrom(highest.Bytes.Span) && watch.Range.IsBelowTo(lowest.Bytes.Span);
         if (from > state.Revision && !hasMissed) _present.Add(watch);
-        else BeLate(watch, History.LastOf(state.HasBug(InjectedBugs.WatchBeginsLate) ? from : from - 1) + 1);
+        else MarkLate(watch, History.LastOf(state.HasBug(InjectedBugs.WatchBeginsLate) ? from : from - 1) + 1);
     }
 
-    /// <summary>Ends a watch; nothing, if there is none.</summary>
+    /// <summary>Ends a watch, if it exists.</summary>
     public void End(ICaller caller, long id)
     {
         if (!_watches.TryGetValue(caller, out var own) || !own.Remove(id, out var watch)) return;
@@ -162,13 +166,13 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         foreach (var id in own.Keys.ToArray()) End(caller, id);
     }
 
-    /// <summary>This replica may not tell any more: all watches end, and their clients go on elsewhere.</summary>
+    /// <summary>Ends all watches when this replica may no longer serve them. Their clients resume elsewhere.</summary>
     public void EndAll()
     {
         foreach (var caller in _watches.Keys.ToArray())
         {
             End(caller);
-            tell(caller, new WatchAnswer(0, WatchStatus.NotAlive, [], 0));
+            notify(caller, new WatchAnswer(0, WatchStatus.NotAlive, [], 0));
         }
     }
 
@@ -179,7 +183,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         {
             if (state.RulesFor(watch.Principal).CheckReading(watch.Range) is not { } denial) continue;
             End(watch.Caller, watch.Id);
-            tell(watch.Caller, denial.ToWatch(watch.Id));
+            notify(watch.Caller, denial.ToWatch(watch.Id));
         }
     }
 
@@ -195,20 +199,20 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         }
 
         for (var number = first; number <= History.Last; number++) Find(number, _present);
-        foreach (var watch in _told)
+        foreach (var watch in _toNotify)
         {
-            if (watch.Caller.TakesMore && _bytesTold < MaxBytesTold)
+            if (watch.Caller.TakesMore && _bytesSent < MaxBytesSent)
             {
-                _bytesTold += Tell(watch, state.Revision);
+                _bytesSent += Send(watch, state.Revision);
                 continue;
             }
 
             watch.Changes = [];
             _present.Remove(watch);
-            BeLate(watch, first);
+            MarkLate(watch, first);
         }
 
-        _told.Clear();
+        _toNotify.Clear();
     }
 
     /// <summary>A large revision has more changes. The watches that they concern will read it from history, and may
@@ -231,17 +235,17 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         {
             // A watch that starts at a later revision does not need this one.
             if (watch.From > History.RevisionOf(first)) _present.Add(watch);
-            else BeLate(watch, first);
+            else MarkLate(watch, first);
         }
     }
 
     /// <summary>Whether a watch waits for <see cref="CatchUp"/>.</summary>
     public bool HasLate => _allLate.Count > 0;
 
-    /// <summary>Tells who is late of the next changes that history has.</summary>
+    /// <summary>Sends late watches their next changes from the key history.</summary>
     public void CatchUp()
     {
-        _bytesTold = 0;
+        _bytesSent = 0;
         if (_allLate.Count == 0) _sharers = MaxWatches;
         // History ends in the middle of a revision while the state is paused.
         if (_allLate.Count == 0 || state.IsPaused) return;
@@ -252,7 +256,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         foreach (var watch in reading.Where(w => w.Next < History.First).ToArray())
         {
             End(watch.Caller, watch.Id);
-            tell(watch.Caller, new WatchAnswer(watch.Id, WatchStatus.Compacted, [], state.Compacted));
+            notify(watch.Caller, new WatchAnswer(watch.Id, WatchStatus.Compacted, [], state.Compacted));
         }
 
         reading = [.. reading.Where(w => w.Next >= History.First)];
@@ -266,18 +270,18 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         {
             if (!watch.IsReading) continue;
             watch.IsReading = false;
-            if (bytes >= MaxBytesTold && watch.Changes.Count > 0)
+            if (bytes >= MaxBytesSent && watch.Changes.Count > 0)
             {
                 (watch.Changes, _reader) = ([], Math.Min(_reader, watch.Next));
                 continue;
             }
 
-            // The others are ahead.
+            // A watch that is already past this step keeps its position.
             if (watch.Next < number) watch.Next = number;
             else if (watch.Next > History.Last + 1) continue;
             var isPresent = watch.Next > History.Last;
             if (watch.Changes.Count > 0 || isPresent)
-                bytes += Tell(watch, isPresent ? state.Revision : CompleteBelow(number));
+                bytes += Send(watch, isPresent ? state.Revision : CompleteBelow(number));
             if (!isPresent) continue;
             _late.Remove(watch);
             _allLate.Remove(watch);
@@ -285,7 +289,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             _present.Add(watch);
         }
 
-        _told.Clear();
+        _toNotify.Clear();
     }
 
     // Collects the changes of one step, and returns the number of the first one that it has not read.
@@ -295,7 +299,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         var index = 2 * reading.Length < _late.Count ? IndexOfReading(reading) : _late;
         var (number, bytes, copied) = (reading.Min(w => w.Next), 0L, 0L);
         long? nextTurn = null;
-        for (var cost = 0; number <= History.Last && cost < StepCost && bytes < StepBytes && copied < MaxBytesTold / 2;
+        for (var cost = 0; number <= History.Last && cost < StepCost && bytes < StepBytes && copied < MaxBytesSent / 2;
             number++)
         {
             var (size, watches) = Find(number, index);
@@ -315,7 +319,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         var hasBacklog = number <= History.Last;
         _reader = Math.Min(nextTurn ?? number, number) is var next && next <= History.Last ? next : 0;
         if (!hasBacklog) _sharers = Math.Min(2 * _sharers, MaxWatches);
-        else if (copied >= MaxBytesTold / 2) _sharers = Math.Max(_sharers / 4, MinSharers);
+        else if (copied >= MaxBytesSent / 2) _sharers = Math.Max(_sharers / 4, MinSharers);
         return number;
     }
 
@@ -327,34 +331,34 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         return index;
     }
 
-    // Up to which revision all changes are below this one.
+    // The last revision whose changes all precede this change.
     private long CompleteBelow(long number) => History.RevisionOf(number) - 1;
 
-    /// <summary>Tells who is up to date how far that is, so that it can go on from there elsewhere.</summary>
+    /// <summary>Sends the current revision to up-to-date watches, so that they can resume from it elsewhere.</summary>
     public void TellProgress()
     {
         foreach (var caller in _watches.Keys) TellProgress(caller);
     }
 
-    /// <summary>The same for one client.</summary>
+    /// <summary>Sends the current revision to one client's up-to-date watches.</summary>
     public void TellProgress(ICaller caller)
     {
         if (!_watches.TryGetValue(caller, out var own)) return;
         if (!own.Values.Any(w => w.IsLate) || state.HasBug(InjectedBugs.ProgressOfLate))
-            tell(caller, new WatchAnswer(0, WatchStatus.Done, [], state.Revision));
+            notify(caller, new WatchAnswer(0, WatchStatus.Done, [], state.Revision));
         else
             foreach (var watch in own.Values.Where(w => !w.IsLate))
-                tell(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], state.Revision));
+                notify(caller, new WatchAnswer(watch.Id, WatchStatus.Done, [], state.Revision));
     }
 
-    private void BeLate(Watch watch, long next)
+    private void MarkLate(Watch watch, long next)
     {
         (watch.IsLate, watch.Next) = (true, next);
         _late.Add(watch);
         _allLate.Add(watch);
     }
 
-    // Adds the change to what is about to be told. Returns its size, and to how many watches it was added.
+    // Adds the change to the next response of each matching watch. Returns its size and the number of those watches.
     private (long Bytes, int Watches) Find(long number, WatchIndex index)
     {
         var change = History[number];
@@ -364,7 +368,7 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
         var after = state.Keys.After(number, change.Key);
         var item = after?.ToKeyValue()
             ?? new KeyValue(change.Key, default, 0, change.Revision, 0, 0, 0);
-        var told = new WatchChange(item, change.Before?.ToKeyValue());
+        var watchChange = new WatchChange(item, change.Before?.ToKeyValue());
         var watches = 0;
         foreach (var watch in _found)
         {
@@ -372,17 +376,17 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             var takes = state.HasBug(InjectedBugs.TakesSomeChanges) ? watch.Caller.TakesMore : watch.IsReading;
             if (watch.IsLate && (watch.Next > number || !takes)) continue;
             if (watch.IsLate && watches >= Sharers && watch.Changes.Count == 0) continue;
-            watch.Changes.Add(watch.Tailored(told));
-            _told.Add(watch);
+            watch.Changes.Add(watch.Tailored(watchChange));
+            _toNotify.Add(watch);
             watches++;
         }
 
-        return (watches == 0 ? 0 : WatchesCodec.SizeOf(told), watches);
+        return (watches == 0 ? 0 : WatchesCodec.SizeOf(watchChange), watches);
     }
 
-    // In pieces that fit a message; all but the last one are not all of their last revision. Says how many bytes they
-    // are.
-    private long Tell(Watch watch, long complete)
+    // Sends the collected changes in pieces that fit in a message, and returns their total size. A piece may end within
+    // a revision, so each reports only the last revision that is complete.
+    private long Send(Watch watch, long complete)
     {
         var (changes, begin, bytes, all) = (watch.Changes, 0, 0L, BytesOfAnswer);
         watch.Changes = [];
@@ -392,12 +396,12 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
             all += WatchesCodec.SizeOf(changes[i]);
             if (i == begin || bytes <= maxBytes) continue;
             var isTorn = state.HasBug(InjectedBugs.TornRevision);
-            tell(watch.Caller, new WatchAnswer(
+            notify(watch.Caller, new WatchAnswer(
                 watch.Id, WatchStatus.Done, changes[begin..i], changes[i].Item.ModRevision - (isTorn ? 0 : 1)));
             (begin, bytes) = (i, WatchesCodec.SizeOf(changes[i]));
         }
 
-        tell(watch.Caller, new WatchAnswer(
+        notify(watch.Caller, new WatchAnswer(
             watch.Id, WatchStatus.Done, begin == 0 ? changes : changes[begin..], complete));
         return all;
     }
