@@ -7,11 +7,11 @@ using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>What a backup has.</summary>
-/// <param name="Cluster">R12: the store that it was made of.</param>
+/// <summary>The metadata of a backup.</summary>
+/// <param name="Cluster">R12: the cluster that it was made of.</param>
 /// <param name="At">The uid that it shows.</param>
 /// <param name="Totals">Revision, keys, sessions, digest.</param>
-/// <param name="FrameSize">The largest message of that store, in bytes: the nodes of a new one need as much.</param>
+/// <param name="FrameSize">The largest message of that cluster, in bytes: the nodes of a new one need as much.</param>
 /// <param name="Roster">Its members, observers and limits; null if they were those of its configuration.</param>
 internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize, Roster? Roster = null)
 {
@@ -36,13 +36,12 @@ internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int 
     }
 }
 
-/// <summary>A file that is no backup, or no whole one; the message is one line.</summary>
+/// <summary>The file is not a backup, or is incomplete. The message is one line.</summary>
 internal sealed class BadBackupException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>
-/// R10: backups are checkpoints in a file of the same form, <see cref="CheckpointFile"/>, without a replica. Restored,
-/// one is the state of a store with an id of its own, whose first view all nodes have accepted and whose log has
-/// forgotten what the state has.
+/// R10: a backup is a <see cref="CheckpointFile"/> that belongs to no replica. Restoring it creates a cluster with a
+/// new id. All nodes have accepted its first view, and its log is truncated up to the backup's uid.
 /// </summary>
 internal static class Backup
 {
@@ -51,14 +50,14 @@ internal static class Backup
     // Builds before seals.
     private const string Unsealed = "backup";
 
-    /// <summary>The name of what a restore makes a data folder in, until it is whole.</summary>
+    /// <summary>The name of the temporary directory in which a restore builds a data directory.</summary>
     internal const string Unfinished = "restoring";
 
-    // Entries of the restored store begin in a view of their own.
+    // Entries of the restored cluster begin in a view of their own.
     private static readonly Epoch First = new(1);
 
-    /// <summary>All parts are in the file: it is whole from now on.</summary>
-    /// <exception cref="BadBackupException">They are not what was promised.</exception>
+    /// <summary>Completes a backup after all of its parts have been written.</summary>
+    /// <exception cref="BadBackupException">The parts do not match the description.</exception>
     public static BackupInfo Finish(CheckpointFile file, BackupInfo info)
     {
         if (info.Totals.Differs(file.Sum()) is { } wrong)
@@ -93,7 +92,7 @@ internal static class Backup
     }
 
     /// <summary>Reads all of a backup.</summary>
-    /// <exception cref="BadBackupException">It is damaged, not whole, of a newer form, or no backup.</exception>
+    /// <exception cref="BadBackupException">The file is damaged, incomplete, too new, or not a backup.</exception>
     public static BackupInfo Verify(string path)
     {
         if (!File.Exists(path))
@@ -101,7 +100,7 @@ internal static class Backup
                 Directory.Exists(path) ? $"{path} is a directory, not a backup file" : $"{path}: no such file");
         try
         {
-            // Nor is a pipe, which somebody would have to write to before it could be opened.
+            // This also rejects a pipe, whose opening would block until it has a writer.
             if (new FileInfo(path).Length == 0) throw new FormatException("it is empty");
             if (IsEtcdDatabase(path))
                 throw new BadBackupException(
@@ -143,15 +142,17 @@ internal static class Backup
         return RandomAccess.Read(file, magic, 16) == magic.Length && magic is [0xED, 0xDA, 0x0C, 0xED];
     }
 
-    /// <summary>Makes the data folders of a new store of a backup, one for each node; they appear when all of them are
-    /// whole.</summary>
+    /// <summary>
+    /// Makes the data directories of a new cluster of a backup, one for each node; they appear when all of them are
+    /// whole.
+    /// </summary>
     /// <param name="path">The backup.</param>
-    /// <param name="folder">Gets a folder for each node, of its name.</param>
+    /// <param name="folder">Gets a directory for each node, of its name.</param>
     /// <param name="nodes">The <see cref="RestoredNodes">nodes</see>, in the order that ranks them.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
-    /// <param name="check">Gets the path of each node's checkpoint before any folder appears, and may throw.</param>
-    /// <returns>The backup, and the id of the new store.</returns>
-    /// <exception cref="BadBackupException">It cannot be used, or one of the folders has data.</exception>
+    /// <param name="check">Gets the path of each node's checkpoint before any directory appears, and may throw.</param>
+    /// <returns>The backup, and the id of the new cluster.</returns>
+    /// <exception cref="BadBackupException">It cannot be used, or one of the directories has data.</exception>
     public static (BackupInfo Backup, Guid Cluster) Restore(
         string path, string folder, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
         Restore(path, Verify(path), folder, nodes, bump, check);
@@ -208,8 +209,8 @@ internal static class Backup
         }
     }
 
-    // A folder that is there already may be a volume of its own, or a link to one: it stays. The identity, which
-    // vouches for the rest, comes last.
+    // An existing directory is kept, because it may be a mount point or a link to one. The identity is moved last,
+    // because it marks the directory as complete.
     private static void PutInPlace(string from, string to)
     {
         if (!Directory.Exists(to))
@@ -224,7 +225,7 @@ internal static class Backup
         DurableFiles.FlushFolder(to);
     }
 
-    /// <summary>Whether the folders of a new store can be made there.</summary>
+    /// <summary>Whether the directories of a new cluster can be made there.</summary>
     /// <exception cref="BadBackupException">One of them has data.</exception>
     public static void CheckTargets(string folder, IReadOnlyList<string> nodes)
     {
@@ -254,7 +255,7 @@ internal static class Backup
             to.SetLength(to.Length / CheckpointFile.PageBytes * CheckpointFile.PageBytes);
         }
 
-        // Promise and view of all nodes, as if they had made the store together.
+        // Promise and view of all nodes, as if they had made the cluster together.
         var promised = new Promised(First, view.Sequencer);
         Fact[] facts = [promised, new ViewAccepted(view, [], info.At)];
         using (var file = CheckpointFile.Open(store))
@@ -271,7 +272,7 @@ internal static class Backup
         using (var table = new JournalTable(JournalFile.ConnectForWriting(journal, Durability.Full, "")))
         {
             table.Append([.. facts.Select((fact, i) => new Persistent(fact, i + 1, id, "", false, null, writer))]);
-            // Without its checkpoint it is of no use.
+            // Record that this journal cannot be replayed without its checkpoint.
             table.MayForget(id, facts.Length, info.At.Value);
         }
 

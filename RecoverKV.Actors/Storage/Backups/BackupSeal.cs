@@ -3,8 +3,10 @@ using System.IO.Hashing;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>The end of a backup, which SQLite takes no notice of: a checksum of all that is before it. Records have
-/// their own, but pages have bytes that nothing else looks at.</summary>
+/// <summary>
+/// A checksum of a whole backup, appended to the file and ignored by SQLite. It also covers the bytes of pages that no
+/// record's checksum covers.
+/// </summary>
 internal static class BackupSeal
 {
     /// <summary>Its length in bytes.</summary>
@@ -47,7 +49,7 @@ internal static class BackupSeal
         }
     }
 
-    // Of the first so many bytes; the file is behind them then.
+    // Computes the seal of the first length bytes, and leaves the stream positioned after them.
     private static byte[] Of(FileStream file, long length)
     {
         var hash = new XxHash3();

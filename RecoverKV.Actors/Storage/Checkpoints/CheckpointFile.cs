@@ -14,19 +14,19 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal sealed class CheckpointFile : IDisposable
 {
-    /// <summary>Its name in the data folder.</summary>
+    /// <summary>The file name in the data directory.</summary>
     public const string Name = "store.db";
 
-    /// <summary>R10: what follows its name in that of a peer's state that is not all there.</summary>
+    /// <summary>R10: the file name suffix of an incomplete state transfer.</summary>
     public const string Incoming = ".incoming";
 
-    /// <summary>R10: what follows its name in that of one that is made anew, as it is damaged.</summary>
+    /// <summary>R10: the file name suffix of a checkpoint that is being rebuilt.</summary>
     public const string Anew = ".anew";
 
-    /// <summary>What follows its name in that of a backup that is being sent to a client of etcd's API.</summary>
+    /// <summary>The file name suffix of a backup that is being sent to a client of etcd's API.</summary>
     public const string Outgoing = ".outgoing";
 
-    // What follows its name while it is made.
+    // The file name suffix during creation.
     private const string New = ".new";
 
     /// <summary>The newest format. See <see cref="CheckpointSchema.Access"/> for when it is written.</summary>
@@ -48,7 +48,7 @@ internal sealed class CheckpointFile : IDisposable
     private readonly SqliteConnection _connection;
     private readonly sqlite3_stmt _session, _end;
     private KeyBlocks? _keys;
-    private sqlite3_stmt? _lease, _endLease, _history, _forget, _owner, _access, _endAccess;
+    private sqlite3_stmt? _lease, _endLease, _history, _truncate, _owner, _access, _endAccess;
 
     // Changes below it are of no use.
     private long _historyFrom;
@@ -59,25 +59,25 @@ internal sealed class CheckpointFile : IDisposable
     private const long CacheBytes = 4 * 1024 * 1024;
 
     private readonly CheckpointWal _log;
-    private readonly string _folder;
+    private readonly string _directory;
 
     private CheckpointFile(SqliteConnection connection, string path)
     {
         (_connection, _log) = (connection, new CheckpointWal(connection, path));
-        (Path, _folder) = (path, System.IO.Path.GetDirectoryName(path)!);
+        (Path, _directory) = (path, System.IO.Path.GetDirectoryName(path)!);
         _session = Prepare(
             "INSERT OR REPLACE INTO sessions (id, low_water, used, answers, checksum) VALUES (?, ?, ?, ?, ?)");
         _end = Prepare("DELETE FROM sessions WHERE id = ?");
     }
 
-    // Not before the file has this form.
+    // Not before the file has this format.
     private KeyBlocks Keys => _keys ??= new KeyBlocks(_connection);
 
     /// <summary>Where it is.</summary>
     public string Path { get; }
 
     /// <summary>Opens the file for writing, or makes it.</summary>
-    /// <exception cref="SqliteException">That cannot be.</exception>
+    /// <exception cref="SqliteException">The file cannot be opened or created.</exception>
     public static CheckpointFile Open(string path)
     {
         if (!File.Exists(path)) Create(path);
@@ -98,7 +98,7 @@ internal sealed class CheckpointFile : IDisposable
         }
     }
 
-    // Under its name it is whole.
+    // The file gets its final name only when it is complete.
     private static void Create(string path)
     {
         var temporary = path + New;
@@ -107,7 +107,7 @@ internal sealed class CheckpointFile : IDisposable
         using (var connection = CheckpointReader.Connect(temporary, SqliteOpenMode.ReadWriteCreate))
             JournalFile.Execute(connection, CheckpointSchema.New);
         FileSync.Flush(temporary);
-        // SQLite would take the log of another file, which somebody has deleted alone, for this one's.
+        // SQLite would otherwise apply a write-ahead log that is left over from a deleted database.
         JournalFile.Delete(path);
         DurableFiles.Move(temporary, path);
     }
@@ -140,8 +140,8 @@ internal sealed class CheckpointFile : IDisposable
         }
     }
 
-    /// <summary>Begins to change it.</summary>
-    /// <param name="all">Whether nothing of what it has counts any more.</param>
+    /// <summary>Begins the transaction of a checkpoint.</summary>
+    /// <param name="all">Whether to discard the existing contents.</param>
     public void Begin(bool all)
     {
         _log.Begin();
@@ -173,7 +173,7 @@ internal sealed class CheckpointFile : IDisposable
         JournalFile.Execute(_connection, $"DROP TABLE records; {CheckpointSchema.Views}");
     }
 
-    /// <summary>The version of a file's form.</summary>
+    /// <summary>The version of a file's format.</summary>
     internal static long FormatOf(SqliteConnection connection) =>
         (long)JournalFile.Scalar(connection, "PRAGMA user_version")!;
 
@@ -185,7 +185,7 @@ internal sealed class CheckpointFile : IDisposable
     public void Write(StatePart part)
     {
         _historyFrom = part.HistoryFrom;
-        MakeRoom(PageUse.MaxTimes * part.Bytes);
+        ReclaimHistoryPages(PageUse.MaxTimes * part.Bytes);
         Put(part);
         _log.Run();
     }
@@ -226,34 +226,33 @@ internal sealed class CheckpointFile : IDisposable
         foreach (var record in part.Access) Put(record);
     }
 
-    // Old history goes as its pages are needed. All of it first would make a list of free pages that does not stay in
-    // SQLite's cache; and where it writes a page of its log twice, it writes all behind it anew.
-    private void MakeRoom(long bytes)
+    // Compacted key history is deleted as its pages are needed. Deleting it all first would create a free list that
+    // does not stay in SQLite's cache, and overwriting a page in the log makes SQLite rewrite all later frames.
+    private void ReclaimHistoryPages(long bytes)
     {
-        _forget ??= Prepare(
+        _truncate ??= Prepare(
             "DELETE FROM history WHERE first = (SELECT first FROM history ORDER BY first LIMIT 1) AND last < ?");
         while ((long)JournalFile.Scalar(_connection, "PRAGMA freelist_count")! * PageBytes < bytes)
         {
-            raw.sqlite3_bind_int64(_forget, 1, _historyFrom);
-            CheckpointRows.Run(_connection, _forget);
+            raw.sqlite3_bind_int64(_truncate, 1, _historyFrom);
+            CheckpointRows.Run(_connection, _truncate);
             if (raw.sqlite3_changes(_connection.Handle) == 0) return;
         }
     }
 
-    /// <summary>All changes are written: from now on it is of another uid, on the disk.</summary>
-    /// <param name="head">What it says of itself then.</param>
+    /// <summary>Commits the changes, which durably advances the checkpoint to its new uid.</summary>
+    /// <param name="head">The new metadata.</param>
     /// <param name="hurries">See <see cref="CheckpointWal.Sync"/>.</param>
     public void Finish(CheckpointHead head, bool hurries = false)
     {
         JournalFile.Execute(_connection, string.Create(
             CultureInfo.InvariantCulture, $"DELETE FROM history WHERE last < {_historyFrom}"));
         head.Write(_connection);
-        CheckRoom();
-        // From here on it counts for a process that is killed; and once its log is on the disk also where power fails.
-        // Only then may it move into the file; and only when the file is on the disk, too, may the next one begin the
-        // log anew.
+        CheckFreeSpace();
+        // The commit survives a process crash at once, and a power loss once the write-ahead log is synced. Only then
+        // may the log be copied into the file. The log may be restarted only after the file is synced too.
         JournalFile.Execute(_connection, "COMMIT");
-        DurableFiles.FlushFolder(_folder);
+        DurableFiles.FlushFolder(_directory);
         _log.Sync(hurries);
         // What it keeps in memory is of no use until the next one.
         _keys?.Dispose();
@@ -261,18 +260,20 @@ internal sealed class CheckpointFile : IDisposable
         JournalFile.Execute(_connection, "PRAGMA shrink_memory");
     }
 
-    // A log that cannot be moved into the file would keep the room that is lacking; one that is undone gives it back.
-    private void CheckRoom()
+    // A committed log that cannot be copied into the file would keep its disk space, whereas a rollback frees it.
+    private void CheckFreeSpace()
     {
         var pages = (long)JournalFile.Scalar(_connection, "PRAGMA page_count")!;
         var grows = pages * (long)JournalFile.Scalar(_connection, "PRAGMA page_size")! - new FileInfo(Path).Length;
         // Some of it may still be in SQLite's cache, and goes into the log first.
-        if (grows + Math.Min(grows, CacheBytes) > new DriveInfo(_folder).AvailableFreeSpace)
+        if (grows + Math.Min(grows, CacheBytes) > new DriveInfo(_directory).AvailableFreeSpace)
             throw new SqliteException("database or disk is full", raw.SQLITE_FULL);
     }
 
-    /// <summary>R10: writes a part of a peer's state, which counts for this process, and for the next. Of a session
-    /// there may be a part already. If it hurries, writing it back is left to <see cref="Sync"/>.</summary>
+    /// <summary>
+    /// R10: commits a part of a peer's state, so that it survives a process restart. The part may continue a session.
+    /// If the caller hurries, write-back is left to <see cref="Sync"/>.
+    /// </summary>
     /// <exception cref="FormatException">It is a part of another state.</exception>
     public void Take(Uid at, StatePart part, bool hurries = false)
     {
@@ -294,8 +295,8 @@ internal sealed class CheckpointFile : IDisposable
         JournalFile.Execute(_connection, string.Create(
             CultureInfo.InvariantCulture, $"UPDATE incoming SET keys = keys + {part.Keys.Count}"));
         JournalFile.Execute(_connection, "COMMIT");
-        // Its log would have all of it else; what a power loss makes of it is found when all is there. Left in memory,
-        // it would keep the journals waiting for it when somebody has the whole disk synced.
+        // Copy now, or the log would hold the whole state. Damage from a power loss is detected when the transfer ends.
+        // Dirty pages left in memory would delay the journals whenever the whole disk is synced.
         _log.MoveUnsynced(writesBack: !hurries);
     }
 
@@ -314,7 +315,7 @@ internal sealed class CheckpointFile : IDisposable
         Finish(head);
     }
 
-    /// <summary>It needs no file beside it any more, and can be read where nothing may be written.</summary>
+    /// <summary>Makes the file self-contained, so that it can be read on a read-only volume.</summary>
     public void MakeSingle()
     {
         JournalFile.Execute(_connection, "PRAGMA synchronous = FULL");
@@ -325,7 +326,7 @@ internal sealed class CheckpointFile : IDisposable
     public void Dispose()
     {
         foreach (var statement in
-            new[] { _session, _end, _lease, _endLease, _history, _forget, _owner, _access, _endAccess })
+            new[] { _session, _end, _lease, _endLease, _history, _truncate, _owner, _access, _endAccess })
             statement?.Dispose();
         _keys?.Dispose();
         try

@@ -50,7 +50,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
     }
 
     /// <summary>Reads it; null if there is none.</summary>
-    /// <exception cref="FormatException">It is damaged.</exception>
+    /// <exception cref="FormatException">The data is damaged.</exception>
     public static CheckpointHead? Read(SqliteConnection connection)
     {
         var form = CheckpointFile.FormatOf(connection);

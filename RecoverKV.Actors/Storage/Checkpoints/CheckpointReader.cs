@@ -19,8 +19,8 @@ internal static class CheckpointReader
     /// <param name="state">The state.</param>
     /// <param name="leavesLog">Whether a long log of the file is left to
     /// <see cref="CheckpointWriter.MoveLog"/>.</param>
-    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
-    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? Load(string path, KeyValueState state, bool leavesLog = false)
     {
         using var connection = OpenForReading(path);
@@ -32,8 +32,8 @@ internal static class CheckpointReader
 
     /// <summary>R11: reads all but history into an empty state, as if that had been given up; null if the file has no
     /// checkpoint yet. For a rescue only: a replica would differ from its peers.</summary>
-    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
-    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? LoadWithoutHistory(string path, KeyValueState state)
     {
         using var connection = OpenForReading(path);
@@ -58,22 +58,24 @@ internal static class CheckpointReader
     }
 
     /// <summary>What a checkpoint says of itself; null if the file has none yet.</summary>
-    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
-    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? Head(string path)
     {
         using var connection = OpenForReading(path);
         return CheckpointHead.Read(connection);
     }
 
-    /// <summary>The part of a checkpoint behind a cursor, for a peer or a backup, and its uid; null if the checkpoint
-    /// is of another uid.</summary>
+    /// <summary>
+    /// The part of a checkpoint after a cursor, for a peer or a backup, and its uid; null if the checkpoint is of
+    /// another uid.
+    /// </summary>
     /// <param name="path">The file.</param>
     /// <param name="at">The uid that it must be of; null for any.</param>
     /// <param name="after">Where the part before ended; null for the first.</param>
     /// <param name="maxBytes">About the most bytes, unless a single record has more.</param>
-    /// <exception cref="FormatException">It is damaged.</exception>
-    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    /// <exception cref="FormatException">The data is damaged.</exception>
+    /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static (Uid At, StateChunk Chunk)? Part(string path, Uid? at, StateCursor? after, long maxBytes)
     {
         using var connection = OpenForReading(path);
@@ -84,8 +86,8 @@ internal static class CheckpointReader
         return (head.Base.Applied, new StateChunk(part, isLast ? null : cursor, head.Totals));
     }
 
-    // Kind after kind, until the part is full; whether all are in it then. What is too large for a part of its own is
-    // alone in one.
+    // Adds records, one kind after another, until the part is full. Returns whether all of them fit. An oversized
+    // record gets a part to itself.
     private static bool Fill(
         SqliteConnection connection, StatePart part, bool goesOn, ref StateCursor cursor, long left)
     {
@@ -165,7 +167,7 @@ internal static class CheckpointReader
         return true;
     }
 
-    /// <summary>What a peer's state that is not all there has by now; null if there is none.</summary>
+    /// <summary>The progress of an incomplete state transfer; null if there is none.</summary>
     public static TakenState? Progress(string path)
     {
         if (!File.Exists(path)) return null;
@@ -201,7 +203,7 @@ internal static class CheckpointReader
         JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name = 'incoming'") is 1L
         && JournalFile.Scalar(connection, "SELECT uid FROM incoming") is long uid ? new Uid(uid) : null;
 
-    /// <summary>All that there is together; the revisions are in none of it.</summary>
+    /// <summary>Computes the totals of all records, except for the revisions.</summary>
     /// <exception cref="FormatException">A record is damaged, or changes of history are missing.</exception>
     internal static StateTotals Sum(SqliteConnection connection)
     {

@@ -19,7 +19,7 @@ internal static class CheckpointRows
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest);
 
     /// <summary>Each key in its order, without copies.</summary>
-    /// <exception cref="FormatException">One is damaged.</exception>
+    /// <exception cref="FormatException">A record is damaged.</exception>
     internal static void ForEachKey(SqliteConnection connection, KeyAction action)
     {
         if (CheckpointFile.FormatOf(connection) < CheckpointFile.FirstWithBlocks)
@@ -41,8 +41,8 @@ internal static class CheckpointRows
         }
     }
 
-    /// <summary>The keys behind one, in their order; all if that is null.</summary>
-    /// <exception cref="FormatException">One is damaged.</exception>
+    /// <summary>The keys after one, in their order; all if that is null.</summary>
+    /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<KeyRecord> Keys(SqliteConnection connection, ReadOnlyMemory<byte>? after)
     {
         if (CheckpointFile.FormatOf(connection) < CheckpointFile.FirstWithBlocks) return RowKeys(connection, after);
@@ -62,7 +62,7 @@ internal static class CheckpointRows
                 yield return record;
     }
 
-    // As the forms before had them: each in a row of its own.
+    // As the formats before had them: each in a row of its own.
     private static IEnumerable<KeyRecord> RowKeys(SqliteConnection connection, ReadOnlyMemory<byte>? after)
     {
         using var statement = Prepare(
@@ -83,7 +83,7 @@ internal static class CheckpointRows
 
     /// <summary>The keys of a row whose first columns are its start, they, and their checksum; valid until the next
     /// step.</summary>
-    /// <exception cref="FormatException">It is damaged.</exception>
+    /// <exception cref="FormatException">The data is damaged.</exception>
     internal static KeyBlock Block(sqlite3_stmt statement)
     {
         var records = Blob(statement, 1);
@@ -102,8 +102,8 @@ internal static class CheckpointRows
         return block.Key.IsEmpty ? null : block.Key.ToArray();
     }
 
-    /// <summary>The leases behind an id, by their ids; all if that is null.</summary>
-    /// <exception cref="FormatException">One is damaged.</exception>
+    /// <summary>The leases after an id, by their ids; all if that is null.</summary>
+    /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<LeaseRecord> Leases(SqliteConnection connection, long? after = null)
     {
         var format = CheckpointFile.FormatOf(connection);
@@ -145,7 +145,7 @@ internal static class CheckpointRows
     }
 
     /// <summary>The sessions from an id on, by their ids.</summary>
-    /// <exception cref="FormatException">One is damaged.</exception>
+    /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<SessionRecord> Sessions(SqliteConnection connection, long from = 0)
     {
         using var statement = Prepare(
@@ -167,7 +167,7 @@ internal static class CheckpointRows
     }
 
     /// <summary>The records of users and roles after an id, by their ids.</summary>
-    /// <exception cref="FormatException">One is damaged.</exception>
+    /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<AccessRecord> Access(SqliteConnection connection, long after = 0)
     {
         if (!CheckpointFile.HasAccess(connection)) yield break;
@@ -221,7 +221,7 @@ internal static class CheckpointRows
         return result == raw.SQLITE_ROW;
     }
 
-    /// <summary>Of no bytes at all SQLite would make a null.</summary>
+    /// <summary>Binds a blob, including an empty one, which SQLite would otherwise store as NULL.</summary>
     internal static void BindBytes(sqlite3_stmt statement, int index, ReadOnlySpan<byte> bytes)
     {
         if (bytes.IsEmpty) raw.sqlite3_bind_zeroblob(statement, index, 0);

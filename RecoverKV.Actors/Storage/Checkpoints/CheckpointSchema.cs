@@ -11,7 +11,7 @@ internal static class CheckpointSchema
     /// <summary>The first format with <see cref="Access"/>.</summary>
     public const int FirstWithAccess = 5;
 
-    /// <summary>What the first form lacks.</summary>
+    /// <summary>What the first format lacks.</summary>
     public const string Second = """
         ALTER TABLE checkpoint ADD COLUMN leases INTEGER NOT NULL DEFAULT 0;
         ALTER TABLE checkpoint ADD COLUMN first_change INTEGER NOT NULL DEFAULT 1;
@@ -30,8 +30,9 @@ internal static class CheckpointSchema
         );
         """;
 
-    /// <summary>R10: the keys (<see cref="KeyBlocks"/>). The forms before had a row for each, in a table
-    /// <c>records</c>.</summary>
+    /// <summary>
+    /// R10: the keys (<see cref="KeyBlocks"/>). The formats before had a row for each, in a table <c>records</c>.
+    /// </summary>
     public const string Blocks = """
         CREATE TABLE blocks (
           id INTEGER PRIMARY KEY,

@@ -38,8 +38,8 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     }
 
     /// <summary>The checkpoint. Thread-safe.</summary>
-    /// <exception cref="FormatException">It is damaged, or of another version.</exception>
-    /// <exception cref="SqliteException">It is damaged, or cannot be read.</exception>
+    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public LoadedCheckpoint Load() =>
         Interlocked.Exchange(ref _ahead, null) is { } ahead ? ahead.GetAwaiter().GetResult() : LoadNow();
 
@@ -78,7 +78,7 @@ internal sealed record RestoredReplica(
 /// </summary>
 internal sealed class CheckpointSnapshotStore : SnapshotStore
 {
-    /// <summary>What follows the name of a checkpoint that was set aside.</summary>
+    /// <summary>What follows the name of a checkpoint that was quarantined.</summary>
     public const string Damaged = ".damaged";
 
     private readonly CheckpointSetup _setup = Context.System.Settings.Setup.Get<CheckpointSetup>().Value;

@@ -68,7 +68,7 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
     /// <summary>A transaction is about to begin.</summary>
     public void Begin()
     {
-        // There may be room by now, or nobody reads it any more.
+        // There may be space by now, or nobody reads it any more.
         if (!_isMoved) Sync();
         _log.Begin();
         _ = Written(resets: true);
@@ -107,7 +107,7 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         {
             _isMoved = Move() is not null;
             _file.Finish(rests: !hurries);
-            if (_isMoved) Empty(keepsRoom: hurries);
+            if (_isMoved) Empty(keepsLength: hurries);
         }
         catch (SqliteException e) when (JournalFile.IsPassing(e))
         {
@@ -115,24 +115,24 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         }
     }
 
-    // The next start would read all of it, to find nothing of use. Whoever reads the file now keeps it as it is.
-    private void Empty(bool keepsRoom)
+    // Otherwise the next start would read the whole log in vain. An active reader prevents emptying it.
+    private void Empty(bool keepsLength)
     {
         if (_log.Length > PacedSync.ShortBytes)
         {
-            // A write that changes nothing begins the log anew. Only once that is on the disk may the rest be cut, or
-            // written over: the first transactions of a log without its last ones would take the file back in time.
+            // A no-op write restarts the log. The rest may be truncated or overwritten only once that write is durable:
+            // replaying the first transactions of a log without its last ones would revert pages of the file.
             JournalFile.Execute(connection, $"PRAGMA application_id = {CheckpointFile.ApplicationId}");
             _log.Finish();
             var isBegunAnew = Move() == 1;
-            if (isBegunAnew && keepsRoom) return;
+            if (isBegunAnew && keepsLength) return;
             if (isBegunAnew) _log.Shorten();
         }
 
         _isMoved = Move("TRUNCATE") is not null;
     }
 
-    // How many pages it has, if all are in the file now: not while somebody reads what that was before.
+    // Returns the log's page count if all pages were copied. A reader of an older snapshot prevents that.
     private long? Move(string mode = "PASSIVE")
     {
         using var command = connection.CreateCommand();

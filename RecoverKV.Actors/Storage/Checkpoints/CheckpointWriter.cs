@@ -34,7 +34,7 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// while a checkpoint is written. There is no response: if it fails, the next checkpoint tries again.</summary>
     public sealed class MoveLog
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The single instance.</summary>
         public static readonly MoveLog Instance = new();
     }
 
@@ -57,7 +57,7 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// <summary>Asks for the next part.</summary>
     public sealed class More
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The single instance.</summary>
         public static readonly More Instance = new();
     }
 
@@ -84,7 +84,7 @@ internal sealed class CheckpointWriter : ReceiveActor
     /// <summary>Delete the incoming file.</summary>
     public sealed class Drop
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The single instance.</summary>
         public static readonly Drop Instance = new();
     }
 

@@ -5,9 +5,8 @@ using RecoverKV.Actors.State;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R10: the keys of one row of a checkpoint, one behind the other: the lengths of key and value in four bytes each,
-/// that of the other numbers in one, these (<see cref="RecordFields"/>), key, and value. It goes over them without
-/// copies.
+/// R10: the keys of one row of a checkpoint, back to back: the lengths of key and value in four bytes each, that of the
+/// other numbers in one, these (<see cref="RecordFields"/>), key, and value. It goes over them without copies.
 /// </summary>
 /// <param name="bytes">All of them.</param>
 internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)

@@ -5,9 +5,8 @@ using SQLitePCL;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R10: writes the keys of a checkpoint. They stand in their order, as many in a row as a page of the file takes: what
-/// SQLite does for a row takes far longer than what there is to do for a key, and checkpoints have their changes mostly
-/// in order, so that many of them are of one row. Not thread-safe.
+/// R10: writes the keys of a checkpoint in sorted order, with as many in a row as fit into a page. SQLite's cost per
+/// row far exceeds the cost per key, and changes arrive mostly sorted, so many share a row. Not thread-safe.
 /// </summary>
 /// <remarks>Invariants: the keys of a row are at or above its <c>start</c>, and below that of the next one; that of the
 /// first row is empty.</remarks>
@@ -32,7 +31,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         connection, "UPDATE blocks SET records = ?, checksum = ? WHERE id = ?");
     private readonly sqlite3_stmt _remove = CheckpointRows.Prepare(connection, "DELETE FROM blocks WHERE id = ?");
 
-    // The records of a row as they are to be, one behind the other, and where each begins.
+    // The records of a row as they are to be, back to back, and where each begins.
     private readonly List<int> _starts = [];
     private byte[] _bytes = new byte[16 * CheckpointFile.PageBytes];
     private int _length;

@@ -6,7 +6,7 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// A node's data folder: <c>identity</c>, <c>journal.db</c>, <c>journal.count</c> (<see cref="JournalCount"/>), once
+/// A node's data directory: <c>identity</c>, <c>journal.db</c>, <c>journal.count</c> (<see cref="JournalCount"/>), once
 /// there is a checkpoint <c>store.db</c>, and the <c>lock</c> that keeps it to one process. A journal without its
 /// identity, or an identity without its journal, is never trusted: the one would be another replica's, the other the
 /// loss of promises and entries under an old name (R11).
@@ -24,11 +24,10 @@ public sealed class DataFolder : IDisposable
     private const string Damaged = "damaged-";
     private const string ReplicaPrefix = "replica-";
 
-    // What was set aside, for whoever wants to look at it: never all of it, as a disk that loses its data again and
-    // again would fill itself.
+    // Retired directories are kept for inspection. The limit keeps repeated data loss from filling the disk.
     private const int RetiredToKeep = 3;
 
-    // So many are no chance: somebody should look at the disk, and at them.
+    // Damage this frequent is not a coincidence, so an operator must inspect the disk and the quarantined files.
     private const int MaxDamaged = 3;
     private FolderLock _lock;
     private readonly NodeId _node;
@@ -54,11 +53,11 @@ public sealed class DataFolder : IDisposable
     /// <summary>Full path of the checkpoint; there may be none.</summary>
     public string Store => In(CheckpointFile.Name);
 
-    /// <summary>The replica whose folder it is.</summary>
+    /// <summary>The replica whose directory it is.</summary>
     public MemberId Member { get; private set; }
 
-    /// <summary>R12: the store that the replica belongs to; empty before its first view. On disk when the setter
-    /// returns.
+    /// <summary>
+    /// R12: the cluster that the replica belongs to; empty before its first view. On disk when the setter returns.
     /// </summary>
     public Guid Cluster
     {
@@ -73,7 +72,7 @@ public sealed class DataFolder : IDisposable
     /// <summary>Whether the cluster keeps the default key and value limits of 0.1.1. Thread-safe.</summary>
     internal bool HasSmallLimits => _hasSmallLimits;
 
-    /// <summary>What was set aside at this start, and why; null if nothing was.</summary>
+    /// <summary>What was quarantined at this start, and why; null if nothing was.</summary>
     public string? Notice { get; private set; }
 
     /// <summary>Whether this start made it: the replica holds nothing and has promised nothing.</summary>
@@ -86,12 +85,14 @@ public sealed class DataFolder : IDisposable
     /// tail.</summary>
     public long DurableFacts { get; private set; }
 
-    /// <summary>R1: from then on no earlier run of the replica has said anything, by the machine's monotonic clock. At
-    /// first since the folder was opened: no other process has it since.</summary>
+    /// <summary>
+    /// R1: the monotonic time since which no earlier run of the replica has sent a message. Initially this is when the
+    /// directory was opened, because its lock excludes other processes.
+    /// </summary>
     internal TimeSpan SilentSince { get; set; }
 
     /// <summary>R11: whether this replica succeeds another one that had lost its data: so there was a store.</summary>
-    public bool IsSuccessor => RetiredFolders().Any() || DamagedFolders().Length > 0;
+    public bool IsSuccessor => RetiredDirectories().Any() || DamagedDirectories().Length > 0;
 
     /// <summary>For tests: the peers that this node may fill its gaps from, until that is lifted, over restarts too;
     /// null for all.</summary>
@@ -105,7 +106,7 @@ public sealed class DataFolder : IDisposable
         }
     }
 
-    /// <summary>Lifts <see cref="HealFrom"/> of a folder that no node has open.</summary>
+    /// <summary>Lifts <see cref="HealFrom"/> of a directory that no node has open.</summary>
     public static void LiftHealFrom(string folder) => File.Delete(System.IO.Path.Combine(folder, HealFromName));
 
     // Builds before journal.count made this file before the first fact.
@@ -123,10 +124,10 @@ public sealed class DataFolder : IDisposable
 
     private string AsideFile => In("aside");
 
-    /// <summary>Opens the folder of a node, or makes it.</summary>
-    /// <param name="path">The folder.</param>
+    /// <summary>Opens the directory of a node, or makes it.</summary>
+    /// <param name="path">The directory.</param>
     /// <param name="node">The node.</param>
-    /// <param name="setDamagedAside">R11: whether what is damaged goes aside, and the node starts over.</param>
+    /// <param name="setDamagedAside">R11: whether to quarantine damaged files and start over.</param>
     /// <exception cref="NodeFailedException">It is in use, damaged, of another node, or cannot be written.</exception>
     public static DataFolder Open(string path, NodeId node, bool setDamagedAside = false)
     {
@@ -179,32 +180,35 @@ public sealed class DataFolder : IDisposable
         }
     }
 
-    /// <summary>R11: moves everything aside, into a folder <c>retired-N</c>, and starts over under a new incarnation.
-    /// As others have all that is committed then, only the newest few of such folders are kept. The journal must not be
-    /// in use.</summary>
+    /// <summary>
+    /// R11: moves everything aside, into a directory <c>retired-N</c>, and starts over under a new incarnation. As
+    /// others have all that is committed then, only the newest few of such directories are kept. The journal must not
+    /// be in use.
+    /// </summary>
     public void Retire()
     {
         DurableFiles.CreateFolder(Path);
-        // Who looks for what is deleted would have it for a moment.
+        // A concurrent check for deleted files could otherwise hold the file lock briefly.
         lock (_using) _lock = _lock.Renew();
         JournalFile.Close(Journal);
         BeginRetirement();
         FinishRetirement();
-        foreach (var (_, old) in RetiredFolders().OrderByDescending(r => r.Number).Skip(RetiredToKeep))
+        foreach (var (_, old) in RetiredDirectories().OrderByDescending(r => r.Number).Skip(RetiredToKeep))
             Directory.Delete(old, recursive: true);
         Create();
     }
 
-    /// <summary>R11: what is damaged goes aside, into a folder <c>damaged-DATE</c>, and this node starts over under a
-    /// new incarnation. None of them is deleted, as nobody knows whether the others have all that it had. The journal
-    /// must not be in use.</summary>
-    /// <returns>What to tell the operator; null if there are too many of them, so that somebody has to look.</returns>
+    /// <summary>
+    /// R11: quarantines the files in <c>damaged-DATE</c> and starts over under a new incarnation. Quarantined files are
+    /// never deleted, because the peers may lack some of their data. The journal must not be in use.
+    /// </summary>
+    /// <returns>A notice for the operator; null if there are already too many quarantined directories.</returns>
     internal string? SetAside(DamagedFolderException damage)
     {
-        if (DamagedFolders().Length >= MaxDamaged) return null;
+        if (DamagedDirectories().Length >= MaxDamaged) return null;
         var name = Damaged + DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmssfff'Z'", CultureInfo.InvariantCulture);
         JournalFile.Close(Journal);
-        // A start that finds the change interrupted knows by it where the rest belongs.
+        // After a crash, this file tells the next start where to move the remaining files.
         DurableFiles.Write(AsideFile, name);
         BeginRetirement();
         FinishRetirement();
@@ -213,21 +217,21 @@ public sealed class DataFolder : IDisposable
             + "from its peers";
     }
 
-    /// <summary>R11: what this replica needs and somebody has deleted since it was opened: a file, or the whole folder,
-    /// where another one stands now; null if nothing. What is written then still goes somewhere, but nobody will ever
-    /// find it.</summary>
-    /// <exception cref="IOException">Nobody can tell for now.</exception>
-    /// <exception cref="UnauthorizedAccessException">Nor here.</exception>
+    /// <summary>
+    /// R11: names a required file that was deleted since opening, or the directory if it was replaced; otherwise null.
+    /// Writes to a deleted file still succeed, but are lost at the next start.
+    /// </summary>
+    /// <exception cref="IOException">The check failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access was denied.</exception>
     internal string? Deleted() =>
         IsDeleted(Journal) ? Journal
         : IsDeleted(IdentityFile) ? IdentityFile
         : !_lock.IsInPlace ? Path
         : null;
 
-    /// <summary>Whether there is no such file. (Whether it exists would be false also where that cannot be
-    /// seen.)</summary>
-    /// <exception cref="IOException">Nobody can tell for now.</exception>
-    /// <exception cref="UnauthorizedAccessException">Nor here.</exception>
+    /// <summary>Whether the file is missing. Unlike <c>File.Exists</c>, this does not hide access errors.</summary>
+    /// <exception cref="IOException">The check failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access was denied.</exception>
     internal static bool IsDeleted(string file)
     {
         try
@@ -248,7 +252,7 @@ public sealed class DataFolder : IDisposable
         _hasSmallLimits = true;
     }
 
-    /// <summary>Lets go of the folder. The journal must not be in use.</summary>
+    /// <summary>Releases the directory. The journal must not be in use.</summary>
     public void Dispose()
     {
         lock (_using) _isClosed = true;
@@ -256,8 +260,9 @@ public sealed class DataFolder : IDisposable
         _lock.Dispose();
     }
 
-    /// <summary>Does something with the folder if it is still this node's, which does not let go of it meanwhile.
-    /// Thread-safe.</summary>
+    /// <summary>
+    /// Runs a function if this node still holds the directory, and keeps holding it meanwhile. Thread-safe.
+    /// </summary>
     internal T? Use<T>(Func<T> what)
     {
         lock (_using) return _isClosed ? default : what();
@@ -316,8 +321,10 @@ public sealed class DataFolder : IDisposable
         (Member, _cluster, _hasSmallLimits) = identity;
     }
 
-    /// <summary>R11: it is damage, for which the folder may go aside, only where the journal says that the folder is
-    /// this node's.</summary>
+    /// <summary>
+    /// R11: it is damage, for which the directory may go aside, only where the journal says that the directory is this
+    /// node's.
+    /// </summary>
     private NodeFailedException WithoutIdentity(string how)
     {
         var (damage, help) = ($"{IdentityFile} {how}", JournalFile.HowToStartOver(Journal));
@@ -357,7 +364,7 @@ public sealed class DataFolder : IDisposable
         Member = new MemberId(_node, Guid.NewGuid());
         IsNew = true;
         DurableFacts = 0;
-        // A replica that starts over knows its store, and makes no new one with others that lost theirs (R12).
+        // A replica that starts over keeps its cluster id, so it cannot form a new cluster with other empty ones (R12).
         if (_cluster == Guid.Empty && LastAside() is { } last
             && File.Exists(System.IO.Path.Combine(last, IdentityName)))
             _cluster = Storage.Identity.Parse(File.ReadAllText(System.IO.Path.Combine(last, IdentityName)))?.Cluster
@@ -372,7 +379,7 @@ public sealed class DataFolder : IDisposable
 
     private void BeginRetirement()
     {
-        // What goes aside says whose it was, and of which store: a start behind a crash has nothing else to go by.
+        // The retired files must name their replica and cluster, because a start after a crash has no other source.
         if (File.Exists(IdentityFile) && Identity.Parse(File.ReadAllText(IdentityFile)) is null)
             DurableFiles.Move(IdentityFile, DamagedIdentityFile);
         // It may be what somebody has deleted.
@@ -396,7 +403,7 @@ public sealed class DataFolder : IDisposable
             return;
         }
 
-        var number = RetiredFolders().Select(r => r.Number).DefaultIfEmpty(1).Max();
+        var number = RetiredDirectories().Select(r => r.Number).DefaultIfEmpty(1).Max();
         if (File.Exists(In($"{Retired}{number}", IdentityName))) number++;
         MoveTo(In($"{Retired}{number}"));
     }
@@ -413,13 +420,14 @@ public sealed class DataFolder : IDisposable
     }
 
     // The oldest one first.
-    private string[] DamagedFolders() =>
+    private string[] DamagedDirectories() =>
         [.. Directory.EnumerateDirectories(Path, $"{Damaged}*").Order(StringComparer.Ordinal)];
 
-    private string? LastAside() => RetiredFolders().OrderBy(r => r.Number).Select(r => r.Path).Concat(DamagedFolders())
+    private string? LastAside() => RetiredDirectories().OrderBy(r => r.Number).Select(r => r.Path)
+        .Concat(DamagedDirectories())
         .OrderBy(Directory.GetCreationTimeUtc).LastOrDefault();
 
-    private IEnumerable<(int Number, string Path)> RetiredFolders()
+    private IEnumerable<(int Number, string Path)> RetiredDirectories()
     {
         foreach (var folder in Directory.EnumerateDirectories(Path, $"{Retired}*"))
         {

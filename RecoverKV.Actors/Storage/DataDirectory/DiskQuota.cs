@@ -12,12 +12,12 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="sharers">The number of nodes that probably write to the volume.</param>
 internal sealed class DiskQuota(string folder, long? quota, int sharers)
 {
-    /// <summary>The file that keeps room.</summary>
+    /// <summary>The file that keeps space.</summary>
     internal const string ReserveName = "reserve";
 
     private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024;
 
-    // Whoever else is on the machine has another volume then.
+    // Other nodes on the machine do not share a directory that is a volume of its own.
     private readonly int _sharers = IsVolume(folder) ? 1 : sharers;
     private readonly string _reserve = Path.Combine(folder, ReserveName);
     private string? _full;
@@ -25,17 +25,17 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     /// <summary>False for a key space, which shares the reserve file of its node.</summary>
     public bool KeepsReserve { get; init; } = true;
 
-    /// <summary>How large the file of a checkpoint may become with the room that there was at the last look.</summary>
+    /// <summary>How large the file of a checkpoint may become with the space that there was at the last look.</summary>
     public long MaxBytes { get; private set; } = long.MaxValue;
 
     /// <summary>The size of the directory at the last look, and the size at which it would have been full.</summary>
     public (long Used, long Limit) Size { get; private set; }
 
-    /// <summary>At most a part of the room is for what can be forgotten.</summary>
+    /// <summary>The share of the space that data awaiting truncation may take.</summary>
     public static long ShareOf(string folder, long? quota) =>
         Math.Min(quota ?? long.MaxValue, new DriveInfo(folder).TotalSize) / 8;
 
-    /// <summary>Why there is no room, in a few words; null if there is.</summary>
+    /// <summary>Why there is no space, in a few words; null if there is.</summary>
     /// <param name="most">About the most that a checkpoint's file has.</param>
     /// <exception cref="IOException">The volume cannot be looked at.</exception>
     public string? Look(long most)
@@ -44,9 +44,9 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
         var reserve = Math.Clamp(Math.Min(quota ?? long.MaxValue, volume.TotalSize) / 64, MinReserve, MaxReserve);
         var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
         var (used, file, log) = Used();
-        // It may write all into its log, beside the file, which then grows.
+        // A checkpoint may write the whole state to its write-ahead log, and then grow the file.
         var needed = reserve + Math.Max(0, most - log) + Math.Max(0, most - file);
-        // It is left only well above, so that it does not come and go.
+        // Hysteresis: the full state ends only well above the threshold.
         if (_full is not null) needed += reserve;
         var left = (quota ?? long.MaxValue) - used;
         // What is added goes into the log, the file, and the journal.
@@ -64,7 +64,7 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
         return DriveInfo.GetDrives().Any(d => d.Name == path);
     }
 
-    /// <summary>Before anything is written: if the volume is full, the file that keeps room goes.</summary>
+    /// <summary>Deletes the reserve file if the volume is full. Call it before the first write.</summary>
     internal static void GiveBack(string folder)
     {
         var reserve = new FileInfo(Path.Combine(folder, ReserveName));
@@ -96,7 +96,7 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
             }
             catch (IOException)
             {
-                // Somebody else was faster.
+                // Another writer took the space first.
                 File.Delete(_reserve);
             }
         }
@@ -104,7 +104,7 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
         return free;
     }
 
-    // Also what was set aside.
+    // Also what was quarantined.
     private (long All, long File, long Log) Used()
     {
         long all = 0, store = 0, log = 0;

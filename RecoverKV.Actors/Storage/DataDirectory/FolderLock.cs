@@ -2,20 +2,20 @@ using System.Globalization;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Keeps a data folder to one node. The operating system lets go of it when the process ends,
-/// however.</summary>
+/// <summary>
+/// Restricts a data directory to one node. The operating system releases the lock when the process exits.
+/// </summary>
 internal sealed class FolderLock : IDisposable
 {
     private readonly FileStream _file;
 
-    // Some file systems lock nothing, and tell nothing of it.
+    // Some file systems silently ignore locks.
     private readonly bool _isSeen;
 
     private FolderLock(FileStream file) =>
         (_file, _isSeen) = (file, Obstacle(file.Name) is { } obstacle && DurableFiles.IsHeld(obstacle));
 
-    /// <summary>Whether the folder is still in its place, as far as is known; else somebody has put another one there,
-    /// such as a copy: its lock can be had.</summary>
+    /// <summary>False if the directory was replaced, for example by a copy. Its lock file is then unlocked.</summary>
     public bool IsInPlace => !_isSeen || Obstacle(_file.Name) is not null;
 
     /// <summary>The lock of what stands there now.</summary>
@@ -41,7 +41,7 @@ internal sealed class FolderLock : IDisposable
         }
     }
 
-    /// <exception cref="NodeFailedException">Another node has the folder.</exception>
+    /// <exception cref="NodeFailedException">Another node has the directory.</exception>
     public static FolderLock Take(string folder)
     {
         var file = Open(folder, FileMode.OpenOrCreate, FileAccess.ReadWrite);
@@ -51,7 +51,7 @@ internal sealed class FolderLock : IDisposable
         }
         catch (IOException)
         {
-            // A full disk: the folder is this process's all the same, and only its number is not told.
+            // The disk is full. The lock is still held, and only the process id is not recorded.
         }
         catch
         {
@@ -62,8 +62,10 @@ internal sealed class FolderLock : IDisposable
         return new FolderLock(file);
     }
 
-    /// <summary>Keeps nodes away from a folder in which nothing may be changed; null if no node ever used it.</summary>
-    /// <exception cref="NodeFailedException">A node has the folder.</exception>
+    /// <summary>
+    /// Keeps nodes away from a directory in which nothing may be changed; null if no node ever used it.
+    /// </summary>
+    /// <exception cref="NodeFailedException">A node has the directory.</exception>
     public static FolderLock? TakeForReading(string folder) =>
         File.Exists(LockFile(folder)) ? new FolderLock(Open(folder, FileMode.Open, FileAccess.Read)) : null;
 

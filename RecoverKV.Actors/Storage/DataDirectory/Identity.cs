@@ -2,9 +2,9 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Whose a data folder is: the content of its identity file.</summary>
+/// <summary>Whose a data directory is: the content of its identity file.</summary>
 /// <param name="Member">The replica.</param>
-/// <param name="Cluster">R12: the store that it belongs to, from its first view on; empty before.</param>
+/// <param name="Cluster">R12: the cluster that it belongs to, from its first view on; empty before.</param>
 /// <param name="HasSmallLimits">Whether the cluster keeps the default key and value limits of 0.1.1.</param>
 internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimits = false)
 {

@@ -3,7 +3,7 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R11: whose a folder is whose identity file is missing or damaged, as its other files tell.</summary>
+/// <summary>R11: whose a directory is whose identity file is missing or damaged, as its other files tell.</summary>
 internal static class LostIdentity
 {
     /// <summary>The replica that the journal names, with its store if that is beyond doubt; null if it names

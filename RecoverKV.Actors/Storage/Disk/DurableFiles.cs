@@ -60,7 +60,7 @@ internal static class DurableFiles
         FlushFolder(Path.GetDirectoryName(path)!);
     }
 
-    /// <summary>Creates a folder and those above it.</summary>
+    /// <summary>Creates a directory and those above it.</summary>
     public static void CreateFolder(string path)
     {
         if (Directory.Exists(path)) return;
@@ -70,15 +70,15 @@ internal static class DurableFiles
         if (parent is not null) FlushFolder(parent);
     }
 
-    /// <summary>The uppermost folder that has to be made for one; null if it is there.</summary>
+    /// <summary>The uppermost directory that has to be made for one; null if it is there.</summary>
     public static string? FirstMissing(string path)
     {
         if (Directory.Exists(path)) return null;
         return Path.GetDirectoryName(path) is { } parent ? FirstMissing(parent) ?? path : path;
     }
 
-    /// <summary>Deletes a folder and those above it up to one, as far as they are empty.</summary>
-    /// <param name="path">The folder.</param>
+    /// <summary>Deletes a directory and those above it up to one, as far as they are empty.</summary>
+    /// <param name="path">The directory.</param>
     /// <param name="first">The uppermost one that may go; null if none may.</param>
     public static void DeleteEmpty(string path, string? first)
     {

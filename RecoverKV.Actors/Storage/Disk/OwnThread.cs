@@ -1,8 +1,8 @@
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// For what waits for the disk. The pool has a thread for each processor, often one or two: if they waited, nothing
-/// else would go on there until the pool sees it and starts another, half a second later.
+/// Runs blocking disk I/O outside the thread pool. The pool often has only one or two threads, and takes half a second
+/// to add another when they block.
 /// </summary>
 internal static class OwnThread
 {

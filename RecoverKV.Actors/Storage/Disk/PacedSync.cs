@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// Brings what was written to a large file to the disk in small steps, with a rest as long as each took: the journal's
-/// commits, for which clients wait, come between them instead of behind all of it. Used by one thread.
+/// Syncs a large file in small steps, and pauses after each for as long as it took. Journal commits, which clients wait
+/// for, can then run between the steps. Not thread-safe.
 /// </summary>
 /// <param name="path">The file.</param>
 internal sealed class PacedSync(string path) : IDisposable
@@ -23,11 +23,11 @@ internal sealed class PacedSync(string path) : IDisposable
     private SafeFileHandle? _file;
     private long _from;
 
-    /// <summary>The file is written from its begin again.</summary>
+    /// <summary>Notes that writing restarts at the beginning of the file.</summary>
     public void Begin() => _from = 0;
 
-    /// <summary>What was appended since the last time is on the disk then, for the most part; <see cref="Finish"/> sees
-    /// to the rest.
+    /// <summary>
+    /// Writes back most of what was appended since the last call. <see cref="Finish"/> syncs the rest.
     /// </summary>
     /// <param name="end">About where it ends, if the file may be longer.</param>
     /// <exception cref="IOException">The disk fails.</exception>
@@ -94,7 +94,6 @@ internal sealed class PacedSync(string path) : IDisposable
             RandomAccess.Write(Opened, buffer.AsSpan(0, read), at);
     }
 
-    /// <summary>Closes the file. Of a file that SQLite has locked this lets go of its locks: that must be closed
-    /// first.</summary>
+    /// <summary>Closes the file. Close SQLite's connections first, because this releases their locks on it.</summary>
     public void Dispose() => _file?.Dispose();
 }

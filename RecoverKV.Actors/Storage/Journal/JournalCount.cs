@@ -13,7 +13,7 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="path">The file.</param>
 internal sealed class JournalCount(string path) : IDisposable
 {
-    /// <summary>Its name in the data folder.</summary>
+    /// <summary>The file name in the data directory.</summary>
     public const string Name = "journal.count";
 
     private const int Length = 16;

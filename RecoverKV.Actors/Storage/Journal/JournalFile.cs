@@ -15,7 +15,7 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>The SQLite file of a replica's journal, with the table of Akka.Persistence.Sql.</summary>
 public static class JournalFile
 {
-    /// <summary>Its name in the data folder.</summary>
+    /// <summary>The file name in the data directory.</summary>
     public const string Name = "journal.db";
 
     /// <summary>Up to this size the whole file is checked at the start. A larger one would hold up the start for
@@ -85,8 +85,9 @@ public static class JournalFile
         new CheckpointSetup(path, newState ?? (() => new KeyValueState())),
     ];
 
-    /// <summary>A connection that events are written by, or moved from the write-ahead log into the file: a commit does
-    /// the former only.</summary>
+    /// <summary>
+    /// Opens a connection that writes events or copies the write-ahead log. Its commits never copy the log.
+    /// </summary>
     internal static SqliteConnection ConnectForWriting(string path, Durability durability, string pragmas)
     {
         var setUp = $"{SetUp(durability, pragmas)}; PRAGMA wal_autocheckpoint = 0";
@@ -137,8 +138,10 @@ public static class JournalFile
         return null;
     }
 
-    /// <summary>What the operator must know of a replay that failed: whatever the facts cannot be read or followed for,
-    /// it is damage, unless the machine has no memory, or no disk, at the moment.</summary>
+    /// <summary>
+    /// Describes a failed replay for the operator. Any failure to read or apply facts counts as damage, unless memory
+    /// or the disk is temporarily unavailable.
+    /// </summary>
     internal static NodeFailedException NotReplayed(string path, Exception exception)
     {
         if (Damage(path, exception) is { } damage) return damage;
@@ -150,15 +153,15 @@ public static class JournalFile
             : new NodeFailedException(Damaged(path, cause.Message, exception).Message, exception);
     }
 
-    /// <summary>Whether the disk gave back other bytes than were written. Whatever else goes wrong may be a mistake of
-    /// this program, or pass.</summary>
+    /// <summary>Whether the disk returned corrupt data. Any other failure may be a bug or transient.</summary>
     internal static bool IsOfTheDisk(Exception exception) =>
         exception is FormatException and not OtherFormException
             or SqliteException { SqliteErrorCode: SqliteCorrupt or SqliteNotADatabase or SqliteMismatch };
 
-    /// <summary>Whether nothing is wrong with the file, and what failed may succeed later: its disk is full, somebody
-    /// else has locked it, it cannot be opened or may not be written. Then SQLite has undone what it had begun, in the
-    /// file and in memory.</summary>
+    /// <summary>
+    /// Whether the failure is transient and the file intact: the disk is full, or the file is locked, read-only or
+    /// cannot be opened. SQLite has then rolled back, both in the file and in memory.
+    /// </summary>
     internal static bool IsPassing(Exception exception) =>
         exception is SqliteException { SqliteErrorCode: SqliteFull or SqliteBusy or SqliteCannotOpen }
             or SqliteException { SqliteExtendedErrorCode: SqliteIoWrite }
@@ -194,7 +197,7 @@ public static class JournalFile
         PrivateFile.Create(temporary).Dispose();
         using (var connection = Connect(temporary, SqliteOpenMode.ReadWriteCreate, pooling: false))
         {
-            // Space of facts that are forgotten can be given back.
+            // Allows the space of truncated facts to be returned to the file system.
             Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
             Execute(connection, Schema);
             // Recorded in the file: commits append to a log instead of rewriting pages, and readers do not block them.
@@ -204,7 +207,7 @@ public static class JournalFile
         DurableFiles.Publish(temporary, path);
     }
 
-    /// <summary>Whether there is an event in it.</summary>
+    /// <summary>Whether the journal has no events.</summary>
     internal static bool IsEmpty(string path) => new FileInfo(path).Length == 0 || Read(path, connection =>
         Scalar(connection, "SELECT COUNT(*) FROM (SELECT 1 FROM journal LIMIT 1)") is 0L);
 
@@ -232,9 +235,11 @@ public static class JournalFile
         }, keepOpen: true);
     }
 
-    /// <summary>What is wrong with the first bytes of a database that SQLite would take all the same: an empty one, and
-    /// one whose write version it does not know. That it would only read, and say so at each write. To be called before
-    /// this process has the file open: to close a file lets go of all locks that the process has on it.</summary>
+    /// <summary>
+    /// Describes damage that SQLite would accept: an empty file, or an unknown write version, which makes every write
+    /// fail. Call it before this process opens the database, because closing a file releases all of the process's locks
+    /// on it.
+    /// </summary>
     internal static string? WrongHeader(string path)
     {
         // Before it is opened: a pipe is empty, too, and would wait for somebody to write to it.
@@ -264,7 +269,7 @@ public static class JournalFile
             throw Damaged(path, string.Create(CultureInfo.InvariantCulture, $"{missing} events are missing"), null);
     }
 
-    /// <summary>Lets go of the file.</summary>
+    /// <summary>Releases the file.</summary>
     internal static void Close(string path)
     {
         using var connection = new SqliteConnection(ConnectionString(path));

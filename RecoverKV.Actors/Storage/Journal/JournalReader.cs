@@ -11,7 +11,7 @@ public sealed class JournalReader
     private readonly string _journal;
     private readonly string _persistenceId;
 
-    /// <summary>Reads the journal of this folder.</summary>
+    /// <summary>Reads the journal of this directory.</summary>
     public JournalReader(DataFolder folder)
     {
         _journal = folder.Journal;

@@ -89,7 +89,7 @@ internal sealed class JournalTable : IDisposable
     /// <summary>Moves the write-ahead log into the file if it is time; seldom waits for the disk.</summary>
     public void MoveLog() => _log?.Run();
 
-    /// <summary>Moves all of it, and waits for the disk: what is written next needs no more room for it.</summary>
+    /// <summary>Moves all of it, and waits for the disk: what is written next needs no more space for it.</summary>
     public void MoveWholeLog() => _log?.RunWhole();
 
     /// <summary>The number of the last event; 0 if there is none.</summary>
@@ -122,9 +122,10 @@ internal sealed class JournalTable : IDisposable
         }
     }
 
-    /// <summary>R10: what the journal has forgotten, or is about to: facts below a number. A start needs a checkpoint
-    /// that has all entries up to a uid, and needs no fact below that number; (1, 0) if nothing was
-    /// forgotten.</summary>
+    /// <summary>
+    /// R10: the recorded truncation point, or (1, 0) if there is none. A start needs a checkpoint with all entries up
+    /// to the uid <c>To</c>, and no fact below the number <c>Before</c>.
+    /// </summary>
     public (long Before, long To) Forgotten(string persistenceId)
     {
         using var command = _connection.CreateCommand();
@@ -136,8 +137,10 @@ internal sealed class JournalTable : IDisposable
         return reader.Read() ? (reader.GetInt64(0), reader.GetInt64(1)) : (1, 0);
     }
 
-    /// <summary>R10: facts below a number are of no use any more, as a checkpoint is on the disk that has all entries
-    /// up to a uid. They go by <see cref="Forget"/>.</summary>
+    /// <summary>
+    /// R10: records that facts below a number are obsolete, because a durable checkpoint has all entries up to a uid.
+    /// <see cref="Forget"/> deletes them.
+    /// </summary>
     public void MayForget(string persistenceId, long before, long to)
     {
         if (Forgotten(persistenceId) is var known && known.Before >= before && known.To >= to) return;
@@ -157,17 +160,18 @@ internal sealed class JournalTable : IDisposable
         transaction.Commit();
     }
 
-    /// <summary>R10: removes some of the facts below a number, the oldest first; whether there are more. Their space
-    /// is used again, and where there is much of it given back. A power loss may bring them back; it is not waited
-    /// for.</summary>
-    /// <param name="persistenceId">Whose.</param>
-    /// <param name="before">The number.</param>
-    /// <param name="next">About so many bytes will be written again soon.</param>
-    /// <param name="bytes">About so many bytes of them.</param>
-    public bool Forget(string persistenceId, long before, long next, long bytes = ForgottenBytes)
+    /// <summary>
+    /// R10: deletes a batch of the oldest facts, and returns whether work remains. Their space is reused, and any
+    /// excess is released. The deletion is not synced, so a power loss may undo it.
+    /// </summary>
+    /// <param name="persistenceId">The replica's name in the journal.</param>
+    /// <param name="before">Only facts below this number are deleted.</param>
+    /// <param name="next">The approximate number of bytes that will be written soon.</param>
+    /// <param name="bytes">The approximate number of bytes to delete.</param>
+    public bool Forget(string persistenceId, long before, long next, long bytes = TruncateStepBytes)
     {
         var last = LastOfSome(persistenceId, before, bytes);
-        if (last == 0 && !HasTooMuchRoom(next))
+        if (last == 0 && !HasExcessFreePages(next))
         {
             // The file gets shorter when its log is moved.
             if (_givesBack) _log?.Logged(WriteAheadLog.Interval);
@@ -183,7 +187,7 @@ internal sealed class JournalTable : IDisposable
             command.Parameters.AddWithValue("$id", persistenceId);
             command.Parameters.AddWithValue("$last", last);
             command.ExecuteNonQuery();
-            if (HasTooMuchRoom(next))
+            if (HasExcessFreePages(next))
             {
                 _givesBack = true;
                 JournalFile.Execute(_connection, $"PRAGMA incremental_vacuum({GivenBack})");
@@ -202,7 +206,7 @@ internal sealed class JournalTable : IDisposable
     private bool _givesBack;
 
     // More than will be written again soon, or a good part of what the volume has left.
-    private bool HasTooMuchRoom(long next)
+    private bool HasExcessFreePages(long next)
     {
         if (JournalFile.Scalar(_connection, "PRAGMA freelist_count") is not long free || free < GivenBack
             || JournalFile.Scalar(_connection, "PRAGMA auto_vacuum") is 0L
@@ -217,9 +221,9 @@ internal sealed class JournalTable : IDisposable
     // Of what the volume has left.
     private const int SpareShare = 4;
 
-    /// <summary>What is forgotten in one step, unless more is written meanwhile.</summary>
-    internal const int ForgottenBytes = 1024 * 1024;
-    private const int MaxForgotten = 512;
+    /// <summary>The bytes truncated in one step, unless more were written since the last one.</summary>
+    internal const int TruncateStepBytes = 1024 * 1024;
+    private const int MaxTruncatedRows = 512;
 
     // Pages in a step; each is read from the end of the file, and written elsewhere.
     private const int GivenBack = 64;
@@ -236,7 +240,7 @@ internal sealed class JournalTable : IDisposable
             """;
         command.Parameters.AddWithValue("$id", persistenceId);
         command.Parameters.AddWithValue("$before", before);
-        command.Parameters.AddWithValue("$most", MaxForgotten);
+        command.Parameters.AddWithValue("$most", MaxTruncatedRows);
         using var reader = command.ExecuteReader();
         var (last, bytes) = (0L, 0L);
         while (bytes < most && reader.Read()) (last, bytes) = (reader.GetInt64(0), bytes + reader.GetInt64(1));

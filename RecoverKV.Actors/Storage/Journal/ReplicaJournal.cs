@@ -46,16 +46,15 @@ internal sealed class ReplicaJournalSetup(string path, Durability durability, st
 /// row by row, and answers the replica directly. The table is the plugin's: either can read what the other wrote.
 /// </summary>
 /// <remarks>
-/// The actor's thread waits for the disk, so it needs a dispatcher of its own. Requests are done one after the other: a
-/// replay never misses a write that is still under way. A replica has one write under way at a time; what it
-/// persists meanwhile makes the next one, so that a slower disk has fewer and larger transactions. What a full disk
-/// does not take, or a lock that somebody else has, waits here and is tried again: to stop the replica would help
-/// nobody.
+/// The actor blocks on the disk, so it needs its own dispatcher. Requests run in order, so a replay never misses a
+/// write in flight. A replica has one write in flight and batches further events into the next, so a slower disk gets
+/// fewer, larger transactions. A write that fails on a full disk or a lock is retried here, because stopping the
+/// replica would not help.
 /// </remarks>
 internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 {
-    // Replayed events that the replica has not applied yet: bounds the memory of a replay, as each may have
-    // batch.bytes. And about so many requests in them, as the collector moves each one that it meets.
+    // Limits on replayed events that the replica has not applied yet. The first bounds memory, because each event may
+    // have batch.bytes. The second bounds the requests in them, which the garbage collector has to move.
     private const int EventsAhead = 24, RequestsAhead = 2048;
     private readonly ReplicaJournalSetup _setup = Context.System.Settings.Setup.Get<ReplicaJournalSetup>().Value;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
@@ -72,23 +71,25 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private bool _replayHeld;
     private ICancelable? _later;
 
-    /// <summary>R10: facts below a number may go, as a checkpoint is on the disk that has all entries up to a uid.
-    /// About so many bytes are written until the next one.</summary>
+    /// <summary>
+    /// R10: truncate the facts below <c>Before</c>, because a durable checkpoint has all entries up to the uid
+    /// <c>To</c>. About <c>Next</c> bytes will be written before the next checkpoint.
+    /// </summary>
     public sealed record Forget(string PersistenceId, long Before, long To, long Next);
 
-    // What is to go; in steps, so that no write waits for long.
-    private Forget? _forget;
-    private bool _isForgetRecorded;
-    private bool _forgetFailed;
+    // The pending truncation. It runs in steps, so that no write waits for long.
+    private Forget? _truncate;
+    private bool _isTruncateRecorded;
+    private bool _truncateFailed;
     private ICancelable? _nextStep;
 
     // Bytes since the last step. Steps by the clock alone have a top speed, and writes may be faster.
     private long _outrun;
-    private const double MinForgetPause = 10, MaxForgetPause = 1000;
+    private const double MinStepPause = 10, MaxStepPause = 1000;
 
-    private sealed class ForgetStep
+    private sealed class TruncateStep
     {
-        public static readonly ForgetStep Instance = new();
+        public static readonly TruncateStep Instance = new();
     }
 
     private sealed class Retry
@@ -108,12 +109,12 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
                 if (_held is { } held) Write(held);
                 return true;
             case Forget forget:
-                var isRunning = _forget is not null;
-                (_forget, _isForgetRecorded) = (forget, false);
-                if (!isRunning) ForgetSome();
+                var isRunning = _truncate is not null;
+                (_truncate, _isTruncateRecorded) = (forget, false);
+                if (!isRunning) TruncateSome();
                 return true;
-            case ForgetStep:
-                ForgetSome();
+            case TruncateStep:
+                TruncateSome();
                 return true;
             case ReplayMessages request:
                 ReplayTo(request);
@@ -128,8 +129,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         }
     }
 
-    /// <summary>Nothing yet: what the plugin has of its own, Akka.Streams and LinqToDB, takes longer to start than a
-    /// short journal to replay, and starts with the first request that is not done here.</summary>
+    /// <summary>
+    /// Defers starting Akka.Streams and LinqToDB until a request needs the base plugin. They take longer to start than
+    /// a short journal takes to replay.
+    /// </summary>
     protected override void PreStart()
     {
     }
@@ -173,12 +176,11 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             _held = null;
         }
 
-        // What the replica does then is done by this thread, up to its next write, if the strand is idle: nobody has to
-        // be woken.
+        // If the strand is idle, this thread runs the replica up to its next write, which saves a thread wake-up.
         _strand.ExecuteHere(new JournalAnswer(request, failure), () => _self.Underlying.HasMessages);
         // Nobody waits for it: the events are answered.
         _table?.MoveLog();
-        if (_forget is not null && (_outrun += bytes) >= JournalTable.ForgottenBytes) ForgetSome();
+        if (_truncate is not null && (_outrun += bytes) >= JournalTable.TruncateStepBytes) TruncateSome();
     }
 
     private void ReplayTo(ReplayMessages request)
@@ -203,47 +205,48 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             failure is null ? new RecoverySuccess(highest) : new ReplayMessagesFailure(failure), ActorRefs.NoSender);
     }
 
-    // On a full disk it is what makes room, and so tried again; another failure ends it until the next checkpoint.
-    private void ForgetSome()
+    // Truncation is retried on a full disk, because it frees space. Other failures stop it until the next checkpoint.
+    private void TruncateSome()
     {
-        if (_forget is not { } forget) return;
+        if (_truncate is not { } forget) return;
         _nextStep?.Cancel();
         // Twice what was written, so that it catches up.
-        var bytes = Math.Max(JournalTable.ForgottenBytes, 2 * _outrun);
+        var bytes = Math.Max(JournalTable.TruncateStepBytes, 2 * _outrun);
         _outrun = 0;
         var begun = Stopwatch.GetTimestamp();
         var isMore = false;
         var failure = Try(table =>
         {
             // Once, before the first fact goes.
-            if (!_isForgetRecorded) table.MayForget(forget.PersistenceId, forget.Before, forget.To);
-            _isForgetRecorded = true;
+            if (!_isTruncateRecorded) table.MayForget(forget.PersistenceId, forget.Before, forget.To);
+            _isTruncateRecorded = true;
             isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
         });
-        if (failure is not null && !_forgetFailed)
+        if (failure is not null && !_truncateFailed)
             _logger.Write(
                 LogEvents.JournalTruncationFailed,
                 $"Cannot truncate {_setup.Path} at the moment: {JournalFile.InWords(failure)}", ("path", _setup.Path));
-        _forgetFailed = failure is not null;
+        _truncateFailed = failure is not null;
         if (failure is not null && JournalFile.IsPassing(failure))
         {
-            // Its log is used from the begin again then, and needs no room.
+            // SQLite then restarts the write-ahead log from its first frame, which needs no more space.
             _table?.MoveWholeLog();
-            _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(Pause, Self, ForgetStep.Instance, Self);
+            _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(Pause, Self, TruncateStep.Instance, Self);
             return;
         }
 
         if (!isMore)
         {
-            _forget = null;
+            _truncate = null;
             _table?.MoveLog();
             return;
         }
 
-        // By the clock a fifth of the time at most; a disk that hung says nothing of the next step.
+        // Timed steps take at most a fifth of the time. The pause is capped, because one stall does not predict
+        // another.
         var pause = 4 * Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
         _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(
-            TimeSpan.FromMilliseconds(Math.Clamp(pause, MinForgetPause, MaxForgetPause)), Self, ForgetStep.Instance,
+            TimeSpan.FromMilliseconds(Math.Clamp(pause, MinStepPause, MaxStepPause)), Self, TruncateStep.Instance,
             Self);
         _table?.MoveLog();
     }
@@ -327,7 +330,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
                     $"event {row.Number} follows event {before}; the events in between are missing");
             before = row.Number;
             sent++;
-            WaitForRoom(replica, row.Fact);
+            WaitForReplica(replica, row.Fact);
             replica.Tell(
                 new ReplayedMessage(new Persistent(row.Fact, row.Number, id, "", false, null, writer)),
                 ActorRefs.NoSender);
@@ -340,7 +343,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         return highest;
     }
 
-    private static void WaitForRoom(IActorRef replica, Fact next)
+    private static void WaitForReplica(IActorRef replica, Fact next)
     {
         if (replica is not ActorRefWithCell local) return;
         var requests = (next as EntriesAppended)?.Batch.Requests.Count ?? 0;

@@ -3,14 +3,13 @@ using Microsoft.Data.Sqlite;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// Moves what a journal's write-ahead log has grown by into the file, beside the writes. SQLite by itself does so as
-/// part of a commit, which then takes some twenty times as long, and every write of the cluster waits for it. Used by
-/// the writer's thread only.
+/// Copies the journal's write-ahead log into the database in the background. SQLite would do so during a commit, which
+/// then takes about twenty times as long and delays every write of the cluster. Used only by the writer's thread.
 /// </summary>
 /// <remarks>
-/// While writes go on, a move beside them never reaches the end of the log, which would grow for ever. So the
-/// rest, little by then, is moved by the writer between two writes; the next one finds nothing left to move and begins
-/// the log anew. SQLite keeps what is moved, and when, safe against a crash.
+/// Under continuous writes, a background copy never reaches the end of the log, which would grow without bound. The
+/// writer therefore copies the small remainder between two writes, and the next write restarts the log. SQLite keeps
+/// the copying crash-safe.
 /// </remarks>
 /// <param name="writer">The connection that writes, and never moves the log by itself.</param>
 /// <param name="connect">Makes another one to the same file.</param>
@@ -78,7 +77,7 @@ internal sealed class WriteAheadLog(
     /// <summary>Moves the log if it is time; waits for the disk only if little is left, or too much.</summary>
     public void Run()
     {
-        // Whatever the move beside the writes is at: it may take any time.
+        // This limit applies even during a background copy, which may take arbitrarily long.
         var isTooLong = _loggedSince + _logged >= Math.Min(MaxBytes, room);
         if (!isTooLong && (_moving is null ? _logged < Interval : !_moving.IsCompleted)) return;
         if (isTooLong || _moving is not null && _logged <= Rest)
@@ -99,7 +98,7 @@ internal sealed class WriteAheadLog(
         (_moving, _loggedSince, _logged) = (null, 0, 0);
     }
 
-    /// <summary>Lets go of the file.</summary>
+    /// <summary>Releases the file.</summary>
     public void Dispose()
     {
         _moving?.Wait();

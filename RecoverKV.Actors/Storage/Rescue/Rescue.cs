@@ -3,31 +3,32 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>What was rescued.</summary>
-/// <param name="From">The folder that it is made of.</param>
+/// <param name="From">The directory that it is made of.</param>
 /// <param name="Backup">What that had.</param>
-/// <param name="Cluster">The id of the new store.</param>
+/// <param name="Cluster">The id of the new cluster.</param>
 internal sealed record Rescued(string From, BackupInfo Backup, Guid Cluster);
 
 /// <summary>
-/// R11: where no majority is left that could heal the others, an operator makes a new store of the best folder that is
-/// left. Which one that is follows from what an election does (R2): by the newest view that any of them has accepted,
-/// each drops what is no part of its log, and the one with the most uids without a gap is the donor, whose entries all
-/// count, known to be committed or not.
+/// R11: creates a new cluster from the best remaining data directory after the majority is lost. The choice follows the
+/// election (R2). Each replica drops the entries outside the log of the newest accepted view, and the one with the
+/// longest gapless log is the donor. All its entries count, whether or not they are known to be committed.
 /// </summary>
 internal static class Rescue
 {
     private const string Working = "rescue.partial";
 
-    /// <summary>Makes the data folders of a new store, one for each node; they appear when all of them are whole.
-    /// Nothing else stays, and nothing in the folders that it is made of is changed.</summary>
-    /// <param name="target">Gets a folder for each node, of its name.</param>
-    /// <param name="paths">Data folders that no node uses.</param>
-    /// <param name="nodes">The nodes of the new store.</param>
-    /// <param name="tell">Takes lines for the operator: what each folder has, which is best, what may be
+    /// <summary>
+    /// Makes the data directories of a new cluster, one for each node; they appear when all of them are whole. Nothing
+    /// else stays, and nothing in the directories that it is made of is changed.
+    /// </summary>
+    /// <param name="target">Gets a directory for each node, of its name.</param>
+    /// <param name="paths">Data directories that no node uses.</param>
+    /// <param name="nodes">The nodes of the new cluster.</param>
+    /// <param name="tell">Takes lines for the operator: what each directory has, which is best, what may be
     /// missing.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
     /// <exception cref="BadBackupException">It cannot be done.</exception>
-    /// <exception cref="NodeFailedException">A node uses one of the folders.</exception>
+    /// <exception cref="NodeFailedException">A node uses one of the directories.</exception>
     public static Rescued Run(
         string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> tell, long bump = 0)
     {
@@ -55,7 +56,7 @@ internal static class Rescue
     {
         // One replica at a time is in memory, and on the disk a second time: so each is read again when it is needed.
         var working = Path.Combine(target, Working);
-        // One that was ended has left a part, perhaps of another state.
+        // An interrupted rescue may have left files, possibly of another state.
         if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
         var copy = Path.Combine(working, "copy");
         var found = folders.Select(folder => folder.Read(copy, null).Found).ToArray();

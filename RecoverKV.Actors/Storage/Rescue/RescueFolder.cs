@@ -3,9 +3,9 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R11: the data folder of a node that does not run, or one that was set aside, for <see cref="Rescue"/>. Nothing in it
-/// is changed: what SQLite may have to write to is copied first. As long as this lives no node can use the folder. Not
-/// thread-safe.
+/// R11: the data directory of a node that does not run, or one that was quarantined, for <see cref="Rescue"/>. Nothing
+/// in it is changed: what SQLite may have to write to is copied first. As long as this lives no node can use the
+/// directory. Not thread-safe.
 /// </summary>
 internal sealed class RescueFolder : IDisposable
 {
@@ -16,8 +16,8 @@ internal sealed class RescueFolder : IDisposable
     /// <summary>Full path.</summary>
     public string Path { get; }
 
-    /// <summary>Takes the folder.</summary>
-    /// <exception cref="BadBackupException">It is no data folder.</exception>
+    /// <summary>Takes the directory.</summary>
+    /// <exception cref="BadBackupException">It is not a data directory.</exception>
     /// <exception cref="NodeFailedException">A node uses it.</exception>
     public static RescueFolder Open(string path)
     {
@@ -29,13 +29,13 @@ internal sealed class RescueFolder : IDisposable
         return new RescueFolder(path, FolderLock.TakeForReading(path));
     }
 
-    /// <summary>Whether the files of a replica are right in this folder.</summary>
+    /// <summary>Whether the files of a replica are right in this directory.</summary>
     public static bool IsDataFolder(string path) =>
         new[] { DataFolder.IdentityName, JournalFile.Name, CheckpointFile.Name }
             .Any(name => File.Exists(System.IO.Path.Combine(path, name)));
 
     /// <summary>Reads all that can be read.</summary>
-    /// <param name="working">A folder for copies; it is there only meanwhile.</param>
+    /// <param name="working">A directory for copies; it is there only meanwhile.</param>
     /// <param name="newest">The newest view that any replica has accepted; null for its own.</param>
     public RescuedReplica Read(string working, View? newest)
     {
@@ -79,7 +79,7 @@ internal sealed class RescueFolder : IDisposable
         return identity;
     }
 
-    // Why not all of it could be read; a disk that takes nothing is no fault of the folder.
+    // Why not all of it could be read; a disk that takes nothing is no fault of the directory.
     private static string? Copy(string from, string to)
     {
         using var source = new FileStream(

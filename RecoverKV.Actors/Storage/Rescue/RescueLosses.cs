@@ -2,7 +2,7 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R11: what a rescue may lack, by what all folders together know.</summary>
+/// <summary>R11: what a rescue may lack, by what all directories together know.</summary>
 internal static class RescueLosses
 {
     /// <summary>What is known to be missing, and what cannot be known: one line each.</summary>
@@ -13,7 +13,8 @@ internal static class RescueLosses
         if (known.Length + unknown.Length == 0)
             return ["no acknowledged write is missing (unless a whole data directory was replaced by an older copy, "
                 + "which cannot be detected)"];
-        // Of a folder that is not whole the end may be gone; one that is not in-sync need never have had it.
+        // A damaged directory may have lost its last entries, and a replica that was not in-sync may never have had
+        // them.
         return known.Length > 0 || !best.IsWhole || !Whole(all, newest).Any(newest.IsInSync)
             ? [.. known, .. unknown]
             : ["no write is known to be missing", .. unknown];
@@ -38,7 +39,7 @@ internal static class RescueLosses
             had = newest.FirstUid.Previous;
         }
 
-        // What others than the newest view's members had behind was no part of its log, and was never acknowledged.
+        // Later entries of replicas outside the newest view were not part of its log, and were never acknowledged.
         var more = all.Where(f => f.View.Epoch == newest.Epoch).MaxBy(f => f.Highest);
         if (more?.Highest > had)
             yield return $"{more.Path} had uids up to {more.Highest}, but those after {had} are unusable: these writes "

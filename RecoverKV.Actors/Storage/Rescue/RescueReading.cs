@@ -5,15 +5,15 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>What was found in a data folder, and what can be made of it.</summary>
-/// <param name="Path">The folder.</param>
+/// <summary>What was found in a data directory, and what can be made of it.</summary>
+/// <param name="Path">The directory.</param>
 /// <param name="Member">Whose it is; null if nothing in it says so.</param>
-/// <param name="Cluster">R12: of which store; empty if it never was in a view.</param>
+/// <param name="Cluster">R12: of which cluster; empty if it never was in a view.</param>
 /// <param name="View">The newest view that the replica is known to have accepted.</param>
 /// <param name="Promised">The highest epoch that it is known to have promised.</param>
 /// <param name="Committed">What it is known to have known to be committed.</param>
 /// <param name="Highest">The highest uid of an entry that it is known to have had.</param>
-/// <param name="Damage">What is missing or damaged; empty if the folder is whole.</param>
+/// <param name="Damage">What is missing or damaged; empty if the directory is whole.</param>
 /// <param name="IsOfOtherHistory">Whether it contradicts the newest view that was asked for.</param>
 /// <param name="Core">The replica, with all applied that can be; null if nothing can be replayed.</param>
 internal sealed record RescuedReplica(
@@ -52,10 +52,12 @@ internal sealed record RescuedReplica(
     }
 }
 
-/// <summary>R11: one reading of a copied folder: its checkpoint if that is whole, or all of it but history, and the
-/// facts behind it up to the first that cannot be read. What is said in facts that are of no use for a replay any more
-/// is known all the same. Not thread-safe.</summary>
-/// <param name="path">The folder itself.</param>
+/// <summary>
+/// R11: one reading of a copied directory: its checkpoint if that is whole, or all of it but history, and the facts
+/// after it up to the first that cannot be read. What is said in facts that are of no use for a replay any more is
+/// known all the same. Not thread-safe.
+/// </summary>
+/// <param name="path">The directory itself.</param>
 /// <param name="working">Its copy.</param>
 /// <param name="identity">Whose it is, if that is known.</param>
 /// <param name="count">Its <see cref="JournalCount"/>.</param>
@@ -88,7 +90,7 @@ internal sealed class RescueReading(
         return without;
     }
 
-    // What contradicts itself is read up to there, once more.
+    // If the facts are inconsistent, reads again and stops before the inconsistency.
     private RescuedReplica ReadWhatAgrees()
     {
         try
@@ -185,7 +187,8 @@ internal sealed class RescueReading(
         return core;
     }
 
-    // R13: such a one may have been done, and would be refused now: all behind it would be applied to other data.
+    // R13: a request that reads key history may have succeeded, but would fail now. Later entries would then be applied
+    // to different data.
     private static bool ReadsHistory(Fact fact, CheckpointHead head)
     {
         bool Reads(Transaction transaction) => transaction.Then.Concat(transaction.Else).Any(o => o switch
@@ -235,7 +238,7 @@ internal sealed class RescueReading(
         try
         {
             connection.Open();
-            // A file that was cut off is not read at all else.
+            // SQLite otherwise refuses to read a truncated file.
             JournalFile.Execute(connection, "PRAGMA writable_schema = ON");
             return connection;
         }
@@ -262,7 +265,7 @@ internal sealed class RescueReading(
                 break;
             case ViewAccepted accepted:
                 if (accepted.View.Epoch > _view.Epoch) _view = accepted.View;
-                // What it had behind was no part of the view's log.
+                // The replica's later entries were not part of the view's log.
                 _highest = Uid.Min(_highest, accepted.View.FirstUid.Previous);
                 _promised = Epoch.Max(_promised, accepted.View.Epoch);
                 _committed = Uid.Max(_committed, accepted.Committed);
