@@ -8,10 +8,10 @@ using RecoverKV.Actors.State;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>The metadata of a backup.</summary>
-/// <param name="Cluster">R12: the cluster that it was made of.</param>
-/// <param name="At">The uid that it shows.</param>
+/// <param name="Cluster">R12: the id of the source cluster.</param>
+/// <param name="At">The uid of the state.</param>
 /// <param name="Totals">Revision, keys, sessions, digest.</param>
-/// <param name="FrameSize">The largest message of that cluster, in bytes: the nodes of a new one need as much.</param>
+/// <param name="FrameSize">The source cluster's largest message, in bytes. Restored nodes must allow it.</param>
 /// <param name="Roster">Its members, observers and limits; null if they were those of its configuration.</param>
 internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize, Roster? Roster = null)
 {
@@ -47,7 +47,7 @@ internal static class Backup
 {
     private const string Replica = "sealed backup";
 
-    // Builds before seals.
+    // Marks backups from builds that wrote no seal.
     private const string Unsealed = "backup";
 
     /// <summary>The name of the temporary directory in which a restore builds a data directory.</summary>
@@ -91,7 +91,7 @@ internal static class Backup
         Finish(file, info);
     }
 
-    /// <summary>Reads all of a backup.</summary>
+    /// <summary>Reads and verifies a whole backup.</summary>
     /// <exception cref="BadBackupException">The file is damaged, incomplete, too new, or not a backup.</exception>
     public static BackupInfo Verify(string path)
     {
@@ -143,16 +143,16 @@ internal static class Backup
     }
 
     /// <summary>
-    /// Makes the data directories of a new cluster of a backup, one for each node; they appear when all of them are
-    /// whole.
+    /// Restores a backup into one data directory for each node of a new cluster. The directories appear only when all
+    /// are complete.
     /// </summary>
     /// <param name="path">The backup.</param>
-    /// <param name="folder">Gets a directory for each node, of its name.</param>
+    /// <param name="folder">The parent of the data directories, which are named after the nodes.</param>
     /// <param name="nodes">The <see cref="RestoredNodes">nodes</see>, in the order that ranks them.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
     /// <param name="check">Gets the path of each node's checkpoint before any directory appears, and may throw.</param>
     /// <returns>The backup, and the id of the new cluster.</returns>
-    /// <exception cref="BadBackupException">It cannot be used, or one of the directories has data.</exception>
+    /// <exception cref="BadBackupException">The backup is unusable, or a target directory has data.</exception>
     public static (BackupInfo Backup, Guid Cluster) Restore(
         string path, string folder, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
         Restore(path, Verify(path), folder, nodes, bump, check);
@@ -225,7 +225,7 @@ internal static class Backup
         DurableFiles.FlushFolder(to);
     }
 
-    /// <summary>Whether the directories of a new cluster can be made there.</summary>
+    /// <summary>Checks that the data directories of a new cluster can be created.</summary>
     /// <exception cref="BadBackupException">One of them has data.</exception>
     public static void CheckTargets(string folder, IReadOnlyList<string> nodes)
     {
@@ -246,16 +246,16 @@ internal static class Backup
         var (id, store, journal) = (
             DataFolder.PersistenceIdOf(member), Path.Combine(folder, CheckpointFile.Name),
             Path.Combine(folder, JournalFile.Name));
-        // As a new file: the backup may be read-only.
+        // Copy into a new file, because the backup may be read-only.
         using (var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read))
         using (var to = PrivateFile.Create(store))
         {
             from.CopyTo(to);
-            // Without the seal, and the trailer of a snapshot.
+            // Remove the seal and any snapshot trailer.
             to.SetLength(to.Length / CheckpointFile.PageBytes * CheckpointFile.PageBytes);
         }
 
-        // Promise and view of all nodes, as if they had made the cluster together.
+        // All nodes get the same promise and view, as if they had formed the cluster together.
         var promised = new Promised(First, view.Sequencer);
         Fact[] facts = [promised, new ViewAccepted(view, [], info.At)];
         using (var file = CheckpointFile.Open(store))

@@ -14,7 +14,7 @@ internal static class BackupSeal
 
     private static ReadOnlySpan<byte> Mark => "rkv-seal"u8;
 
-    /// <summary>Seals a file that nobody writes to. On disk when this returns.</summary>
+    /// <summary>Appends the seal and syncs the file. There must be no other writer.</summary>
     public static void Put(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
@@ -23,8 +23,9 @@ internal static class BackupSeal
         FileSync.Flush(file);
     }
 
-    /// <summary>Whether a file has its seal, and is as it was sealed. A <see cref="SnapshotTrailer"/> may follow
-    /// the seal, and is checked too.</summary>
+    /// <summary>
+    /// Whether the file has a matching seal. A <see cref="SnapshotTrailer"/> after it is checked too.
+    /// </summary>
     public static bool IsWhole(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
@@ -36,7 +37,7 @@ internal static class BackupSeal
         return found.AsSpan().SequenceEqual(expected) && (trailer == 0 || SnapshotTrailer.Matches(file));
     }
 
-    /// <summary>Passes the next so many bytes of a file to a hash function.</summary>
+    /// <summary>Passes the given number of bytes of a file to a hash function.</summary>
     public static void Read(FileStream file, long length, Action<ReadOnlySpan<byte>> append)
     {
         var buffer = new byte[64 * 1024];

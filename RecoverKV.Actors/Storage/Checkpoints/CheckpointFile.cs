@@ -32,17 +32,16 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>The newest format. See <see cref="CheckpointSchema.Access"/> for when it is written.</summary>
     public const int Format = 5;
 
-    /// <summary>The first one whose rows have many keys each, and not one.</summary>
+    /// <summary>The first format that stores many keys in a row.</summary>
     public const int FirstWithBlocks = 3;
 
-    /// <summary>The oldest one that is read, and taken over by the next checkpoint: it has neither leases nor history.
-    /// </summary>
+    /// <summary>The oldest readable format, without leases or key history. The next checkpoint upgrades it.</summary>
     public const int OldestFormat = 1;
 
-    /// <summary>By which SQLite's own tools know it.</summary>
+    /// <summary>Identifies the file type to SQLite's tools.</summary>
     public const int ApplicationId = 0x524B5631; // RKV1
 
-    /// <summary>How large its pages are.</summary>
+    /// <summary>The page size in bytes.</summary>
     internal const int PageBytes = PageUse.PageBytes;
 
     private readonly SqliteConnection _connection;
@@ -50,10 +49,10 @@ internal sealed class CheckpointFile : IDisposable
     private KeyBlocks? _keys;
     private sqlite3_stmt? _lease, _endLease, _history, _truncate, _owner, _access, _endAccess;
 
-    // Changes below it are of no use.
+    // Key history below this change number is compacted.
     private long _historyFrom;
 
-    // So many are copied at once.
+    // The number of keys copied in one batch.
     private const int SomeKeys = 4096;
 
     private const long CacheBytes = 4 * 1024 * 1024;
@@ -70,13 +69,13 @@ internal sealed class CheckpointFile : IDisposable
         _end = Prepare("DELETE FROM sessions WHERE id = ?");
     }
 
-    // Not before the file has this format.
+    // Created lazily, because the file may need a migration first.
     private KeyBlocks Keys => _keys ??= new KeyBlocks(_connection);
 
-    /// <summary>Where it is.</summary>
+    /// <summary>The path of the file.</summary>
     public string Path { get; }
 
-    /// <summary>Opens the file for writing, or makes it.</summary>
+    /// <summary>Opens the file for writing, and creates it if necessary.</summary>
     /// <exception cref="SqliteException">The file cannot be opened or created.</exception>
     public static CheckpointFile Open(string path)
     {
@@ -85,7 +84,7 @@ internal sealed class CheckpointFile : IDisposable
         try
         {
             JournalFile.Execute(connection, "PRAGMA journal_mode = WAL");
-            // What SQLite syncs at once is synced here in steps, at the same points.
+            // This class syncs at the same points as SQLite would, but in small steps.
             JournalFile.Execute(connection, "PRAGMA synchronous = OFF; PRAGMA wal_autocheckpoint = 0");
             JournalFile.Execute(
                 connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA cache_size = -{CacheBytes / 1024}"));
@@ -112,17 +111,17 @@ internal sealed class CheckpointFile : IDisposable
         DurableFiles.Move(temporary, path);
     }
 
-    /// <summary>Deletes a file with all that there may be beside it. It must not be open.</summary>
+    /// <summary>Deletes a checkpoint and its auxiliary files. It must not be open.</summary>
     public static void Delete(string path)
     {
         JournalFile.Delete(path);
         DeleteUnfinished(path);
     }
 
-    /// <summary>Deletes what a process that was killed has left of a file that it was about to make.</summary>
+    /// <summary>Deletes the remains of an interrupted creation.</summary>
     public static void DeleteUnfinished(string path) => JournalFile.Delete(path + New);
 
-    /// <summary>Whether another process has a file open, or is about to make it.</summary>
+    /// <summary>Whether another process has the file open or is creating it.</summary>
     public static bool IsInUse(string path) => IsLocked(path) || IsLocked(path + New);
 
     private static bool IsLocked(string path)
@@ -254,7 +253,7 @@ internal sealed class CheckpointFile : IDisposable
         JournalFile.Execute(_connection, "COMMIT");
         DurableFiles.FlushFolder(_directory);
         _log.Sync(hurries);
-        // What it keeps in memory is of no use until the next one.
+        // Release the caches until the next checkpoint.
         _keys?.Dispose();
         _keys = null;
         JournalFile.Execute(_connection, "PRAGMA shrink_memory");
@@ -265,7 +264,7 @@ internal sealed class CheckpointFile : IDisposable
     {
         var pages = (long)JournalFile.Scalar(_connection, "PRAGMA page_count")!;
         var grows = pages * (long)JournalFile.Scalar(_connection, "PRAGMA page_size")! - new FileInfo(Path).Length;
-        // Some of it may still be in SQLite's cache, and goes into the log first.
+        // Some new pages may still be in SQLite's cache, and need space in the log first.
         if (grows + Math.Min(grows, CacheBytes) > new DriveInfo(_directory).AvailableFreeSpace)
             throw new SqliteException("database or disk is full", raw.SQLITE_FULL);
     }
@@ -307,7 +306,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <exception cref="FormatException">A record is damaged.</exception>
     public StateTotals Sum() => CheckpointReader.Sum(_connection);
 
-    /// <summary>R10: a peer's state is all there: from now on it is the replica's own checkpoint.</summary>
+    /// <summary>R10: turns a complete state transfer into the replica's own checkpoint.</summary>
     public void FinishIncoming(CheckpointHead head)
     {
         Begin(all: false);
@@ -331,13 +330,13 @@ internal sealed class CheckpointFile : IDisposable
         _keys?.Dispose();
         try
         {
-            // What was not finished is undone; and what closing moves into the file is synced by SQLite.
+            // Roll back any open transaction, and let SQLite sync the pages that closing copies into the file.
             if (raw.sqlite3_get_autocommit(_connection.Handle) == 0) JournalFile.Execute(_connection, "ROLLBACK");
             JournalFile.Execute(_connection, "PRAGMA synchronous = FULL");
         }
         catch (SqliteException)
         {
-            // A disk that fails; the log stays, and is read at the next start.
+            // The disk failed. The log remains and is read at the next start.
         }
 
         _connection.Dispose();

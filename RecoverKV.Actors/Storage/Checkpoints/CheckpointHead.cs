@@ -15,7 +15,7 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="Base">The position at which the log continues.</param>
 internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals Totals, LogBase Base)
 {
-    /// <summary>Writes it into a file, in place of the one before.</summary>
+    /// <summary>Replaces the metadata in a file.</summary>
     public void Write(SqliteConnection connection)
     {
         var form = CheckpointFile.FormatOf(connection);
@@ -49,7 +49,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
         command.ExecuteNonQuery();
     }
 
-    /// <summary>Reads it; null if there is none.</summary>
+    /// <summary>Reads the metadata; null if there is none.</summary>
     /// <exception cref="FormatException">The data is damaged.</exception>
     public static CheckpointHead? Read(SqliteConnection connection)
     {

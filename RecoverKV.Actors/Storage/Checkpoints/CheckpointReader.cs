@@ -11,7 +11,7 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal static class CheckpointReader
 {
-    // What a record takes in a message besides its bytes, at most.
+    // The maximum encoding overhead of a record in a message.
     private const int RecordOverhead = 80;
 
     /// <summary>Reads the whole file into an empty state; null if it has no checkpoint yet.</summary>
@@ -30,15 +30,17 @@ internal static class CheckpointReader
         return head;
     }
 
-    /// <summary>R11: reads all but history into an empty state, as if that had been given up; null if the file has no
-    /// checkpoint yet. For a rescue only: a replica would differ from its peers.</summary>
+    /// <summary>
+    /// R11: loads an empty state as if all key history had been compacted; null if the file has no checkpoint yet. Only
+    /// for a rescue, because a replica would diverge from its peers.
+    /// </summary>
     /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? LoadWithoutHistory(string path, KeyValueState state)
     {
         using var connection = OpenForReading(path);
         if (CheckpointHead.Read(connection) is not { Totals: var totals } head) return null;
-        // Below 0: the log has still to say where history begins.
+        // A negative value means that the log has yet to decide where key history begins.
         var compacted = totals.Compacted < 0 ? -totals.Revision : totals.Revision;
         var left = totals with { Compacted = compacted, FirstChange = totals.LastChange + 1 };
         Load(connection, head with { Totals = left }, [], state);
@@ -57,7 +59,7 @@ internal static class CheckpointReader
         state.Restored(head.Base.Applied, head.Totals);
     }
 
-    /// <summary>What a checkpoint says of itself; null if the file has none yet.</summary>
+    /// <summary>Reads the metadata; null if the file has no checkpoint yet.</summary>
     /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? Head(string path)
@@ -71,9 +73,9 @@ internal static class CheckpointReader
     /// another uid.
     /// </summary>
     /// <param name="path">The file.</param>
-    /// <param name="at">The uid that it must be of; null for any.</param>
+    /// <param name="at">The required uid; null for any.</param>
     /// <param name="after">Where the part before ended; null for the first.</param>
-    /// <param name="maxBytes">About the most bytes, unless a single record has more.</param>
+    /// <param name="maxBytes">The approximate size limit, which a single record may exceed.</param>
     /// <exception cref="FormatException">The data is damaged.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static (Uid At, StateChunk Chunk)? Part(string path, Uid? at, StateCursor? after, long maxBytes)
@@ -172,7 +174,7 @@ internal static class CheckpointReader
     {
         if (!File.Exists(path)) return null;
         using var connection = OpenForReading(path);
-        // One of a format that is no longer written is taken anew.
+        // A transfer in an obsolete format is restarted.
         if (CheckpointFile.FormatOf(connection) < CheckpointSchema.FirstWithLeaseAges) return null;
         if (IncomingOf(connection) is not { } at) return null;
         if (JournalFile.Scalar(connection, "SELECT keys FROM incoming") is not long keys) throw Torn();
@@ -198,7 +200,7 @@ internal static class CheckpointReader
         return CheckpointRows.LastKey(connection) is { } key ? new StateCursor(StateKind.Keys, key) : null;
     }
 
-    /// <summary>The uid of the state that a file takes from a peer; null if it is none.</summary>
+    /// <summary>The uid of the state being transferred into the file; null if there is none.</summary>
     internal static Uid? IncomingOf(SqliteConnection connection) =>
         JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name = 'incoming'") is 1L
         && JournalFile.Scalar(connection, "SELECT uid FROM incoming") is long uid ? new Uid(uid) : null;

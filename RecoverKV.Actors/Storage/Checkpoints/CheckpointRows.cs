@@ -18,7 +18,7 @@ internal static class CheckpointRows
     internal delegate void KeyAction(
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFields fields, ulong digest);
 
-    /// <summary>Each key in its order, without copies.</summary>
+    /// <summary>Visits the keys in order, without copying them.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
     internal static void ForEachKey(SqliteConnection connection, KeyAction action)
     {
@@ -41,7 +41,7 @@ internal static class CheckpointRows
         }
     }
 
-    /// <summary>The keys after one, in their order; all if that is null.</summary>
+    /// <summary>The keys after the given key, in order; all keys if it is null.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<KeyRecord> Keys(SqliteConnection connection, ReadOnlyMemory<byte>? after)
     {
@@ -51,7 +51,7 @@ internal static class CheckpointRows
             : BlockKeys(connection, default);
     }
 
-    // From the row on to which a key belongs.
+    // Starts at the row that covers the key.
     private static IEnumerable<KeyRecord> BlockKeys(SqliteConnection connection, ReadOnlyMemory<byte> key)
     {
         using var statement = Prepare(
@@ -62,7 +62,7 @@ internal static class CheckpointRows
                 yield return record;
     }
 
-    // As the formats before had them: each in a row of its own.
+    // Reads the older formats, which have one row per key.
     private static IEnumerable<KeyRecord> RowKeys(SqliteConnection connection, ReadOnlyMemory<byte>? after)
     {
         using var statement = Prepare(
@@ -81,8 +81,10 @@ internal static class CheckpointRows
         }
     }
 
-    /// <summary>The keys of a row whose first columns are its start, they, and their checksum; valid until the next
-    /// step.</summary>
+    /// <summary>
+    /// Reads a row whose first columns are the start key, the records and the checksum. The result is valid until the
+    /// statement's next step.
+    /// </summary>
     /// <exception cref="FormatException">The data is damaged.</exception>
     internal static KeyBlock Block(sqlite3_stmt statement)
     {
@@ -117,7 +119,7 @@ internal static class CheckpointRows
         {
             var lease = new LeaseRecord(
                 Number(statement, 0), Number(statement, 1), Number(statement, 2), Number(statement, 4));
-            // Also one that comes twice, of a tree that is damaged.
+            // This also detects duplicates from a damaged B-tree.
             if (lease.Id <= after || LeaseTable.ChecksumOf(lease) != (ulong)Number(statement, 3))
                 throw new FormatException($"lease {lease.Id} is damaged");
             after = lease.Id;
@@ -198,7 +200,7 @@ internal static class CheckpointRows
             ref Unsafe.AddByteOffset(ref Unsafe.NullRef<byte>(), bytes), Length(row, column));
     }
 
-    // Called for millions of rows: without what the package does around each call.
+    // These run for millions of rows, so they bypass the per-call overhead of the SQLite wrapper.
     [SuppressGCTransition]
     [DllImport("e_sqlite3", EntryPoint = "sqlite3_column_blob")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -11,7 +11,7 @@ internal static class CheckpointSchema
     /// <summary>The first format with <see cref="Access"/>.</summary>
     public const int FirstWithAccess = 5;
 
-    /// <summary>What the first format lacks.</summary>
+    /// <summary>What format 2 adds.</summary>
     public const string Second = """
         ALTER TABLE checkpoint ADD COLUMN leases INTEGER NOT NULL DEFAULT 0;
         ALTER TABLE checkpoint ADD COLUMN first_change INTEGER NOT NULL DEFAULT 1;
@@ -64,13 +64,13 @@ internal static class CheckpointSchema
 
     private static readonly string Bytes = Convert.ToHexString([.. Enumerable.Range(0, 256).Select(i => (byte)i)]);
 
-    // A byte of the records, as a number: its place among all of them.
+    // SQL for the value of a byte, found as its position in a blob of all byte values.
     private static string Byte(string at) => $"(instr(bytes, substr(records, {at}, 1)) - 1)";
 
     private static string Int32(string at) => string.Join(
         " | ", Enumerable.Range(0, 4).Select(i => $"({Byte($"{at} + {i}")} << {8 * i})"));
 
-    // One of the numbers that have seven bits a byte. SQLite looks for it only where it is asked for.
+    // SQL that decodes a varint. SQLite evaluates it only if a query uses the column.
     private static string Number(int number) => $"""
         (WITH RECURSIVE number (place, count, shift, part) AS (
           SELECT at + 9, 0, 0, 0

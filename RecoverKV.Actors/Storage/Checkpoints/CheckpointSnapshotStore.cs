@@ -24,14 +24,16 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     /// <summary>The checkpoint beside it.</summary>
     public string Store => Path.Combine(Path.GetDirectoryName(journal)!, CheckpointFile.Name);
 
-    // Of no use to a second replica: the first one may have changed the file.
+    // Used only once, because the first replica may change the file.
     private Task<LoadedCheckpoint>? _ahead;
 
     /// <summary>An empty state.</summary>
     public KeyValueState NewState() => newState();
 
-    /// <summary>Begins to read the checkpoint, if there is one, for the first who asks for it: an actor system takes
-    /// half a second to start.</summary>
+    /// <summary>
+    /// Starts loading the checkpoint, if any, during the half second that the actor system takes to start. The first
+    /// caller gets the result.
+    /// </summary>
     public void LoadAhead()
     {
         if (File.Exists(Store)) _ahead = OwnThread.Run(LoadNow);
@@ -59,15 +61,15 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
 /// <param name="Took">How long loading took.</param>
 internal sealed record LoadedCheckpoint(CheckpointHead? Head, KeyValueState State, TimeSpan Took);
 
-/// <summary>R10: a replica as its checkpoint has it.</summary>
-/// <param name="Base">Where the log goes on.</param>
-/// <param name="State">The state there.</param>
+/// <summary>R10: a replica restored from its checkpoint.</summary>
+/// <param name="Base">The position at which the log continues.</param>
+/// <param name="State">The state at that position.</param>
 /// <param name="JournalEnd">The last fact that the journal had when the checkpoint was about to be read.</param>
-/// <param name="Incoming">What there is of a peer's state.</param>
+/// <param name="Incoming">The progress of an incomplete state transfer.</param>
 internal sealed record RestoredReplica(
     LogBase Base, KeyValueState State, long JournalEnd, TakenState? Incoming)
 {
-    /// <summary>How many keys the checkpoint has; the state goes on from there.</summary>
+    /// <summary>The number of keys in the checkpoint, before any replay.</summary>
     public long Keys { get; } = State.Count;
 }
 
@@ -78,7 +80,7 @@ internal sealed record RestoredReplica(
 /// </summary>
 internal sealed class CheckpointSnapshotStore : SnapshotStore
 {
-    /// <summary>What follows the name of a checkpoint that was quarantined.</summary>
+    /// <summary>The file name suffix of a quarantined checkpoint.</summary>
     public const string Damaged = ".damaged";
 
     private readonly CheckpointSetup _setup = Context.System.Settings.Setup.Get<CheckpointSetup>().Value;
@@ -111,7 +113,7 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
             return isNeeded ? throw Lacking(before, "it is missing", null) : Without(persistenceId, end);
         if (Read(persistenceId, isNeeded ? before : 0) is not { Head: { } head } loaded)
             return isNeeded ? throw Lacking(before, "it contains no checkpoint", null) : Without(persistenceId, end);
-        // Nothing is damaged: its own one is somewhere.
+        // Another replica's checkpoint is a misplaced file, not damage.
         if (head.Replica != persistenceId)
             throw new NodeFailedException(
                 $"{_setup.Store} is the checkpoint of {head.Replica}, not of {persistenceId}, whose journal begins at "
@@ -129,14 +131,14 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
             new RestoredReplica(head.Base, loaded.State, end, Incoming()));
     }
 
-    // Of a replica that takes the state of a peer, and has no other.
+    // A replica without a checkpoint may still have an incomplete state transfer.
     private SelectedSnapshot? Without(string persistenceId, long end) => Incoming() is { } incoming
         ? new SelectedSnapshot(
             new SnapshotMetadata(persistenceId, 0, File.GetLastWriteTimeUtc(_setup.Journal)),
             new RestoredReplica(LogBase.None, _setup.NewState(), end, incoming))
         : null;
 
-    // What cannot be read is taken anew.
+    // An unreadable state transfer is restarted.
     private TakenState? Incoming()
     {
         var path = _setup.Store + CheckpointFile.Incoming;
@@ -151,7 +153,7 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
         }
     }
 
-    // Without it nobody knows what the replica had.
+    // The state cannot be rebuilt from a truncated journal alone.
     private DamagedFolderException Lacking(long before, string how, Exception? cause) => JournalFile.Damaged(
         _setup.Store, $"{how}; the journal begins at event {before} and needs its checkpoint", cause);
 

@@ -13,10 +13,10 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
 {
     private readonly PacedSync _log = new(path + "-wal"), _file = new(path);
 
-    // Whether all of it is in the file.
+    // Whether the whole log has been copied into the file.
     private bool _isMoved = LengthOf(path) == 0;
 
-    /// <summary>How long that of a file is; 0 if there is none.</summary>
+    /// <summary>The length of a file's write-ahead log; 0 if there is none.</summary>
     public static long LengthOf(string path) => new FileInfo(path + "-wal") is { Exists: true } log ? log.Length : 0;
 
     /// <summary>Makes the checkpoint that a start has read durable, because its writer may have ended before the sync.
@@ -68,13 +68,13 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
     /// <summary>A transaction is about to begin.</summary>
     public void Begin()
     {
-        // There may be space by now, or nobody reads it any more.
+        // Retry the copy, because space may have been freed or a reader may have finished.
         if (!_isMoved) Sync();
         _log.Begin();
         _ = Written(resets: true);
     }
 
-    /// <summary>Brings most of what the transaction has written so far to the disk.</summary>
+    /// <summary>Writes back most of what the transaction has written so far.</summary>
     public void Run() => Guard(() => _log.Run(end: Written(resets: false)));
 
     // Bytes of the pages that SQLite has put into the log.
@@ -84,8 +84,8 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         return (long)pages * CheckpointFile.PageBytes;
     }
 
-    /// <summary>Moves it into the file, without care for a loss of power.</summary>
-    /// <param name="writesBack">Whether to bring most of that to the disk too.</param>
+    /// <summary>Copies the log into the file, without protection against a power loss.</summary>
+    /// <param name="writesBack">Whether to also write most of the pages back to the disk.</param>
     public void MoveUnsynced(bool writesBack)
     {
         Move();

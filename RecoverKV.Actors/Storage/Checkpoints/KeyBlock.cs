@@ -5,35 +5,36 @@ using RecoverKV.Actors.State;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R10: the keys of one row of a checkpoint, back to back: the lengths of key and value in four bytes each, that of the
-/// other numbers in one, these (<see cref="RecordFields"/>), key, and value. It goes over them without copies.
+/// R10: iterates over the records in one row of a checkpoint, without copying. A record consists of the key length and
+/// value length (four bytes each), the length of its <see cref="RecordFields"/> (one byte), those fields, the key and
+/// the value.
 /// </summary>
-/// <param name="bytes">All of them.</param>
+/// <param name="bytes">The records of the row.</param>
 internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _rest = bytes;
     private ReadOnlySpan<byte> _numbers;
 
-    // Up to the numbers.
+    // The size of the three lengths.
     private const int Head = 2 * sizeof(int) + 1;
 
-    /// <summary>The most bytes of a record beside its key and its value.</summary>
+    /// <summary>The maximum size of a record without its key and value.</summary>
     public const int MaxNumbers = Head + RecordFields.MaxBytes;
 
-    /// <summary>The key that it is at.</summary>
+    /// <summary>The current key.</summary>
     public ReadOnlySpan<byte> Key { get; private set; }
 
-    /// <summary>Its value.</summary>
+    /// <summary>The current value.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
-    /// <summary>The rest, read each time.</summary>
+    /// <summary>The other fields, decoded on each access.</summary>
     public readonly RecordFields Fields => RecordFields.Read(_numbers);
 
-    /// <summary>All of its record, as it stands in the row.</summary>
+    /// <summary>The whole encoded record.</summary>
     public ReadOnlySpan<byte> Record { get; private set; }
 
-    /// <summary>Goes to the next one, if there is any.</summary>
-    /// <exception cref="FormatException">The bytes are none of records.</exception>
+    /// <summary>Advances to the next record, if there is one.</summary>
+    /// <exception cref="FormatException">The bytes are not valid records.</exception>
     public bool Next()
     {
         if (_rest.IsEmpty) return false;
@@ -52,7 +53,7 @@ internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
 
     private static FormatException Torn() => new("a key block ends in the middle of a record");
 
-    /// <summary>Copies all that are left.</summary>
+    /// <summary>Copies the remaining records.</summary>
     public List<KeyRecord> ToRecords()
     {
         var (bytes, records, at) = (_rest.ToArray().AsMemory(), new List<KeyRecord>(), 0);
@@ -67,11 +68,11 @@ internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
         return records;
     }
 
-    /// <summary>That of a row, with the key from which on it has them.</summary>
+    /// <summary>The checksum of a row, including its start key.</summary>
     public static ulong Checksum(ReadOnlySpan<byte> start, ReadOnlySpan<byte> records) =>
         XxHash3.HashToUInt64(records, (long)XxHash3.HashToUInt64(start));
 
-    /// <summary>Writes a record, and says in how many bytes.</summary>
+    /// <summary>Writes a record and returns its length.</summary>
     public static int Write(Span<byte> to, in KeyRecord record)
     {
         BinaryPrimitives.WriteInt32LittleEndian(to, record.Key.Length);

@@ -8,15 +8,17 @@ namespace RecoverKV.Actors.Storage;
 /// R10: writes the keys of a checkpoint in sorted order, with as many in a row as fit into a page. SQLite's cost per
 /// row far exceeds the cost per key, and changes arrive mostly sorted, so many share a row. Not thread-safe.
 /// </summary>
-/// <remarks>Invariants: the keys of a row are at or above its <c>start</c>, and below that of the next one; that of the
-/// first row is empty.</remarks>
+/// <remarks>
+/// Invariants: a row's keys are at or above its <c>start</c>, and below the next row's. The first row's <c>start</c> is
+/// empty.
+/// </remarks>
 /// <param name="connection">The file.</param>
 internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
 {
-    // What a row needs of its page beside its start and its records: with more it would have a second page.
+    // The bytes of a page reserved for row overhead, so that a row needs no overflow page.
     private const int Overhead = 64;
 
-    // What has less is joined with the next row, unless that is a single long record.
+    // A smaller row is merged with the next one, unless that is a single long record.
     private const int MinBytes = CheckpointFile.PageBytes / 4;
 
     private readonly sqlite3_stmt _find = CheckpointRows.Prepare(
@@ -31,18 +33,18 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         connection, "UPDATE blocks SET records = ?, checksum = ? WHERE id = ?");
     private readonly sqlite3_stmt _remove = CheckpointRows.Prepare(connection, "DELETE FROM blocks WHERE id = ?");
 
-    // The records of a row as they are to be, back to back, and where each begins.
+    // The new records of a row, back to back, and their offsets.
     private readonly List<int> _starts = [];
     private byte[] _bytes = new byte[16 * CheckpointFile.PageBytes];
     private int _length;
 
-    // What changes, and the first that is not done.
+    // The changes, and the index of the first pending one.
     private List<KeyRecord> _changes = [];
     private bool _areGone;
     private int _next;
 
-    /// <summary>Puts keys, or takes them out.</summary>
-    /// <param name="keys">The keys, each of them once; they are put in order.</param>
+    /// <summary>Writes or deletes keys.</summary>
+    /// <param name="keys">Distinct keys. The list is sorted in place.</param>
     /// <param name="areGone">Whether they were deleted.</param>
     /// <exception cref="FormatException">A row is damaged.</exception>
     /// <exception cref="SqliteException">The file cannot be read, or written.</exception>
@@ -66,7 +68,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         }
     }
 
-    // Mostly they are in order.
+    // The keys are usually sorted already.
     private static void Sort(List<KeyRecord> keys)
     {
         static int Compare(KeyRecord one, KeyRecord other) => one.Key.Span.SequenceCompareTo(other.Key.Span);
@@ -78,7 +80,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         }
     }
 
-    // Takes the records of the row to which a key belongs, with all changes of it.
+    // Merges the row that covers the key with all changes to that row.
     private (long? Id, byte[] Start, byte[]? End) Merge(ReadOnlySpan<byte> key)
     {
         CheckpointRows.BindBytes(_find, 1, key);
@@ -109,7 +111,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         }
     }
 
-    // Where the next row starts; null behind the last one.
+    // The start key of the next row; null for the last row.
     private byte[]? EndOf(byte[] start)
     {
         CheckpointRows.BindBytes(_findNext, 1, start);
@@ -127,7 +129,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         return isOfOnePage;
     }
 
-    // Those below a key; all that are left if there is none.
+    // Takes the changes below the end key, or all remaining ones if there is no end key.
     private void TakeChanges(ReadOnlySpan<byte> end)
     {
         while (_next < _changes.Count && (end.IsEmpty || _changes[_next].Key.Span.SequenceCompareTo(end) < 0))
@@ -155,7 +157,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         if (_length + more > _bytes.Length) Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, _length + more));
     }
 
-    // In the row that was there, and as many behind it as are needed, of about equal length.
+    // Writes the records to the existing row and as many new rows as needed, all of about equal length.
     private void Store(long? id, byte[] start)
     {
         var most = MaxBytes(start);
@@ -173,7 +175,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         while (at < _starts.Count);
     }
 
-    // So many bytes of records fit into a page; with a long start there is a second one in any case.
+    // The bytes of records that fit into a page. A long start key needs an overflow page anyway.
     private static int MaxBytes(byte[] start) => Math.Max(MinBytes, CheckpointFile.PageBytes - Overhead - start.Length);
 
     private int EndAt(int record) => record + 1 < _starts.Count ? _starts[record + 1] : _length;

@@ -6,15 +6,14 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// A node's data directory: <c>identity</c>, <c>journal.db</c>, <c>journal.count</c> (<see cref="JournalCount"/>), once
-/// there is a checkpoint <c>store.db</c>, and the <c>lock</c> that keeps it to one process. A journal without its
-/// identity, or an identity without its journal, is never trusted: the one would be another replica's, the other the
-/// loss of promises and entries under an old name (R11).
+/// A node's data directory: <c>identity</c>, <c>journal.db</c>, <c>journal.count</c> (<see cref="JournalCount"/>), the
+/// checkpoint <c>store.db</c> if there is one, and the <c>lock</c> that restricts it to one process. A journal without
+/// an identity is never trusted, because it may be another replica's. Neither is an identity without a journal, because
+/// that replica has lost its promises and entries (R11).
 /// </summary>
 /// <remarks>
-/// The journal is created first and the identity, which vouches for it, last; a retirement first renames the identity
-/// and moves it last. So each file tells how far an interrupted change had come, and <see cref="Open"/> finishes it.
-/// Not thread-safe.
+/// Creation writes the journal first and the identity last. Retirement renames the identity first and moves it last.
+/// The files therefore show how far an interrupted change got, and <see cref="Open"/> completes it. Not thread-safe.
 /// </remarks>
 public sealed class DataFolder : IDisposable
 {
@@ -53,7 +52,7 @@ public sealed class DataFolder : IDisposable
     /// <summary>Full path of the checkpoint; there may be none.</summary>
     public string Store => In(CheckpointFile.Name);
 
-    /// <summary>The replica whose directory it is.</summary>
+    /// <summary>The replica that owns the directory.</summary>
     public MemberId Member { get; private set; }
 
     /// <summary>
@@ -75,14 +74,15 @@ public sealed class DataFolder : IDisposable
     /// <summary>What was quarantined at this start, and why; null if nothing was.</summary>
     public string? Notice { get; private set; }
 
-    /// <summary>Whether this start made it: the replica holds nothing and has promised nothing.</summary>
+    /// <summary>Whether this start created the replica, which therefore has no entries or promises.</summary>
     public bool IsNew { get; private set; }
 
     /// <summary>The name of the replica in the journal.</summary>
     public string PersistenceId => PersistenceIdOf(Member);
 
-    /// <summary>R11: the number of a fact that the journal has had, or 0: a journal that ends before it has lost its
-    /// tail.</summary>
+    /// <summary>
+    /// R11: the number of a fact known to have been durable, or 0. A journal that ends before it has lost its tail.
+    /// </summary>
     public long DurableFacts { get; private set; }
 
     /// <summary>
@@ -91,11 +91,13 @@ public sealed class DataFolder : IDisposable
     /// </summary>
     internal TimeSpan SilentSince { get; set; }
 
-    /// <summary>R11: whether this replica succeeds another one that had lost its data: so there was a store.</summary>
+    /// <summary>R11: whether this replica replaces one that lost its data, so a cluster already existed.</summary>
     public bool IsSuccessor => RetiredDirectories().Any() || DamagedDirectories().Length > 0;
 
-    /// <summary>For tests: the peers that this node may fill its gaps from, until that is lifted, over restarts too;
-    /// null for all.</summary>
+    /// <summary>
+    /// For tests: the peers from which this node may fill gaps; null for all. The restriction survives restarts until
+    /// it is lifted.
+    /// </summary>
     public NodeId[]? HealFrom
     {
         get => File.Exists(HealFromFile) ? [.. File.ReadAllLines(HealFromFile).Select(n => new NodeId(n))] : null;
@@ -124,7 +126,7 @@ public sealed class DataFolder : IDisposable
 
     private string AsideFile => In("aside");
 
-    /// <summary>Opens the directory of a node, or makes it.</summary>
+    /// <summary>Opens or creates a node's data directory.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="node">The node.</param>
     /// <param name="setDamagedAside">R11: whether to quarantine damaged files and start over.</param>
@@ -181,9 +183,8 @@ public sealed class DataFolder : IDisposable
     }
 
     /// <summary>
-    /// R11: moves everything aside, into a directory <c>retired-N</c>, and starts over under a new incarnation. As
-    /// others have all that is committed then, only the newest few of such directories are kept. The journal must not
-    /// be in use.
+    /// R11: moves the files into <c>retired-N</c> and starts over under a new incarnation. Only the newest few retired
+    /// directories are kept, because the peers have all committed data. The journal must not be in use.
     /// </summary>
     public void Retire()
     {
@@ -271,7 +272,7 @@ public sealed class DataFolder : IDisposable
     /// <summary>The name of a replica in its journal.</summary>
     internal static string PersistenceIdOf(MemberId member) => $"{ReplicaPrefix}{member.Node}-{member.Incarnation:D}";
 
-    /// <summary>Whose name it is in a journal; null if it is nobody's.</summary>
+    /// <summary>The replica that a persistence id names; null if the id is invalid.</summary>
     internal static MemberId? MemberOf(string persistenceId)
     {
         const int incarnation = 36;
@@ -322,8 +323,7 @@ public sealed class DataFolder : IDisposable
     }
 
     /// <summary>
-    /// R11: it is damage, for which the directory may go aside, only where the journal says that the directory is this
-    /// node's.
+    /// R11: a lost identity counts as damage, and allows quarantine, only if the journal names this node.
     /// </summary>
     private NodeFailedException WithoutIdentity(string how)
     {
@@ -382,7 +382,7 @@ public sealed class DataFolder : IDisposable
         // The retired files must name their replica and cluster, because a start after a crash has no other source.
         if (File.Exists(IdentityFile) && Identity.Parse(File.ReadAllText(IdentityFile)) is null)
             DurableFiles.Move(IdentityFile, DamagedIdentityFile);
-        // It may be what somebody has deleted.
+        // The identity file itself may have been deleted.
         if (File.Exists(IdentityFile)) DurableFiles.Move(IdentityFile, RetiringFile);
         else DurableFiles.Write(RetiringFile, new Identity(Member, _cluster, HasSmallLimits).Text);
     }
@@ -391,7 +391,7 @@ public sealed class DataFolder : IDisposable
     {
         if (!File.Exists(RetiringFile))
         {
-            // It had not begun, or has ended.
+            // The retirement either never began or is complete.
             File.Delete(AsideFile);
             return;
         }

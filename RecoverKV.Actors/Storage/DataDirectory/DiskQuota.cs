@@ -12,7 +12,7 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="sharers">The number of nodes that probably write to the volume.</param>
 internal sealed class DiskQuota(string folder, long? quota, int sharers)
 {
-    /// <summary>The file that keeps space.</summary>
+    /// <summary>The name of the reserve file.</summary>
     internal const string ReserveName = "reserve";
 
     private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024;
@@ -25,19 +25,19 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     /// <summary>False for a key space, which shares the reserve file of its node.</summary>
     public bool KeepsReserve { get; init; } = true;
 
-    /// <summary>How large the file of a checkpoint may become with the space that there was at the last look.</summary>
+    /// <summary>The largest checkpoint file that the space allowed at the last check.</summary>
     public long MaxBytes { get; private set; } = long.MaxValue;
 
-    /// <summary>The size of the directory at the last look, and the size at which it would have been full.</summary>
+    /// <summary>The directory's size at the last check, and the size at which it would have been full.</summary>
     public (long Used, long Limit) Size { get; private set; }
 
     /// <summary>The share of the space that data awaiting truncation may take.</summary>
     public static long ShareOf(string folder, long? quota) =>
         Math.Min(quota ?? long.MaxValue, new DriveInfo(folder).TotalSize) / 8;
 
-    /// <summary>Why there is no space, in a few words; null if there is.</summary>
-    /// <param name="most">About the most that a checkpoint's file has.</param>
-    /// <exception cref="IOException">The volume cannot be looked at.</exception>
+    /// <summary>Checks the space. Returns a short reason if it is insufficient, otherwise null.</summary>
+    /// <param name="most">The estimated maximum size of the checkpoint file.</param>
+    /// <exception cref="IOException">The volume cannot be queried.</exception>
     public string? Look(long most)
     {
         var volume = new DriveInfo(folder);
@@ -49,7 +49,7 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
         // Hysteresis: the full state ends only well above the threshold.
         if (_full is not null) needed += reserve;
         var left = (quota ?? long.MaxValue) - used;
-        // What is added goes into the log, the file, and the journal.
+        // New data is stored three times: in the checkpoint, its write-ahead log and the journal.
         var available = Math.Min(left, free / _sharers) - needed;
         (MaxBytes, Size) = (most + available / 3, (used, used + Math.Max(0, available)));
         var full = left < needed ? Words(left, "recoverkv.quota.disk", needed)
@@ -104,14 +104,14 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
         return free;
     }
 
-    // Also what was quarantined.
+    // Includes retired and quarantined files.
     private (long All, long File, long Log) Used()
     {
         long all = 0, store = 0, log = 0;
         foreach (var file in DirectoryContents.AllFiles(folder))
         {
             if (file.FullName == _reserve) continue;
-            // A file may go while one looks.
+            // A file may be deleted during the scan.
             var length = file.Exists ? file.Length : 0;
             all += length;
             if (file.DirectoryName != folder) continue;

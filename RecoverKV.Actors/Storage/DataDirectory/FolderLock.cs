@@ -18,8 +18,8 @@ internal sealed class FolderLock : IDisposable
     /// <summary>False if the directory was replaced, for example by a copy. Its lock file is then unlocked.</summary>
     public bool IsInPlace => !_isSeen || Obstacle(_file.Name) is not null;
 
-    /// <summary>The lock of what stands there now.</summary>
-    /// <exception cref="NodeFailedException">Another node has it.</exception>
+    /// <summary>Returns a lock on the directory that is now at this path.</summary>
+    /// <exception cref="NodeFailedException">Another node holds the lock.</exception>
     public FolderLock Renew()
     {
         if (_isSeen && File.Exists(_file.Name) && IsInPlace) return this;
@@ -27,7 +27,7 @@ internal sealed class FolderLock : IDisposable
         return Take(Path.GetDirectoryName(_file.Name)!);
     }
 
-    // Why nobody else can have the lock now; null if somebody could.
+    // The error from trying to take the lock; null if it is free.
     private static IOException? Obstacle(string file)
     {
         try
@@ -41,7 +41,7 @@ internal sealed class FolderLock : IDisposable
         }
     }
 
-    /// <exception cref="NodeFailedException">Another node has the directory.</exception>
+    /// <exception cref="NodeFailedException">Another node holds the lock.</exception>
     public static FolderLock Take(string folder)
     {
         var file = Open(folder, FileMode.OpenOrCreate, FileAccess.ReadWrite);
@@ -62,10 +62,8 @@ internal sealed class FolderLock : IDisposable
         return new FolderLock(file);
     }
 
-    /// <summary>
-    /// Keeps nodes away from a directory in which nothing may be changed; null if no node ever used it.
-    /// </summary>
-    /// <exception cref="NodeFailedException">A node has the directory.</exception>
+    /// <summary>Locks a directory without modifying it; null if no node has ever used it.</summary>
+    /// <exception cref="NodeFailedException">A node holds the lock.</exception>
     public static FolderLock? TakeForReading(string folder) =>
         File.Exists(LockFile(folder)) ? new FolderLock(Open(folder, FileMode.Open, FileAccess.Read)) : null;
 
@@ -73,7 +71,7 @@ internal sealed class FolderLock : IDisposable
 
     private static string LockFile(string folder) => Path.Combine(folder, "lock");
 
-    // The holder's lock keeps others from reading the locked file: its process id stands in another.
+    // The process id is in a separate file, because other processes cannot read the locked one.
     private static string PidFile(string folder) => Path.Combine(folder, "pid");
 
     private static FileStream Open(string folder, FileMode mode, FileAccess access)

@@ -2,9 +2,9 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Whose a data directory is: the content of its identity file.</summary>
+/// <summary>The contents of the identity file, which names the owner of a data directory.</summary>
 /// <param name="Member">The replica.</param>
-/// <param name="Cluster">R12: the cluster that it belongs to, from its first view on; empty before.</param>
+/// <param name="Cluster">R12: the cluster id; empty before the first view.</param>
 /// <param name="HasSmallLimits">Whether the cluster keeps the default key and value limits of 0.1.1.</param>
 internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimits = false)
 {
@@ -20,7 +20,7 @@ internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimi
         + $"node {Member.Node}\nincarnation {Member.Incarnation:D}\n"
         + $"cluster {(Cluster == Guid.Empty ? NoCluster : Cluster.ToString("D"))}\n";
 
-    /// <summary>Null if the text is no identity of a version that is known.</summary>
+    /// <summary>Returns null if the text is not an identity in a known format.</summary>
     public static Identity? Parse(string text) => text.Split('\n') switch
     {
         [OldFormat, var node, var incarnation, ""] => Of(node, incarnation, $"cluster {NoCluster}", true),

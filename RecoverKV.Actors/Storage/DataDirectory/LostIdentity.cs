@@ -3,11 +3,12 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R11: whose a directory is whose identity file is missing or damaged, as its other files tell.</summary>
+/// <summary>R11: infers a missing or damaged identity from the other files of a data directory.</summary>
 internal static class LostIdentity
 {
-    /// <summary>The replica that the journal names, with its store if that is beyond doubt; null if it names
-    /// none.</summary>
+    /// <summary>
+    /// The replica that the journal names, with its cluster id if that is certain; null if it names none.
+    /// </summary>
     /// <param name="journal">The journal; there may be none.</param>
     /// <param name="store">The checkpoint beside it; there may be none.</param>
     /// <exception cref="NodeFailedException">The journal cannot be read for now.</exception>
@@ -29,7 +30,7 @@ internal static class LostIdentity
         }
     }
 
-    // R12: that of the last view, as an earlier one may have had an id of which nothing came. Null if it has no view.
+    // R12: the cluster id of the last view, because an earlier view's id may have been abandoned. Null without a view.
     private static Guid? ClusterIn(SqliteConnection journal, string id)
     {
         Guid? cluster = null;

@@ -4,9 +4,9 @@ using Akka.Dispatch;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// Gives a dispatcher a thread of its own, for actors whose calls wait for the disk; named in the configuration. It
-/// sleeps while there is nothing to do. The threads of Akka's own pools look for work again and again before they do
-/// so, which under light load costs more than the work.
+/// Gives a dispatcher a dedicated thread, for actors that block on the disk. The configuration names this type. The
+/// thread sleeps as soon as it is idle, whereas Akka's pools spin first, which under light load costs more than the
+/// work.
 /// </summary>
 internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)

@@ -5,7 +5,7 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>File operations whose effect survives a power loss once they return.</summary>
 internal static class DurableFiles
 {
-    /// <summary>Creates or replaces a small file: whoever looks sees the whole old or the whole new one.</summary>
+    /// <summary>Creates or replaces a small file atomically.</summary>
     public static void Write(string path, string text) => Write(path, Encoding.UTF8.GetBytes(text));
 
     /// <summary>As above, with bytes.</summary>
@@ -26,7 +26,7 @@ internal static class DurableFiles
         e is IOException
         && (OperatingSystem.IsWindows() ? e.HResult is DiskFull or HandleDiskFull : e.HResult is NoSpace or Quota);
 
-    /// <summary>Whether a file could not be opened because somebody else has it for himself.</summary>
+    /// <summary>Whether opening a file failed because it is locked exclusively.</summary>
     public static bool IsHeld(IOException e) =>
         OperatingSystem.IsWindows() ? e.HResult == SharingViolation : e.HResult is WouldBlock or WouldBlockOfMac;
 
@@ -60,7 +60,7 @@ internal static class DurableFiles
         FlushFolder(Path.GetDirectoryName(path)!);
     }
 
-    /// <summary>Creates a directory and those above it.</summary>
+    /// <summary>Creates a directory and its missing parents.</summary>
     public static void CreateFolder(string path)
     {
         if (Directory.Exists(path)) return;
@@ -70,16 +70,16 @@ internal static class DurableFiles
         if (parent is not null) FlushFolder(parent);
     }
 
-    /// <summary>The uppermost directory that has to be made for one; null if it is there.</summary>
+    /// <summary>The topmost missing directory on a path; null if the path exists.</summary>
     public static string? FirstMissing(string path)
     {
         if (Directory.Exists(path)) return null;
         return Path.GetDirectoryName(path) is { } parent ? FirstMissing(parent) ?? path : path;
     }
 
-    /// <summary>Deletes a directory and those above it up to one, as far as they are empty.</summary>
+    /// <summary>Deletes a directory and its parents, as long as they are empty.</summary>
     /// <param name="path">The directory.</param>
-    /// <param name="first">The uppermost one that may go; null if none may.</param>
+    /// <param name="first">The topmost directory that may be deleted; null to delete none.</param>
     public static void DeleteEmpty(string path, string? first)
     {
         for (var folder = path; first is not null && folder.Length >= first.Length;

@@ -10,15 +10,15 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="path">The file.</param>
 internal sealed class PacedSync(string path) : IDisposable
 {
-    /// <summary>So much of a file is given back at once.</summary>
+    /// <summary>The bytes released in one step of shortening a file.</summary>
     public const long ShortBytes = 2 * 1024 * 1024;
 
     private const long Step = 512 * 1024;
 
-    // Written back already, or nothing was there.
+    // A step faster than this had no dirty pages to write.
     private static readonly TimeSpan Nothing = TimeSpan.FromMilliseconds(0.3);
 
-    // No more is appended at once: a few times what SQLite keeps in memory of it.
+    // An upper bound on the bytes appended at once: a few times the size of SQLite's cache.
     private const long Ahead = 64 * 1024 * 1024;
     private SafeFileHandle? _file;
     private long _from;
@@ -29,7 +29,7 @@ internal sealed class PacedSync(string path) : IDisposable
     /// <summary>
     /// Writes back most of what was appended since the last call. <see cref="Finish"/> syncs the rest.
     /// </summary>
-    /// <param name="end">About where it ends, if the file may be longer.</param>
+    /// <param name="end">The approximate end of the written data, if the file may be longer.</param>
     /// <exception cref="IOException">The disk fails.</exception>
     public void Run(long end = long.MaxValue) => _from = Sync(_from, Math.Min(end, _from + Ahead), rests: true);
 
@@ -52,15 +52,19 @@ internal sealed class PacedSync(string path) : IDisposable
         return last;
     }
 
-    /// <summary>Lets this thread sleep, for a quarter of a second at most: a disk that hung says nothing of the next
-    /// step. A timer would end up to a tick of the scheduler late, ten times as long as a step takes.</summary>
+    /// <summary>
+    /// Sleeps for at most a quarter of a second, because one disk stall does not predict another. A timer could fire a
+    /// scheduler tick late, which is ten times the duration of a step.
+    /// </summary>
     public static void Rest(TimeSpan time) => Thread.Sleep((int)Math.Ceiling(Math.Min(time.TotalMilliseconds, 250)));
 
     /// <summary>How long the file is.</summary>
     public long Length => RandomAccess.GetLength(Opened);
 
-    /// <summary>Cuts the file down to <see cref="ShortBytes"/>, in steps. A file system that tells the disk what is
-    /// free lets all other writes wait meanwhile, for about a millisecond a MiB.</summary>
+    /// <summary>
+    /// Truncates the file to <see cref="ShortBytes"/> in steps. A file system that discards freed blocks stalls all
+    /// other writes for about a millisecond per MiB.
+    /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
     public void Shorten()
     {
@@ -75,8 +79,8 @@ internal sealed class PacedSync(string path) : IDisposable
     private SafeFileHandle Opened =>
         _file ??= File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
-    /// <summary>All that was written is on the disk when it returns.</summary>
-    /// <param name="rests">Whether there are rests between the steps.</param>
+    /// <summary>Makes everything written durable.</summary>
+    /// <param name="rests">Whether to pause between the steps.</param>
     /// <exception cref="IOException">The disk fails.</exception>
     public void Finish(bool rests = true)
     {

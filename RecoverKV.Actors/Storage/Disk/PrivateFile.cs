@@ -3,7 +3,7 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>Files that nobody but their owner may read.</summary>
 internal static class PrivateFile
 {
-    /// <summary>Opens one to write; that it is private holds if it is made by this.</summary>
+    /// <summary>Opens a file for writing. An existing file keeps its permissions.</summary>
     public static StreamWriter Open(string path, FileMode mode) => new(path, Options(mode));
 
     /// <summary>Creates an empty one. SQLite gives the files beside a database the database's permissions.</summary>

@@ -3,9 +3,9 @@ using Akka.Persistence;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Tells a replica what became of its write: all of it is in the journal, or nothing.</summary>
+/// <summary>Reports the result of an atomic journal write to the replica.</summary>
 /// <param name="request">The write.</param>
-/// <param name="failure">Why nothing is; null: all is.</param>
+/// <param name="failure">The failure; null on success.</param>
 internal sealed class JournalAnswer(WriteMessages request, Exception? failure) : IThreadPoolWorkItem
 {
     /// <inheritdoc/>

@@ -6,9 +6,9 @@ using Microsoft.Win32.SafeHandles;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R11: how far a journal had come, in 16 bytes beside it: the number of a fact that was durable, and a checksum that
-/// binds it to its replica. Written after each commit and never synced, it can only lag behind the journal. So a
-/// journal that is behind it has lost its tail, such as a <c>journal.db-wal</c> that was deleted. Not thread-safe.
+/// R11: a 16-byte file with the number of a durable fact and a checksum that binds it to its replica. It is written
+/// after each commit and never synced, so it can only lag behind the journal. A journal that ends earlier has lost its
+/// tail, for example because <c>journal.db-wal</c> was deleted. Not thread-safe.
 /// </summary>
 /// <param name="path">The file.</param>
 internal sealed class JournalCount(string path) : IDisposable
@@ -24,12 +24,10 @@ internal sealed class JournalCount(string path) : IDisposable
     /// <summary>The file of a journal.</summary>
     public static string PathOf(string journal) => Path.Combine(Path.GetDirectoryName(journal)!, Name);
 
-    /// <summary>Makes the file of a journal without facts, on disk when it returns.</summary>
+    /// <summary>Durably creates the count file of an empty journal.</summary>
     public static void Create(string path, string persistenceId) => DurableFiles.Write(path, Content(persistenceId, 0));
 
-    /// <summary>The number in the file; null if there is none, or it is another replica's or damaged: then nothing is
-    /// known.
-    /// </summary>
+    /// <summary>The recorded number; null if the file is missing, damaged or another replica's.</summary>
     public static long? Read(string path, string persistenceId)
     {
         if (!File.Exists(path) || new FileInfo(path).Length != Length) return null;
@@ -52,7 +50,7 @@ internal sealed class JournalCount(string path) : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It lags behind a little longer: the facts are durable all the same.
+            // The count may lag, and the facts are still durable.
         }
     }
 

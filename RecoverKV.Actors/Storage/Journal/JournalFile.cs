@@ -35,15 +35,17 @@ public static class JournalFile
     private const int SqliteMismatch = 20;
     private const int SqliteNotADatabase = 26;
 
-    // Of SQLite's header: the versions that a program must know to write and to read the file. 2 stands for a
-    // write-ahead log, 1 for a file without one, as tools make it that copy a database.
+    // The offsets of the write and read versions in SQLite's header. Version 2 means WAL mode. Version 1 means no WAL,
+    // as in copies made by some tools.
     private const int WriteVersion = 18, ReadVersion = 19;
 
     // On macOS, SQLite flushes the drive's cache only with these. They have no effect on other systems.
     private const string FullSync = "PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON";
 
-    /// <summary>The plugin's table without the indexes that only its queries by tag and time want, and without a page
-    /// that each commit would write for a count that nobody asks for.</summary>
+    /// <summary>
+    /// The plugin's table, without the indexes for queries by tag and time, and without the unused counter that would
+    /// cost each commit a page write.
+    /// </summary>
     private const string Schema = """
         CREATE TABLE journal (
           ordering INTEGER PRIMARY KEY NOT NULL,
@@ -122,14 +124,14 @@ public static class JournalFile
         $"{FullSync}; PRAGMA synchronous = {(durability == Durability.Full ? "FULL" : "NORMAL")}; "
         + $"PRAGMA wal_autocheckpoint = 2000; PRAGMA journal_size_limit = 67108864; {pragmas}";
 
-    /// <summary>What an exception of the journal means to the operator, if it means that the file is damaged.</summary>
+    /// <summary>Describes a journal exception for the operator, if it indicates a damaged file.</summary>
     public static NodeFailedException? Damage(string path, Exception exception)
     {
         for (var cause = exception; cause is not null; cause = cause.InnerException)
         {
             if (cause is NodeFailedException known) return known;
             if (IsOfTheDisk(cause)) return Damaged(path, cause.Message, exception);
-            // What was written wrong, or by a newer build, is no damage of the disk.
+            // Data written incorrectly or by a newer build is not disk damage.
             if (cause is OtherFormException or SerializationException or InvariantViolationException
                 or InvalidCastException or SqliteException { SqliteErrorCode: SqliteError })
                 return new NodeFailedException(Damaged(path, cause.Message, exception).Message, exception);
@@ -172,12 +174,14 @@ public static class JournalFile
         exception is SyncFailedException
         || exception is SqliteException { SqliteErrorCode: SqliteIo } && !IsPassing(exception);
 
-    /// <summary>Whether a connection may only read, and always will, though the file may be written by then. (Of one
-    /// that somebody has moved away SQLite says so, too.)</summary>
+    /// <summary>
+    /// Whether the connection is read-only. It stays so even if the file becomes writable. SQLite reports the same
+    /// error for a file that was moved.
+    /// </summary>
     internal static bool IsReadOnly(Exception exception) =>
         exception is SqliteException { SqliteErrorCode: SqliteReadOnly, SqliteExtendedErrorCode: not SqliteMoved };
 
-    /// <summary>What a passing failure of a file is, for a client that waits.</summary>
+    /// <summary>Describes a transient failure for a waiting client.</summary>
     internal static string InWords(Exception exception, string file = "the journal") => exception is SqliteException e
         ? e.SqliteErrorCode switch
         {
@@ -242,7 +246,7 @@ public static class JournalFile
     /// </summary>
     internal static string? WrongHeader(string path)
     {
-        // Before it is opened: a pipe is empty, too, and would wait for somebody to write to it.
+        // Check before opening: a pipe also has length 0, and opening it would block until it has a writer.
         if (new FileInfo(path).Length == 0) return "it is empty";
         Span<byte> header = stackalloc byte[ReadVersion + 1];
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
@@ -255,7 +259,7 @@ public static class JournalFile
     private static void CheckWhole(string path, SqliteConnection connection)
     {
         var result = Scalar(connection, "PRAGMA quick_check(1)") as string ?? "the integrity check gave no result";
-        // What SQLite says where a page cannot be read; 11 is for one that is no page. The others may pass.
+        // SQLite reports unreadable pages this way. Code 11 means corruption, and other codes may be transient.
         if (result.Contains("error code=", StringComparison.Ordinal)
             && !result.Contains("error code=11", StringComparison.Ordinal))
             throw new NodeFailedException(
@@ -276,8 +280,7 @@ public static class JournalFile
         SqliteConnection.ClearPool(connection);
     }
 
-    /// <summary>The files that SQLite keeps for a journal: the file, its write-ahead log and that one's
-    /// index.</summary>
+    /// <summary>The files of a SQLite database: the main file, the write-ahead log and the WAL index.</summary>
     internal static IEnumerable<string> Files(string path) =>
         new[] { path, path + "-wal", path + "-shm", path + "-journal" }.Where(File.Exists);
 
@@ -289,7 +292,7 @@ public static class JournalFile
     internal static DamagedFolderException Damaged(string path, string how, Exception? cause) =>
         new($"{path} is damaged: {how.ReplaceLineEndings(" ").TrimEnd('.')}", HowToStartOver(path), cause);
 
-    /// <summary>Why a file was not read. A sector that the disk does not give back may never come again.</summary>
+    /// <summary>Describes a read failure. An unreadable sector may be lost permanently.</summary>
     internal static string Unread(string path, Exception cause) =>
         cause is SqliteException { SqliteErrorCode: SqliteIo } && !IsPassing(cause)
             ? $"{cause.OneLine()}. {HowToStartOver(path)}"
@@ -299,15 +302,17 @@ public static class JournalFile
         $"Move the data directory {Path.GetDirectoryName(path)} away to let the node start over from its peers. If no "
         + "majority of the nodes is left, `recoverkv rescue` creates a new cluster from the best data directory.";
 
-    /// <summary>How to connect. SQLite then locks the file for as long as the process has it open, against other
-    /// processes only: nobody else's lock can hold up a write. (On Windows there is no such mode.) Every connection of
-    /// the process must be of this kind, and for reading and writing, as another would take the lock away.</summary>
+    /// <summary>
+    /// Builds a connection string with which SQLite locks out other processes while the file is open, so that their
+    /// locks cannot delay a write. Windows has no such mode. Every connection of this process must use it and be
+    /// read-write, because any other connection would release the lock.
+    /// </summary>
     internal static string ConnectionString(
         string path, SqliteOpenMode mode = SqliteOpenMode.ReadWrite, bool pooling = true)
     {
         var builder = new SqliteConnectionStringBuilder
         {
-            // SQLite takes some names for something else: "file:..." for an address, ":memory:" for no file.
+            // A full path keeps SQLite from interpreting names such as "file:..." and ":memory:".
             DataSource = Path.GetFullPath(path),
             Mode = mode,
             Pooling = pooling,
@@ -321,8 +326,8 @@ public static class JournalFile
     /// killed.</summary>
     /// <param name="path">The file.</param>
     /// <param name="read">What to do with it.</param>
-    /// <param name="keepOpen">Whether it stays open for who reads it next, until <see cref="Close"/>: the last one to
-    /// close it moves its log into it, and waits for the disk.</param>
+    /// <param name="keepOpen">Whether to keep the file open until <see cref="Close"/>. Closing the last connection
+    /// copies the write-ahead log and waits for the disk.</param>
     internal static T Read<T>(string path, Func<SqliteConnection, T> read, bool keepOpen = false)
     {
         try
@@ -346,7 +351,7 @@ public static class JournalFile
         return command.ExecuteScalar();
     }
 
-    /// <summary>Runs statements that give nothing.</summary>
+    /// <summary>Runs statements that return no rows.</summary>
     internal static void Execute(DbConnection connection, string sql)
     {
         using var command = connection.CreateCommand();

@@ -20,12 +20,11 @@ internal sealed class JournalTable : IDisposable
 
     /// <summary>One event.</summary>
     /// <param name="Number">Its sequence number: the number of the fact.</param>
-    /// <param name="Fact">What it says.</param>
+    /// <param name="Fact">The payload.</param>
     /// <param name="Writer">The run of the replica that wrote it.</param>
     public readonly record struct Row(long Number, Fact Fact, string Writer);
 
-    /// <summary>Takes an open connection; for writing also what moves its log beside its commits, and what counts them.
-    /// </summary>
+    /// <summary>Takes ownership of an open connection. A writer also passes its log copier and fact count.</summary>
     public JournalTable(SqliteConnection connection, WriteAheadLog? log = null, JournalCount? count = null)
     {
         (_connection, _log, _count) = (connection, log, count);
@@ -47,8 +46,7 @@ internal sealed class JournalTable : IDisposable
     /// <summary>Whether commits use <see cref="WalDataSync"/>.</summary>
     public bool SyncsDataOnly { get; private set; }
 
-    /// <summary>Appends events whose payloads are facts; ends when all of them are as durable as the connection's
-    /// settings say, or none.</summary>
+    /// <summary>Atomically appends events whose payloads are facts, with the connection's durability.</summary>
     /// <returns>Their bytes.</returns>
     public long Append(IReadOnlyCollection<IPersistentRepresentation> events)
     {
@@ -86,10 +84,10 @@ internal sealed class JournalTable : IDisposable
     /// <inheritdoc cref="WriteAheadLog.Recover"/>
     public void Recover() => _log?.Recover();
 
-    /// <summary>Moves the write-ahead log into the file if it is time; seldom waits for the disk.</summary>
+    /// <summary>Copies the write-ahead log into the file when due. Rarely blocks on the disk.</summary>
     public void MoveLog() => _log?.Run();
 
-    /// <summary>Moves all of it, and waits for the disk: what is written next needs no more space for it.</summary>
+    /// <summary>Copies the whole write-ahead log synchronously, so that later writes reuse its space.</summary>
     public void MoveWholeLog() => _log?.RunWhole();
 
     /// <summary>The number of the last event; 0 if there is none.</summary>
@@ -205,7 +203,7 @@ internal sealed class JournalTable : IDisposable
 
     private bool _givesBack;
 
-    // More than will be written again soon, or a good part of what the volume has left.
+    // Whether the free pages exceed what will be written soon, or a large share of the volume's free space.
     private bool HasExcessFreePages(long next)
     {
         if (JournalFile.Scalar(_connection, "PRAGMA freelist_count") is not long free || free < GivenBack
@@ -218,17 +216,17 @@ internal sealed class JournalTable : IDisposable
 
     private const int PageSize = 4096;
 
-    // Of what the volume has left.
+    // Free pages are limited to the volume's free space divided by this.
     private const int SpareShare = 4;
 
     /// <summary>The bytes truncated in one step, unless more were written since the last one.</summary>
     internal const int TruncateStepBytes = 1024 * 1024;
     private const int MaxTruncatedRows = 512;
 
-    // Pages in a step; each is read from the end of the file, and written elsewhere.
+    // The pages released in one step. Each is read from the end of the file and written elsewhere.
     private const int GivenBack = 64;
 
-    // What is written until the next checkpoint is spared, but no more than this.
+    // The most free space that is kept for writes until the next checkpoint.
     private const long MaxSpare = 64 * 1024 * 1024;
 
     private long LastOfSome(string persistenceId, long before, long most)

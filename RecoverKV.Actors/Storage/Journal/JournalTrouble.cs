@@ -1,6 +1,5 @@
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>The journal tells its replica why facts do not get to the disk for now; they wait, and are tried
-/// again.</summary>
-/// <param name="What">What is wrong, in a few words; null when it is over.</param>
+/// <summary>Notifies the replica that journal writes are failing temporarily and are being retried.</summary>
+/// <param name="What">A short description; null when writes succeed again.</param>
 internal sealed record JournalTrouble(string? What);

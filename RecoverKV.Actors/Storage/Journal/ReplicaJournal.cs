@@ -15,7 +15,7 @@ using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Tells a node's journal actor its file.</summary>
+/// <summary>Passes a node's journal file to its journal actor.</summary>
 /// <param name="path">The SQLite file.</param>
 /// <param name="durability">What a commit waits for.</param>
 /// <param name="pragmas">Further PRAGMAs of the connection, for specs.</param>
@@ -40,10 +40,10 @@ internal sealed class ReplicaJournalSetup(string path, Durability durability, st
 }
 
 /// <summary>
-/// The journal plugin of Akka.Persistence.Sql with a shorter way for events. The plugin takes an event over a stream, a
-/// task and three actors to the disk and back, and replays through a compiled query and another stream; here the
-/// journal's own actor inserts all events of a request by one prepared statement in one transaction, reads them
-/// row by row, and answers the replica directly. The table is the plugin's: either can read what the other wrote.
+/// The journal plugin of Akka.Persistence.Sql with a fast path. The base plugin writes through a stream, a task and
+/// three actors, and replays through a compiled query and another stream. This actor inserts a request's events with
+/// one prepared statement in one transaction, replays row by row, and responds directly to the replica. Both use the
+/// same table and can read each other's events.
 /// </summary>
 /// <remarks>
 /// The actor blocks on the disk, so it needs its own dispatcher. Requests run in order, so a replay never misses a
@@ -66,7 +66,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private bool _pluginStarted;
     private bool _hadIoError;
 
-    // The write that is tried again and again.
+    // The write that is being retried.
     private WriteMessages? _held;
     private bool _replayHeld;
     private ICancelable? _later;
@@ -83,7 +83,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private bool _truncateFailed;
     private ICancelable? _nextStep;
 
-    // Bytes since the last step. Steps by the clock alone have a top speed, and writes may be faster.
+    // Bytes written since the last step. Writes could outpace steps that are driven only by the timer.
     private long _outrun;
     private const double MinStepPause = 10, MaxStepPause = 1000;
 
@@ -178,14 +178,14 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
         // If the strand is idle, this thread runs the replica up to its next write, which saves a thread wake-up.
         _strand.ExecuteHere(new JournalAnswer(request, failure), () => _self.Underlying.HasMessages);
-        // Nobody waits for it: the events are answered.
+        // The response has been sent, so this does not delay it.
         _table?.MoveLog();
         if (_truncate is not null && (_outrun += bytes) >= JournalTable.TruncateStepBytes) TruncateSome();
     }
 
     private void ReplayTo(ReplayMessages request)
     {
-        // The replica that waited for it is no more.
+        // The replica that requested the held write has stopped.
         _held = null;
         var (highest, sent) = (0L, 0L);
         var failure = Try(table => highest = Replay(table, request, ref sent));
@@ -217,7 +217,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         var isMore = false;
         var failure = Try(table =>
         {
-            // Once, before the first fact goes.
+            // Record the truncation point once, before deleting any fact.
             if (!_isTruncateRecorded) table.MayForget(forget.PersistenceId, forget.Before, forget.To);
             _isTruncateRecorded = true;
             isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
@@ -269,7 +269,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         }
         catch (SqliteException e) when (JournalFile.IsPassing(e))
         {
-            // SQLite opens for reading what may not be written, and leaves it at that.
+            // SQLite opens an unwritable file read-only and never retries, so a new connection is needed.
             if (JournalFile.IsReadOnly(e)) Close();
             return e;
         }
@@ -277,7 +277,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            // What the failed connection thinks is in the file may be wrong: the next one reads it again.
+            // The failed connection's cache may not match the file. A new connection reads it again.
             _hadIoError |= JournalFile.IsIoError(e);
             Close();
             return e;
@@ -300,7 +300,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     private static IPersistentRepresentation[] Events(WriteMessages request) =>
         [.. request.Messages.OfType<AtomicWrite>().SelectMany(w => (IEnumerable<IPersistentRepresentation>)w.Payload)];
 
-    // Every event, but none of a writer that was already succeeded by another: two replicas would be at work.
+    // Rejects events from a superseded writer, which would mean that two replicas used the journal at once.
     private static long Replay(JournalTable table, ReplayMessages request, ref long sent)
     {
         var (replica, id) = (request.PersistentActor, request.PersistenceId);
@@ -309,7 +309,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         var earlier = new HashSet<string>();
         var writer = "";
         var left = request.Max;
-        // Behind a checkpoint the first one must be there. (Without one the replica counts them.)
+        // The first event after a checkpoint must exist. Without a checkpoint, the replica checks the count.
         var before = request.FromSequenceNr - 1;
         foreach (var row in left == 0 ? [] : table.Read(id, request.FromSequenceNr, last))
         {
@@ -337,7 +337,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             if (--left == 0) return highest;
         }
 
-        // An index that is damaged can hide some.
+        // A damaged index can hide events.
         if (left > 0 && before < last)
             throw new FormatException($"event {last} exists, but no event after {before} can be found");
         return highest;

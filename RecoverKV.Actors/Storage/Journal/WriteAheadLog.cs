@@ -11,20 +11,22 @@ namespace RecoverKV.Actors.Storage;
 /// writer therefore copies the small remainder between two writes, and the next write restarts the log. SQLite keeps
 /// the copying crash-safe.
 /// </remarks>
-/// <param name="writer">The connection that writes, and never moves the log by itself.</param>
-/// <param name="connect">Makes another one to the same file.</param>
-/// <param name="room">Bytes that it may take, if that is less than <see cref="MaxBytes"/>: the file keeps its length,
-/// which counts against the quota.</param>
+/// <param name="writer">The writing connection, with automatic WAL checkpoints off.</param>
+/// <param name="connect">Opens another connection to the same file.</param>
+/// <param name="room">The log's size limit, if below <see cref="MaxBytes"/>. The log file keeps its length, which
+/// counts against the quota.</param>
 /// <param name="report">Called, on any thread, for the first of a series of failed copies.</param>
 internal sealed class WriteAheadLog(
     SqliteConnection writer, Func<SqliteConnection> connect, long room, Action<SqliteException>? report = null)
     : IDisposable
 {
-    /// <summary>About so many bytes of the log are moved at a time.</summary>
+    /// <summary>The approximate number of bytes logged between copies.</summary>
     internal const long Interval = 8 * 1024 * 1024;
 
-    /// <summary>A log that grew to this while it was being moved is moved by the writer, however much is left: the disk
-    /// cannot do both at this rate. So it is longer by one transaction at most, unless a reader holds it.</summary>
+    /// <summary>
+    /// At this size the writer copies the whole log itself, because the disk cannot sustain both writing and copying.
+    /// The log exceeds it by at most one transaction, unless a reader holds it.
+    /// </summary>
     internal const long MaxBytes = 8 * Interval;
 
     private const long Rest = Interval / 8;
@@ -42,7 +44,7 @@ internal sealed class WriteAheadLog(
     // Whether an I/O error may have lost pages of the log or of the file.
     private volatile bool _isSuspect;
 
-    /// <summary>Tells it that an earlier connection to the journal had an I/O error.</summary>
+    /// <summary>Records that an earlier connection to the journal had an I/O error.</summary>
     public void Distrust() => _isSuspect = true;
 
     /// <summary>
@@ -71,10 +73,10 @@ internal sealed class WriteAheadLog(
         (_moving, _loggedSince, _logged) = (null, 0, 0);
     }
 
-    /// <summary>The writer committed a transaction with events of so many bytes.</summary>
+    /// <summary>Records a committed transaction and the size of its events.</summary>
     public void Logged(long bytes) => _logged += bytes + Overhead;
 
-    /// <summary>Moves the log if it is time; waits for the disk only if little is left, or too much.</summary>
+    /// <summary>Copies the log when due. Blocks only if little remains or the log is too long.</summary>
     public void Run()
     {
         // This limit applies even during a background copy, which may take arbitrarily long.
@@ -90,7 +92,7 @@ internal sealed class WriteAheadLog(
         (_loggedSince, _logged) = (_loggedSince + _logged, 0);
     }
 
-    /// <summary>Moves all of it.</summary>
+    /// <summary>Copies the whole log.</summary>
     public void RunWhole()
     {
         _moving?.Wait();

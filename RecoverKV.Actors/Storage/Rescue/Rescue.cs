@@ -2,9 +2,9 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>What was rescued.</summary>
-/// <param name="From">The directory that it is made of.</param>
-/// <param name="Backup">What that had.</param>
+/// <summary>The result of a rescue.</summary>
+/// <param name="From">The donor directory.</param>
+/// <param name="Backup">Describes the rescued state.</param>
 /// <param name="Cluster">The id of the new cluster.</param>
 internal sealed record Rescued(string From, BackupInfo Backup, Guid Cluster);
 
@@ -18,16 +18,15 @@ internal static class Rescue
     private const string Working = "rescue.partial";
 
     /// <summary>
-    /// Makes the data directories of a new cluster, one for each node; they appear when all of them are whole. Nothing
-    /// else stays, and nothing in the directories that it is made of is changed.
+    /// Creates one data directory for each node of a new cluster. They appear only when all are complete. No temporary
+    /// files remain, and the sources are not modified.
     /// </summary>
-    /// <param name="target">Gets a directory for each node, of its name.</param>
+    /// <param name="target">The parent of the data directories, which are named after the nodes.</param>
     /// <param name="paths">Data directories that no node uses.</param>
     /// <param name="nodes">The nodes of the new cluster.</param>
-    /// <param name="tell">Takes lines for the operator: what each directory has, which is best, what may be
-    /// missing.</param>
+    /// <param name="tell">Receives report lines: each source's contents, the donor and possible losses.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
-    /// <exception cref="BadBackupException">It cannot be done.</exception>
+    /// <exception cref="BadBackupException">A rescue is not possible.</exception>
     /// <exception cref="NodeFailedException">A node uses one of the directories.</exception>
     public static Rescued Run(
         string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> tell, long bump = 0)
@@ -54,7 +53,7 @@ internal static class Rescue
     private static Rescued Run(
         string target, List<RescueFolder> folders, IReadOnlyList<string> nodes, Action<string> tell, long bump)
     {
-        // One replica at a time is in memory, and on the disk a second time: so each is read again when it is needed.
+        // Only one replica at a time is loaded and has a working copy, so each is read again when needed.
         var working = Path.Combine(target, Working);
         // An interrupted rescue may have left files, possibly of another state.
         if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
@@ -98,8 +97,8 @@ internal static class Rescue
     private static void Write(string path, ReplicaCore core, View view)
     {
         var totals = core.State.Totals;
-        // R13: a watch may begin where history does. If not even the last revision has its changes, that is an empty
-        // one behind it.
+        // R13: a watch may start where key history begins. If even the last revision lacks its changes, history begins
+        // at an empty revision after it.
         if (totals is { Changes: 0, Compacted: > 1 })
             totals = totals with { Revision = totals.Revision + 1, Compacted = totals.Revision + 1 };
         Backup.Write(

@@ -3,9 +3,8 @@ using RecoverKV.Actors.Protocol;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// R11: the data directory of a node that does not run, or one that was quarantined, for <see cref="Rescue"/>. Nothing
-/// in it is changed: what SQLite may have to write to is copied first. As long as this lives no node can use the
-/// directory. Not thread-safe.
+/// R11: a source for <see cref="Rescue"/>: a stopped node's data directory, or a retired or quarantined one. It is
+/// never modified, because SQLite works on copies. It stays locked until disposal. Not thread-safe.
 /// </summary>
 internal sealed class RescueFolder : IDisposable
 {
@@ -16,7 +15,7 @@ internal sealed class RescueFolder : IDisposable
     /// <summary>Full path.</summary>
     public string Path { get; }
 
-    /// <summary>Takes the directory.</summary>
+    /// <summary>Opens and locks the directory.</summary>
     /// <exception cref="BadBackupException">It is not a data directory.</exception>
     /// <exception cref="NodeFailedException">A node uses it.</exception>
     public static RescueFolder Open(string path)
@@ -29,13 +28,13 @@ internal sealed class RescueFolder : IDisposable
         return new RescueFolder(path, FolderLock.TakeForReading(path));
     }
 
-    /// <summary>Whether the files of a replica are right in this directory.</summary>
+    /// <summary>Whether the directory directly contains a replica's files.</summary>
     public static bool IsDataFolder(string path) =>
         new[] { DataFolder.IdentityName, JournalFile.Name, CheckpointFile.Name }
             .Any(name => File.Exists(System.IO.Path.Combine(path, name)));
 
     /// <summary>Reads all that can be read.</summary>
-    /// <param name="working">A directory for copies; it is there only meanwhile.</param>
+    /// <param name="working">A temporary directory for the copies.</param>
     /// <param name="newest">The newest view that any replica has accepted; null for its own.</param>
     public RescuedReplica Read(string working, View? newest)
     {
@@ -79,7 +78,7 @@ internal sealed class RescueFolder : IDisposable
         return identity;
     }
 
-    // Why not all of it could be read; a disk that takes nothing is no fault of the directory.
+    // Returns the read error, if any. A write error is not damage of the source.
     private static string? Copy(string from, string to)
     {
         using var source = new FileStream(

@@ -7,15 +7,14 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>A row of a journal that may be damaged.</summary>
 /// <param name="Number">The number of its fact; 0 if none could be read, and it is the last row.</param>
 /// <param name="Fact">The fact; null if it cannot be read.</param>
-/// <param name="Trouble">Then why.</param>
+/// <param name="Trouble">Why the fact cannot be read.</param>
 internal readonly record struct RescueRow(long Number, Fact? Fact, string? Trouble);
 
 /// <summary>R11: reads whatever can be read of a journal, in the order in which it was written, and without its index,
 /// which may be damaged, too.</summary>
 internal static class RescueJournal
 {
-    /// <summary>Whether an exception means that something in a file cannot be read. All else may pass, or is a mistake
-    /// of this program.</summary>
+    /// <summary>Whether an exception indicates unreadable data. Any other is transient or a bug.</summary>
     public static bool IsUnreadable(Exception exception) => JournalFile.IsOfTheDisk(exception)
         || exception is FormatException or InvalidCastException or SqliteException { SqliteErrorCode: NoSuchTable };
 
@@ -35,8 +34,10 @@ internal static class RescueJournal
         }
     }
 
-    /// <summary>All rows of a replica up to the first place where the file itself cannot be read. A journal has those
-    /// of one replica; of which one its first rows tell, as a single one may say it wrong.</summary>
+    /// <summary>
+    /// Reads a replica's rows up to the first unreadable part of the file. The first few rows decide which replica owns
+    /// the journal, because a single row may be corrupt.
+    /// </summary>
     public static IEnumerable<RescueRow> Read(SqliteConnection connection, string persistenceId)
     {
         using var command = connection.CreateCommand();
@@ -72,7 +73,7 @@ internal static class RescueJournal
         }
         catch (Exception e) when (IsUnreadable(e) || e is InvalidOperationException)
         {
-            // Of a row without its columns SQLite's provider says the last of them.
+            // SQLite's provider throws the last of these exceptions for a row with missing columns.
             return new RescueRow(number, null, e.OneLine());
         }
     }

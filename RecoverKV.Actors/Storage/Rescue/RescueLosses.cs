@@ -2,7 +2,7 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>R11: what a rescue may lack, by what all directories together know.</summary>
+/// <summary>R11: determines from all source directories which writes a rescue may have lost.</summary>
 internal static class RescueLosses
 {
     /// <summary>What is known to be missing, and what cannot be known: one line each.</summary>

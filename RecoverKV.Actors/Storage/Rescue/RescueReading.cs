@@ -5,31 +5,31 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>What was found in a data directory, and what can be made of it.</summary>
+/// <summary>The contents of a data directory, and the replica recovered from them.</summary>
 /// <param name="Path">The directory.</param>
-/// <param name="Member">Whose it is; null if nothing in it says so.</param>
-/// <param name="Cluster">R12: of which cluster; empty if it never was in a view.</param>
+/// <param name="Member">The owner; null if unknown.</param>
+/// <param name="Cluster">R12: the cluster id; empty if the replica was never in a view.</param>
 /// <param name="View">The newest view that the replica is known to have accepted.</param>
 /// <param name="Promised">The highest epoch that it is known to have promised.</param>
-/// <param name="Committed">What it is known to have known to be committed.</param>
+/// <param name="Committed">The highest uid recorded as committed.</param>
 /// <param name="Highest">The highest uid of an entry that it is known to have had.</param>
 /// <param name="Damage">What is missing or damaged; empty if the directory is whole.</param>
 /// <param name="IsOfOtherHistory">Whether it contradicts the newest view that was asked for.</param>
-/// <param name="Core">The replica, with all applied that can be; null if nothing can be replayed.</param>
+/// <param name="Core">The replica with all usable entries applied; null if nothing can be replayed.</param>
 internal sealed record RescuedReplica(
     string Path, MemberId? Member, Guid Cluster, View View, Epoch Promised, Uid Committed, Uid Highest,
     IReadOnlyList<string> Damage, bool IsOfOtherHistory, ReplicaCore? Core)
 {
-    /// <summary>Without what takes memory.</summary>
+    /// <summary>A copy without the replica's state, to save memory.</summary>
     public RescuedReplica Found => this with { Core = null };
 
-    /// <summary>Up to here all entries can be used.</summary>
+    /// <summary>The uid up to which all entries are usable.</summary>
     public Uid Usable { get; init; } = Core?.Applied ?? Uid.Zero;
 
     /// <summary>The view as of the last fact that can be replayed.</summary>
     public Epoch Replayed { get; init; } = Core?.View.Epoch ?? Epoch.Zero;
 
-    /// <summary>How many keys there are then.</summary>
+    /// <summary>The number of keys after the replay.</summary>
     public long Keys { get; init; } = Core?.KeyCount ?? 0;
 
     /// <summary>Whether nothing of it is missing or damaged, as far as can be told.</summary>
@@ -53,13 +53,13 @@ internal sealed record RescuedReplica(
 }
 
 /// <summary>
-/// R11: one reading of a copied directory: its checkpoint if that is whole, or all of it but history, and the facts
-/// after it up to the first that cannot be read. What is said in facts that are of no use for a replay any more is
-/// known all the same. Not thread-safe.
+/// R11: reads a copy of a data directory. It loads the checkpoint, without key history if necessary, and replays the
+/// later facts up to the first unreadable one. Facts that cannot be replayed still show what the replica knew. Not
+/// thread-safe.
 /// </summary>
 /// <param name="path">The directory itself.</param>
 /// <param name="working">Its copy.</param>
-/// <param name="identity">Whose it is, if that is known.</param>
+/// <param name="identity">The owner, if known.</param>
 /// <param name="count">Its <see cref="JournalCount"/>.</param>
 /// <param name="newest">The newest view that any replica has accepted; null for its own.</param>
 /// <param name="damage">What is known to be damaged.</param>
@@ -75,7 +75,7 @@ internal sealed class RescueReading(
     private Epoch _promised;
     private Uid _committed, _highest;
 
-    /// <summary>Reads it. History is given up only where more writes can be used then.</summary>
+    /// <summary>Reads the replica. Key history is dropped only if that recovers more writes.</summary>
     public RescuedReplica Read()
     {
         var found = ReadWhatAgrees();
