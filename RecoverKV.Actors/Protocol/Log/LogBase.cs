@@ -1,33 +1,31 @@
 namespace RecoverKV.Actors.Protocol;
 
-/// <summary>
-/// R10: what a replica goes on from that has a checkpoint of its state, instead of its first fact. The log is known by
-/// an index up to <paramref name="Settled"/>, all of it committed, on disk and in the state; the rest is replayed from
-/// the journal.
-/// </summary>
-/// <param name="Applied">The uid that the state shows.</param>
-/// <param name="Fact">The last fact by then: promise and view are as of this one.</param>
+/// <summary>R10: the point from which a replica with a checkpoint recovers. Entries up to <paramref name="Settled"/>
+/// are committed, durable and applied, so they are only indexed. Later entries are replayed from the journal.</summary>
+/// <remarks>Example: Settled is 20, ReplayFrom is 9 and Fact is 10. The index has two pieces of 100 bytes each: uids
+/// 1-10 in facts 3-5 and uids 11-20 in facts 6-8. FirstFact is 3. Cut(100) drops the first piece and sets Compacted to
+/// 10. FirstFact becomes 6, so facts 3-5 are no longer needed. Cut(101) would keep both pieces.</remarks>
+/// <param name="Applied">The last uid applied to the state.</param>
+/// <param name="Fact">The last fact at the checkpoint. The promise and the view are as of this fact.</param>
 /// <param name="ReplayFrom">The first fact to replay; not above <paramref name="Fact"/> + 1.</param>
 /// <param name="Settled">Entries up to this uid need no replay.</param>
-/// <param name="Index">R6: which facts hold the entries up to there.</param>
-/// <param name="Promised">R1.</param>
-/// <param name="View">R2.</param>
-/// <param name="Committed">R4.</param>
-/// <param name="RightTo">R7: up to here the entries are right, whatever a view's history says no more.</param>
-/// <param name="Compacted">Entries up to this uid are in no fact any more: only the state has them. The index begins
-/// behind.</param>
-/// <param name="ToldByView">R4: of what is committed, how much the accepted view has told.</param>
+/// <param name="Index">R6: the facts that hold the settled entries.</param>
+/// <param name="Promised">R1: the promise.</param>
+/// <param name="View">R2: the accepted view.</param>
+/// <param name="Committed">R4: the last uid known to be committed.</param>
+/// <param name="RightTo">R7: entries up to this uid are valid, even if the view history no longer covers them.</param>
+/// <param name="Compacted">Entries up to this uid remain only in the state. The index starts after it.</param>
+/// <param name="ToldByView">R4: how much of the committed log the accepted view has reported.</param>
 public sealed record LogBase(
     Uid Applied, long Fact, long ReplayFrom, Uid Settled, FactPiece[] Index, Promised Promised, View View,
     Uid Committed, Uid RightTo, Uid Compacted, Uid ToldByView)
 {
-    /// <summary>Of a replica without a checkpoint.</summary>
+    /// <summary>The base of a replica without a checkpoint.</summary>
     public static readonly LogBase None = new(
         Uid.Zero, 0, 1, Uid.Zero, [], new Promised(Epoch.Zero, NodeId.None),
         View.None, Uid.Zero, Uid.Zero, Uid.Zero, Uid.Zero);
 
-    /// <summary>The first fact that is still of use: for a replay, for a peer, or as the last one that there was
-    /// (R11).</summary>
+    /// <summary>The first fact to keep: for replay, for a peer, or as the last fact at the checkpoint (R11).</summary>
     public long FirstFact
     {
         get
@@ -38,8 +36,7 @@ public sealed record LogBase(
         }
     }
 
-    /// <summary>R10: without the oldest entries, so that those with about <paramref name="bytes"/> stay for
-    /// peers.</summary>
+    /// <summary>R10: drops the oldest pieces, keeping about <paramref name="bytes"/> of entries for peers.</summary>
     internal LogBase Cut(long bytes)
     {
         var from = Index.Length;
@@ -48,19 +45,19 @@ public sealed record LogBase(
     }
 }
 
-/// <summary>R6: a piece of the log whose entries are in the facts from its first to its last one. Of a uid that was
-/// appended several times, the copy that counts is in a later fact than all others.</summary>
+/// <summary>R6: maps a range of uids to the journal facts that hold their entries. If a uid was appended several times,
+/// the copy in the latest fact is the valid one.</summary>
 /// <param name="Range">The uids.</param>
 /// <param name="First">The first fact.</param>
 /// <param name="Last">The last fact.</param>
-/// <param name="Facts">How many of the facts between have entries of it.</param>
+/// <param name="Facts">The number of facts from First to Last that hold entries of this piece.</param>
 /// <param name="Bytes">How many bytes its entries have.</param>
 public readonly record struct FactPiece(UidRange Range, long First, long Last, int Facts, long Bytes)
 {
-    /// <summary>This one and the next together, however far apart.</summary>
+    /// <summary>Merges this piece with the next, however many facts lie between them.</summary>
     internal FactPiece With(FactPiece next) =>
         new(new UidRange(Range.First, next.Range.Last), First, next.Last, Facts + next.Facts, Bytes + next.Bytes);
 
-    /// <summary>Facts within that hold no entry of it.</summary>
+    /// <summary>The number of facts from First to Last that hold no entry of this piece.</summary>
     internal long Others => Last - First + 1 - Facts;
 }
