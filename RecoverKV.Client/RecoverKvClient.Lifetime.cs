@@ -138,7 +138,7 @@ public sealed partial class RecoverKvClient
         await Loop.YieldAsync().ConfigureAwait(false);
         for (var round = 0; !_found.Task.IsCompleted; round++)
         {
-            if (Map.Table is not null && round > 1) break;
+            if (Map.Table is not null && round > 1 && !AwaitsRedirect(round)) break;
             if (round > 2 && Array.TrueForAll(_contacts, LacksSpace))
                 throw new SpaceException(SpaceError.NotFound, $"There is no key space \"{_options.Space}\".");
             foreach (var point in _candidates) _connections.Send(point, new ClusterViewRequest(0));
@@ -152,6 +152,10 @@ public sealed partial class RecoverKvClient
         Map.Reachability = new Reachability([.. _contacts.Except(configured)], _connections.Failure);
         _connections.Keep(configured);
     }
+
+    // A spare responds at once, but the members that it names need time for a connection and a login.
+    private bool AwaitsRedirect(int round) => Map.Table!.IsWaiting && _candidates.Length > _contacts.Length
+        && round * Timing.ConnectRetry < Math.Min(Timing.Connect, _options.ConnectTimeout.TotalMilliseconds / 2);
 
     private bool LacksSpace(ContactPoint node) =>
         _connections.Failure(node)?.Contains(SpaceName.Unknown, StringComparison.Ordinal) == true;

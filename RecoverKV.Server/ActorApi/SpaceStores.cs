@@ -76,7 +76,9 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
 
     private IActorRef? StoreOf(string name)
     {
-        if (Host?.Resolve(name) is not { } space) return name == SpaceName.Default ? defaultStore : null;
+        // A spare that has become a member keeps the actor that has its clients' watches and writes.
+        if (Host?.Resolve(name) is not { } space)
+            return name == SpaceName.Default ? _stores.GetValueOrDefault(Guid.Empty, defaultStore) : null;
         if (_stores.TryGetValue(space.Id, out var running)) return running;
         var settings = node.Settings;
         var options = EndpointSystem.ClientOptions with

@@ -15,8 +15,10 @@ internal sealed class NewSpace(
         Func<string, Task<(string Backup, long Bump)>> prepare, CancellationToken cancellation)
     {
         await using var client = await RecoverKvClient.ConnectAsync(contact, connection, cancellation);
-        if ((await client.ListSpacesAsync(cancellation)).Any(space => space.Name == name))
-            throw new CommandFailedException($"the key space {name} already exists; --into-space needs a new name");
+        if ((await client.ListSpacesAsync(cancellation)).FirstOrDefault(space => space.Name == name) is { } other)
+            throw new CommandFailedException(other.State == SpaceState.Creating
+                ? $"the key space {name} is still being created; wait, or delete it"
+                : $"the key space {name} already exists; --into-space needs a new name");
         var directory = BackupStreams.CreateDirectory();
         try
         {

@@ -15,6 +15,9 @@ namespace RecoverKV.Server.Spaces.Control;
 /// </summary>
 internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
 {
+    /// <summary>What is added to the version when the nodes' copies replace the keys.</summary>
+    public const long RepairGap = 1_000_000;
+
     private readonly string _prefix = $"\0grpc-pool/{cluster:N}/";
 
     // The version in the default space, and the revision at which it was written.
@@ -61,7 +64,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         var chunks = missing.Records.Chunk(RecordsPerWrite).ToList();
         if (chunks.Count == 0) return;
         // Nodes that are down may have later versions than this copy, and would ignore changes with the same numbers.
-        if (_stored.Version == 0) missing = missing with { Version = missing.Version + 1_000_000 };
+        if (_stored.Version == 0) missing = missing with { Version = missing.Version + RepairGap };
         foreach (var records in chunks)
             await WriteAsync(missing with { Records = records }, isComplete: records == chunks[^1], stop);
         await host.Catalogue.MergeAsync(missing);

@@ -51,9 +51,11 @@ internal sealed class Creations
                 .Where(space => space.Phase != SpacePhase.Open && !_running.Contains(space.Id)).ToList();
             foreach (var id in _idle.Keys.Except(idle.Select(space => space.Id)).ToList()) _idle.Remove(id);
             foreach (var space in idle) _idle.TryAdd(space.Id, Stopwatch.StartNew());
-            // After a restore of the default space, only a node that is down may know that the space has been opened.
-            return [.. idle.Where(space => IsDue(space) && space.Nodes.All(survey.Responds)).Select(s => s.Delete())];
+            return [.. idle.Where(space => IsDue(space) && IsCertain(space)).Select(space => space.Delete())];
         }
+
+        // A record from before a repair may be outdated: a node that was down may know that the space was opened.
+        bool IsCertain(SpaceRecord space) => survey.Catalogue.Version - space.Version < CatalogueKeys.RepairGap;
 
         bool IsDue(SpaceRecord space) => space.Phase == SpacePhase.Founding
             ? space.Name == wantedName || _idle[space.Id].Elapsed >= Founding

@@ -1,4 +1,6 @@
 using RecoverKV.Client;
+using RecoverKV.Server.Spaces.Control;
+using RecoverKV.Server.Spaces.Planning;
 using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
@@ -7,6 +9,17 @@ namespace RecoverKV.Specs.Spaces;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class InterruptedCreationSpec
 {
+    [Theory]
+    [InlineData(5, 1)]
+    [InlineData(CatalogueKeys.RepairGap + 5, 0)]
+    public void A_record_from_before_a_repair_of_the_catalogue_never_leads_to_a_deletion(long version, int deleted)
+    {
+        var space = new SpaceRecord(Guid.NewGuid(), "a", SpacePhase.Founding, 0, []) { Version = 5 };
+        var survey = new PoolSurvey(Catalogue.Empty.With(new CatalogueDelta(default, 0, version, [space])), []);
+
+        Assert.Equal(deleted, new Creations().DeleteAbandoned(survey, "a").Count);
+    }
+
     [Fact]
     public async Task The_command_can_be_repeated_and_otherwise_the_space_is_deleted()
     {
