@@ -38,7 +38,8 @@ public sealed partial class PrometheusSpec
             Assert.Contains($"alertname=\"{alert.Key}\"", tests, StringComparison.Ordinal);
             // ManualSpec checks the link's target.
             var runbook = alert.Value.Split("runbook: docs/")[1].Split('\n')[0];
-            Assert.Contains($"]({runbook})", rows[alert.Key], StringComparison.Ordinal);
+            var link = Path.GetRelativePath("operate", runbook).Replace('\\', '/');
+            Assert.Contains($"]({link})", rows[alert.Key], StringComparison.Ordinal);
         });
     }
 
