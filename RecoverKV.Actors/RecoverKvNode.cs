@@ -309,7 +309,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             await ended.WaitAsync(ShutdownLimit).ConfigureAwait(false);
             if (end.Retire) _folder.Retire();
             // From here on the replica of another disk.
-            if (end.Failure is DamagedFolderException damage && _folder.SetAside(damage) is { } told)
+            if (end.Failure is DamagedDataException damage && _folder.Quarantine(damage) is { } told)
             {
                 Report(_log, _notice, LogEvents.DataDirectoryQuarantined, told);
                 return NodeExit.Restart;
@@ -343,7 +343,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             folder.Journal, settings.Durability,
             newState: () => ReplicaCore.NewState(
                 settings.WithLimits(folder.HasSmallLimits).ProtocolOptions(Guid.Empty, 1, 0)),
-            logRoom: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
+            walQuota: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var config = settings.Space is null ? AkkaConfig.Of(settings) : AkkaConfig.OfSpace(settings);
         var setup = ActorSystemSetup.Create(

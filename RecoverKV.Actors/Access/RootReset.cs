@@ -33,7 +33,7 @@ internal sealed class RootReset(LocalLink node, DataFolder folder, Action<Logged
     /// <exception cref="NodeFailedException">A node is running on the directory.</exception>
     public static void Prepare(string directory, Func<string> password)
     {
-        using var unused = FolderLock.TakeForReading(directory);
+        using var unused = DirectoryLock.TakeForReading(directory);
         var hash = PasswordHash.Create(password());
         var (file, draft) = (Path.Combine(directory, FileName), Path.Combine(directory, $"{FileName}.new"));
         File.Delete(draft);
@@ -69,7 +69,7 @@ internal sealed class RootReset(LocalLink node, DataFolder folder, Action<Logged
             log(new LoggedEvent(LogEvents.RootReset, $"The password of user 'root' was reset from {_file}"));
             // Durably, or a later start could undo a later change of the password.
             File.Delete(_file);
-            DurableFiles.FlushFolder(folder.Path);
+            DurableFiles.FlushDirectory(folder.Path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {

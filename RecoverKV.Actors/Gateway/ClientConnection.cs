@@ -109,20 +109,20 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         _untaken = pending;
         if (_watches && pending > 0 && now - _untakenSince >= Timeout)
         {
-            _context.Complain($"Closed client {_from}: it is not reading its watch events");
+            _context.Warn($"Closed client {_from}: it is not reading its watch events");
             _link.Close();
             return;
         }
 
-        if (_link.AmidFrameSince is not (> 0 and var since) || now - since < Timeout) return;
-        _context.Complain($"Closed client {_from}: it did not finish sending a message in time");
+        if (_link.MidFrameSince is not (> 0 and var since) || now - since < Timeout) return;
+        _context.Warn($"Closed client {_from}: it did not finish sending a message in time");
         _link.Close();
     }
 
     /// <summary>Ends it at once, for the memory that it holds.</summary>
     internal void GiveUp()
     {
-        _context.Complain(
+        _context.Warn(
             $"Closed client {_from}: the memory for unsent responses is used up, and this client has the largest "
             + $"backlog ({_link.Pending} bytes)");
         _link.Close();
@@ -157,7 +157,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
         }
         catch (FormatException e)
         {
-            _context.Complain(
+            _context.Warn(
                 $"Closed client {_from}: it sent a malformed message. {e.Message}");
             _link.Close();
             return;
@@ -178,7 +178,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     {
     }
 
-    void ILinkListener.Refused(string reason) => _context.Complain($"Closed client {_from}. {reason}");
+    void ILinkListener.Refused(string reason) => _context.Warn($"Closed client {_from}. {reason}");
 
     void ILinkListener.Ended()
     {
@@ -191,7 +191,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     {
         if (_isLoggingIn)
         {
-            _context.Complain($"Closed client {_from}: it sent a login before the reply to its last one");
+            _context.Warn($"Closed client {_from}: it sent a login before the reply to its last one");
             _link.Close();
             return;
         }
@@ -211,7 +211,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
             if (pending < most) (most, since) = (pending, Environment.TickCount64);
             if (Environment.TickCount64 - since > Timeout)
             {
-                _context.Complain($"Closed client {_from}: it is not reading its responses");
+                _context.Warn($"Closed client {_from}: it is not reading its responses");
                 _link.Close();
                 return;
             }

@@ -34,17 +34,17 @@ internal sealed class ClientListener
     /// <param name="system">Of the node.</param>
     /// <param name="context">Of the node.</param>
     /// <param name="strand">Of the node.</param>
-    /// <param name="complain">Told of who is closed, and why.</param>
-    internal ClientListener(ExtendedActorSystem system, ListenerContext context, Strand strand, Action<string> complain)
+    /// <param name="warn">Told of who is closed, and why.</param>
+    internal ClientListener(ExtendedActorSystem system, ListenerContext context, Strand strand, Action<string> warn)
     {
-        (_system, _context, _strand, Complain) = (system, context, strand, complain);
+        (_system, _context, _strand, Warn) = (system, context, strand, warn);
         _incoming = new ByteBudget(context.Settings.Memory.NativeRequests);
         _outgoing = new ByteBudget(context.Settings.Memory.NativeResponses);
         context.Membership.Changed += Announce;
         _ = SweepAsync();
     }
 
-    internal Action<string> Complain { get; }
+    internal Action<string> Warn { get; }
 
     /// <summary>Whether the memory limit allows no more connections.</summary>
     internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections;
@@ -88,7 +88,7 @@ internal sealed class ClientListener
     }
 
     /// <summary>Closes the connection that has been idle for the longest; false if none is.</summary>
-    internal bool MakePlace()
+    internal bool TryEvict()
     {
         ClientConnection? idlest = null;
         foreach (var connection in _connections.Keys)

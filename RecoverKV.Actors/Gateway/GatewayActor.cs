@@ -185,7 +185,7 @@ internal sealed class GatewayActor : UntypedActor
         if (denial is not null)
             access.Audit.Replied(principal, IConnection.OriginOf(sender), denial.Error, denial.Text);
         else if (access.State.IsEnabled) access.Audit.Administered(principal, ActionText.Of(order));
-        return denial?.ToOrder(id);
+        return denial?.ToAdminReply(id);
     }
 
     private void Stop(StopNode stop, IActorRef sender)

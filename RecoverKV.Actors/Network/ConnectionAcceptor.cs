@@ -29,7 +29,8 @@ internal sealed class ConnectionAcceptor(
     RateLimitedLog peerLog)
 {
     /// <summary>What the other side says first, once it has proven it; null if it is refused.</summary>
-    internal async Task<AcceptedConnection?> GreetAsync(Socket socket, FrameReader incoming, CancellationToken limit)
+    internal async Task<AcceptedConnection?> HandshakeAsync(
+        Socket socket, FrameReader incoming, CancellationToken limit)
     {
         // Whoever comes next is not to wait for the work of a handshake.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -85,7 +86,7 @@ internal sealed class ConnectionAcceptor(
     }
 
     /// <summary>Says that connections are closed as there are too many.</summary>
-    internal void ComplainOfCrowd() => outsiderLog.Add(
+    internal void WarnAtLimit() => outsiderLog.Add(
         LogEvents.TooManyConnections,
         $"Too many connections; closing new ones. This process is limited to {descriptors.Limit} open files "
         + $"(ulimit -n), some of which are reserved for peers and data files, and to {descriptors.Silent} pending "
@@ -138,13 +139,13 @@ internal sealed class ConnectionAcceptor(
                 + $"{request.Newest}, this node supports {HandshakeRequest.Version}";
         if (ObjectionTo(request, secured) is { } objection) return objection;
         if (!descriptors.MayKeep(socket, isPeer: request.Role != Role.Client)
-            && (request.Role != Role.Client || !clients.MakePlace()))
+            && (request.Role != Role.Client || !clients.TryEvict()))
         {
-            ComplainOfCrowd();
+            WarnAtLimit();
             return "this node has too many connections";
         }
 
-        if (request is { Role: Role.Client, IsFront: false, Space: "" } && clients.IsFull && !clients.MakePlace())
+        if (request is { Role: Role.Client, IsFront: false, Space: "" } && clients.IsFull && !clients.TryEvict())
             return "this node has too many connections for its memory (recoverkv.memory-limit)";
         return request.Role == Role.Client
             ? null

@@ -38,7 +38,7 @@ internal sealed class SocketTransport : Transport
     private readonly int _longest;
     private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfThisProcess();
     private readonly PendingHandshakes _handshakes;
-    private readonly ConnectionAcceptor _reception;
+    private readonly ConnectionAcceptor _acceptor;
     private readonly PeerConnector _connector;
     private readonly ListenerContext _context;
     private readonly ClientListener _clients;
@@ -71,7 +71,7 @@ internal sealed class SocketTransport : Transport
         _handshakes = new PendingHandshakes(_descriptors.Silent, Silence);
         _clients = new ClientListener(
             (ExtendedActorSystem)system, _context, _strand, line => _warnings.Add(LogEvents.ClientDisconnected, line));
-        _reception = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
+        _acceptor = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
         _connector = new PeerConnector(_context, config.GetTimeSpan("connection-timeout"), Reserve);
     }
 
@@ -243,13 +243,13 @@ internal sealed class SocketTransport : Transport
         if (!_descriptors.MayKeep(socket, isPeer: true))
         {
             socket.Dispose();
-            _reception.ComplainOfCrowd();
+            _acceptor.WarnAtLimit();
             return;
         }
 
         var incoming = _clients.NewReader();
         var accepted = await _handshakes
-            .ListenAsync(socket, limit => _reception.GreetAsync(socket, incoming, limit), _reception.ComplainOfCrowd)
+            .ListenAsync(socket, limit => _acceptor.HandshakeAsync(socket, incoming, limit), _acceptor.WarnAtLimit)
             .ConfigureAwait(false);
         if (accepted is null) return;
         try

@@ -261,7 +261,7 @@ public sealed partial class ReplicaCore
     public void CancelWatch(ICaller caller, long id) => _parts.Watches.Cancel(caller, id);
 
     /// <summary>R14: tells a client now how far its watches are.</summary>
-    internal void ReportWatchProgress(ICaller caller) => _machine.Watches.TellProgress(caller);
+    internal void ReportWatchProgress(ICaller caller) => _machine.Watches.SendProgress(caller);
 
     /// <summary>R14: sends the watches that are behind their next changes, as each tick does.</summary>
     internal void CatchUpWatches()

@@ -77,7 +77,7 @@ internal sealed class AccessGate(ReplicaCore core, AuditLog audit, IActorContext
         MembershipRequest change =>
             new MembershipReply(change.Id, MembershipStatus.Invalid, denial.Text, view()) { Error = denial.Error },
         BackupRequest backup => new BackupPart(backup.Id, -1, default) { Error = denial.Error, Text = denial.Text },
-        CheckpointNode checkpoint => denial.ToOrder(checkpoint.Id),
+        CheckpointNode checkpoint => denial.ToAdminReply(checkpoint.Id),
         _ => null,
     };
 }

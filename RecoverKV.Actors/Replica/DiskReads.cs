@@ -95,7 +95,7 @@ internal sealed class DiskReads(
         {
             // What a client sends says nothing of the disk.
             var after = request.After.IsEmpty
-                ? null : OtherFormException.UnlessKnown(() => StateCodec.DecodeCursor(request.After));
+                ? null : UnknownFormatException.UnlessKnown(() => StateCodec.DecodeCursor(request.After));
             return File.Exists(store) && CheckpointReader.Part(store, at, after, bytes) is { } part
                 ? new BackupRead(
                     client, new BackupPart(id, part.At.Value, StateCodec.Encode(part.Chunk), cluster, frame),

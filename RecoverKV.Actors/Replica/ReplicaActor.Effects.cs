@@ -96,7 +96,7 @@ internal sealed partial class ReplicaActor
                 case Effect.Forget forget:
                     Persistence.Instance.Apply(Context.System).JournalFor(JournalPluginId)
                         .Tell(
-                            new ReplicaJournal.Forget(
+                            new ReplicaJournal.Truncate(
                                 PersistenceId, forget.Before, forget.To.Value, _checkpoint.Bytes),
                             Self);
                     break;

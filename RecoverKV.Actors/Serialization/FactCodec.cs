@@ -79,7 +79,7 @@ public static class FactCodec
         catch (FormatException e)
         {
             // It is as it was written, by its checksum.
-            throw new OtherFormException(e.Message);
+            throw new UnknownFormatException(e.Message);
         }
     }
 

@@ -43,7 +43,7 @@ internal static class LogBaseCodec
     public static LogBase Decode(ReadOnlyMemory<byte> bytes)
     {
         long applied = 0, fact = 0, replayFrom = 0, settled = 0, epoch = 0, committed = 0, rightTo = 0, compacted = 0;
-        long? told = null;
+        long? toldByView = null;
         var index = new List<FactPiece>();
         var candidate = "";
         var view = View.None;
@@ -63,7 +63,7 @@ internal static class LogBaseCodec
                 case 9: committed = reader.Int(); break;
                 case 10: rightTo = reader.Int(); break;
                 case 11: compacted = reader.Int(); break;
-                case 12: told = reader.Int() - 1; break;
+                case 12: toldByView = reader.Int() - 1; break;
                 default: reader.Skip(); break;
             }
         }
@@ -71,7 +71,7 @@ internal static class LogBaseCodec
         return new LogBase(
             new Uid(applied), fact, replayFrom, new Uid(settled), [.. index],
             new Promised(new Epoch(epoch), new NodeId(candidate)),
-            view, new Uid(committed), new Uid(rightTo), new Uid(compacted), new Uid(told ?? committed));
+            view, new Uid(committed), new Uid(rightTo), new Uid(compacted), new Uid(toldByView ?? committed));
     }
 
     private static FactPiece ReadPiece(ReadOnlyMemory<byte> encoded)

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
+using static RecoverKV.Actors.Serialization.PeerFields;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -38,106 +40,106 @@ public static class PeerCodec
     public static byte[] Encode(PeerEnvelope envelope)
     {
         var writer = WireTypes.Writer();
-        WireTypes.Write(writer, 1, envelope.Header);
+        WireTypes.Write(writer, HeaderField, envelope.Header);
         switch (envelope.Message)
         {
             case Append m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Committed.Value);
-                WireTypes.Write(writer, 4, m.Batch);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(AppendField.Committed, m.Committed.Value);
+                WireTypes.Write(writer, AppendField.Batch, m.Batch);
                 break;
             case Appended m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Contiguous.Value);
-                writer.Int(4, m.Highest.Value);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(AppendedField.Contiguous, m.Contiguous.Value);
+                writer.Int(AppendedField.Highest, m.Highest.Value);
                 break;
             case Commit m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Committed.Value);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(CommitField.Committed, m.Committed.Value);
                 break;
             case Heartbeat m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Round);
-                writer.Int(4, m.Committed.Value);
-                writer.Int(5, m.LeaseRun);
-                writer.Int(6, m.LeaseFrom.Ticks);
-                writer.Int(7, m.Agreed.At.Value);
-                writer.Int(8, (long)m.Agreed.Digest);
-                writer.Int(9, m.Agreed.Round);
-                writer.Int(10, (long)m.Agreed.Slice);
-                if (m.Slice is { } slice) StateCodec.Write(writer, 11, slice);
-                writer.Int(12, m.Version);
-                writer.Bool(13, m.WantsSurvey);
-                writer.Int(14, (long)m.Exclusion);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(HeartbeatField.Round, m.Round);
+                writer.Int(HeartbeatField.Committed, m.Committed.Value);
+                writer.Int(HeartbeatField.LeaseRun, m.LeaseRun);
+                writer.Int(HeartbeatField.LeaseFrom, m.LeaseFrom.Ticks);
+                writer.Int(HeartbeatField.AgreedAt, m.Agreed.At.Value);
+                writer.Int(HeartbeatField.AgreedDigest, (long)m.Agreed.Digest);
+                writer.Int(HeartbeatField.AgreedRound, m.Agreed.Round);
+                writer.Int(HeartbeatField.AgreedSlice, (long)m.Agreed.Slice);
+                if (m.Slice is { } slice) StateCodec.Write(writer, HeartbeatField.Slice, slice);
+                writer.Int(HeartbeatField.Version, m.Version);
+                writer.Bool(HeartbeatField.WantsSurvey, m.WantsSurvey);
+                writer.Int(HeartbeatField.Exclusion, (long)m.Exclusion);
                 break;
             case HeartbeatAck m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Round);
-                writer.Int(4, m.Run);
-                writer.Int(5, m.Clock.Ticks);
-                writer.Int(6, m.Contiguous.Value);
-                writer.Int(7, m.Highest.Value);
-                writer.Int(8, m.CutOff ? 1 : 0);
-                writer.Int(9, m.TicksLate);
-                writer.Int(10, (long)m.Lacks);
-                writer.Int(11, m.Mark.At.Value);
-                writer.Int(12, (long)m.Mark.Digest);
-                writer.Int(13, m.Mark.Round);
-                writer.Int(14, (long)m.Mark.Slice);
-                writer.Int(15, m.Version);
-                writer.Int(16, m.LeadCost.Ticks);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(HeartbeatAckField.Round, m.Round);
+                writer.Int(HeartbeatAckField.Run, m.Run);
+                writer.Int(HeartbeatAckField.Clock, m.Clock.Ticks);
+                writer.Int(HeartbeatAckField.Contiguous, m.Contiguous.Value);
+                writer.Int(HeartbeatAckField.Highest, m.Highest.Value);
+                writer.Int(HeartbeatAckField.CutOff, m.CutOff ? 1 : 0);
+                writer.Int(HeartbeatAckField.TicksLate, m.TicksLate);
+                writer.Int(HeartbeatAckField.Lacks, (long)m.Lacks);
+                writer.Int(HeartbeatAckField.MarkAt, m.Mark.At.Value);
+                writer.Int(HeartbeatAckField.MarkDigest, (long)m.Mark.Digest);
+                writer.Int(HeartbeatAckField.MarkRound, m.Mark.Round);
+                writer.Int(HeartbeatAckField.MarkSlice, (long)m.Mark.Slice);
+                writer.Int(HeartbeatAckField.Version, m.Version);
+                writer.Int(HeartbeatAckField.LeadCost, m.LeadCost.Ticks);
                 break;
             case ReadIndexRequest m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Run);
-                writer.Int(4, m.Number);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(ReadIndexRequestField.Run, m.Run);
+                writer.Int(ReadIndexRequestField.Number, m.Number);
                 break;
             case ReadIndexReply m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Run);
-                writer.Int(4, m.Number);
-                writer.Int(5, m.Index.Value);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(ReadIndexReplyField.Run, m.Run);
+                writer.Int(ReadIndexReplyField.Number, m.Number);
+                writer.Int(ReadIndexReplyField.Index, m.Index.Value);
                 break;
             case Probe m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Number);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(ProbeField.Number, m.Number);
                 break;
             case ProbeReply m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Number);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(ProbeReplyField.Number, m.Number);
                 break;
             case Fetch m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Id);
-                writer.Int(4, m.Range.First.Value);
-                writer.Int(5, m.Range.Last.Value);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(FetchField.Id, m.Id);
+                writer.Int(FetchField.RangeFirst, m.Range.First.Value);
+                writer.Int(FetchField.RangeLast, m.Range.Last.Value);
                 break;
             case Entries m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Id);
-                foreach (var batch in m.Batches) WireTypes.Write(writer, 4, batch);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(EntriesField.Id, m.Id);
+                foreach (var batch in m.Batches) WireTypes.Write(writer, EntriesField.Batches, batch);
                 break;
             case Compacted m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Id);
-                writer.Int(4, m.Checkpoint.Value);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(CompactedField.Id, m.Id);
+                writer.Int(CompactedField.Checkpoint, m.Checkpoint.Value);
                 break;
             case FetchState m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Id);
-                writer.Int(4, m.At.Value);
-                if (m.After is { } after) StateCodec.Write(writer, 5, after);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(FetchStateField.Id, m.Id);
+                writer.Int(FetchStateField.At, m.At.Value);
+                if (m.After is { } after) StateCodec.Write(writer, FetchStateField.After, after);
                 break;
             case StatePage m:
-                writer.Int(2, m.Epoch.Value);
-                writer.Int(3, m.Id);
-                if (m.Chunk is { } chunk) StateCodec.Write(writer, 4, chunk);
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.Int(StatePageField.Id, m.Id);
+                if (m.Chunk is { } chunk) StateCodec.Write(writer, StatePageField.Chunk, chunk);
                 break;
             case Hello m:
-                foreach (var setting in m.Settings) WireTypes.Write(writer, 2, setting);
+                foreach (var setting in m.Settings) WireTypes.Write(writer, HelloField.Settings, setting);
                 break;
             default:
-                writer.AlwaysBytes(2, ControlCodec.Encode(envelope.Message));
+                writer.AlwaysBytes(ControlField, ControlCodec.Encode(envelope.Message));
                 break;
         }
 
@@ -155,38 +157,31 @@ public static class PeerCodec
         {
             switch (field)
             {
-                case 1:
+                case HeaderField:
                     f.Header = WireTypes.ReadHeader(reader.Bytes());
                     if (!f.Header.Value.IsReadable) return new PeerEnvelope(f.Header.Value, new Unreadable());
                     break;
                 // The header comes first: what stands before it is of no version that is known.
-                case > 1 when f.Header is null:
+                case > HeaderField when f.Header is null:
                     throw new FormatException("A peer message does not begin with its header.");
-                case 2 when manifest == "I":
+                case HelloField.Settings when manifest == "I":
                     ClientLimits.Add(f.Settings ??= [], WireTypes.ReadSetting(reader.Bytes()), MaxSettings);
                     break;
-                case 2 when manifest == Control && f.Control is null:
+                case ControlField when manifest == Control && f.Control is null:
                     f.Control = ControlCodec.Decode(reader.Bytes());
                     break;
-                case 2: f.Epoch = new Epoch(reader.Int()); break;
-                case 3: f.Third = reader.Int(); break;
-                case 4 when manifest is "A" or "f": (f.Batches ??= []).Add(WireTypes.ReadBatch(reader.Bytes())); break;
-                case 4 when manifest == "s": f.Chunk = StateCodec.ReadChunk(reader.Bytes()); break;
-                case 4: f.Fourth = reader.Int(); break;
-                case 5 when manifest == "S": f.Cursor = StateCodec.ReadCursor(reader.Bytes()); break;
-                case 5: f.Fifth = reader.Int(); break;
-                case 6: f.Sixth = reader.Int(); break;
-                case 7: f.Seventh = reader.Int(); break;
-                case 8: f.Eighth = reader.Int(); break;
-                case 9: f.Ninth = reader.Int(); break;
-                case 10: f.Tenth = reader.Int(); break;
-                case 11 when manifest == "H": f.Slice = StateCodec.ReadSlice(reader.Bytes()); break;
-                case 11: f.Eleventh = reader.Int(); break;
-                case 12: f.Twelfth = reader.Int(); break;
-                case 13: f.Thirteenth = reader.Int(); break;
-                case 14: f.Fourteenth = reader.Int(); break;
-                case 15: f.Fifteenth = reader.Int32(); break;
-                case 16: f.LeadCost = new TimeSpan(reader.Int()); break;
+                case EpochField: f.Epoch = new Epoch(reader.Int()); break;
+                case AppendField.Batch when manifest == "A":
+                case EntriesField.Batches when manifest == "f":
+                    (f.Batches ??= []).Add(WireTypes.ReadBatch(reader.Bytes()));
+                    break;
+                case StatePageField.Chunk when manifest == "s": f.Chunk = StateCodec.ReadChunk(reader.Bytes()); break;
+                case FetchStateField.After when manifest == "S":
+                    f.Cursor = StateCodec.ReadCursor(reader.Bytes());
+                    break;
+                case HeartbeatField.Slice when manifest == "H": f.Slice = StateCodec.ReadSlice(reader.Bytes()); break;
+                case HeartbeatAckField.Version: f.Integers[field] = reader.Int32(); break;
+                case <= HighestField: f.Integers[field] = reader.Int(); break;
                 default: reader.Skip(); break;
             }
         }
@@ -200,32 +195,45 @@ public static class PeerCodec
         "A" => new Append(
             f.Epoch,
             f.Batches is [var batch] ? batch : throw new FormatException("An append must contain exactly one batch."),
-            new Uid(f.Third)),
-        "a" => new Appended(f.Epoch, new Uid(f.Third), new Uid(f.Fourth)),
-        "C" => new Commit(f.Epoch, new Uid(f.Third)),
-        "H" => new Heartbeat(f.Epoch, f.Third, new Uid(f.Fourth), f.Fifth, new TimeSpan(f.Sixth),
-            new DataMark(new Uid(f.Seventh), (ulong)f.Eighth, f.Ninth, (ulong)f.Tenth), f.Slice)
+            new Uid(f[AppendField.Committed])),
+        "a" => new Appended(f.Epoch, new Uid(f[AppendedField.Contiguous]), new Uid(f[AppendedField.Highest])),
+        "C" => new Commit(f.Epoch, new Uid(f[CommitField.Committed])),
+        "H" => new Heartbeat(
+            f.Epoch, f[HeartbeatField.Round], new Uid(f[HeartbeatField.Committed]), f[HeartbeatField.LeaseRun],
+            new TimeSpan(f[HeartbeatField.LeaseFrom]),
+            new DataMark(
+                new Uid(f[HeartbeatField.AgreedAt]), (ulong)f[HeartbeatField.AgreedDigest],
+                f[HeartbeatField.AgreedRound], (ulong)f[HeartbeatField.AgreedSlice]),
+            f.Slice)
         {
-            Version = (int)f.Twelfth,
-            WantsSurvey = f.Thirteenth != 0,
-            Exclusion = (Exclusion)f.Fourteenth,
+            Version = (int)f[HeartbeatField.Version],
+            WantsSurvey = f[HeartbeatField.WantsSurvey] != 0,
+            Exclusion = (Exclusion)f[HeartbeatField.Exclusion],
         },
         "h" => new HeartbeatAck(
-            f.Epoch, f.Third, f.Fourth, new TimeSpan(f.Fifth), new Uid(f.Sixth), new Uid(f.Seventh), f.Eighth != 0,
-            (int)f.Ninth, (Lack)f.Tenth & (Lack.Memory | Lack.Disk),
-            new DataMark(new Uid(f.Eleventh), (ulong)f.Twelfth, f.Thirteenth, (ulong)f.Fourteenth), f.Fifteenth)
+            f.Epoch, f[HeartbeatAckField.Round], f[HeartbeatAckField.Run], new TimeSpan(f[HeartbeatAckField.Clock]),
+            new Uid(f[HeartbeatAckField.Contiguous]), new Uid(f[HeartbeatAckField.Highest]),
+            f[HeartbeatAckField.CutOff] != 0, (int)f[HeartbeatAckField.TicksLate],
+            (Lack)f[HeartbeatAckField.Lacks] & (Lack.Memory | Lack.Disk),
+            new DataMark(
+                new Uid(f[HeartbeatAckField.MarkAt]), (ulong)f[HeartbeatAckField.MarkDigest],
+                f[HeartbeatAckField.MarkRound], (ulong)f[HeartbeatAckField.MarkSlice]),
+            (int)f[HeartbeatAckField.Version])
         {
-            LeadCost = f.LeadCost,
+            LeadCost = new TimeSpan(f[HeartbeatAckField.LeadCost]),
         },
-        "R" => new ReadIndexRequest(f.Epoch, f.Third, f.Fourth),
-        "r" => new ReadIndexReply(f.Epoch, f.Third, f.Fourth, new Uid(f.Fifth)),
-        "P" => new Probe(f.Epoch, f.Third),
-        "p" => new ProbeReply(f.Epoch, f.Third),
-        "F" => new Fetch(f.Epoch, f.Third, new UidRange(new Uid(f.Fourth), new Uid(f.Fifth))),
-        "f" => new Entries(f.Epoch, f.Third, f.Batches?.ToArray() ?? []),
-        "K" => new Compacted(f.Epoch, f.Third, new Uid(f.Fourth)),
-        "S" => new FetchState(f.Epoch, f.Third, new Uid(f.Fourth), f.Cursor),
-        "s" => new StatePage(f.Epoch, f.Third, f.Chunk),
+        "R" => new ReadIndexRequest(f.Epoch, f[ReadIndexRequestField.Run], f[ReadIndexRequestField.Number]),
+        "r" => new ReadIndexReply(
+            f.Epoch, f[ReadIndexReplyField.Run], f[ReadIndexReplyField.Number], new Uid(f[ReadIndexReplyField.Index])),
+        "P" => new Probe(f.Epoch, f[ProbeField.Number]),
+        "p" => new ProbeReply(f.Epoch, f[ProbeReplyField.Number]),
+        "F" => new Fetch(
+            f.Epoch, f[FetchField.Id],
+            new UidRange(new Uid(f[FetchField.RangeFirst]), new Uid(f[FetchField.RangeLast]))),
+        "f" => new Entries(f.Epoch, f[EntriesField.Id], f.Batches?.ToArray() ?? []),
+        "K" => new Compacted(f.Epoch, f[CompactedField.Id], new Uid(f[CompactedField.Checkpoint])),
+        "S" => new FetchState(f.Epoch, f[FetchStateField.Id], new Uid(f[FetchStateField.At]), f.Cursor),
+        "s" => new StatePage(f.Epoch, f[StatePageField.Id], f.Chunk),
         "I" => new Hello(f.Settings?.ToArray() ?? []),
         Control => f.Control ?? throw new FormatException("A control message is empty."),
         _ => throw new FormatException($"A peer message has the unknown kind '{manifest}'."),
@@ -237,14 +245,19 @@ public static class PeerCodec
         public Header? Header;
         public Epoch Epoch;
         public StateSlice? Slice;
-        public long Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh, Twelfth, Thirteenth,
-            Fourteenth;
-        public int Fifteenth;
-        public TimeSpan LeadCost;
+        public IntegerFields Integers;
         public List<Batch>? Batches;
         public List<Setting>? Settings;
         public PeerMessage? Control;
         public StateCursor? Cursor;
         public StateChunk? Chunk;
+
+        public readonly long this[int number] => Integers[number];
+    }
+
+    [InlineArray(HighestField + 1)]
+    private struct IntegerFields
+    {
+        private long _first;
     }
 }

@@ -48,7 +48,7 @@ internal interface IStateMachine
     StateCapture Capture();
 
     /// <summary>R10: the last capture was not saved.</summary>
-    void ForgetCapture();
+    void AbandonCapture();
 
     /// <summary>R11: the digest of the whole state, and that of a slice of it; 0 without a slice.</summary>
     (ulong Whole, ulong Slice) Digests(StateSlice? slice);

@@ -96,7 +96,7 @@ public sealed partial class KeyValueState
     {
         // All changes of a request are one revision.
         if (_keys.History.Last > point) Revision++;
-        if (LacksPast) CompactAll();
+        if (LacksHistory) CompactAll();
         var answer = new WriteAnswer(
             request.Session, request.Number, status, uid.Value, previous, denial?.Text, false, Revision, outcome)
         {

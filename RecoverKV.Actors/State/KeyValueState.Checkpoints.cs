@@ -14,7 +14,7 @@ public sealed partial class KeyValueState
 
     /// <summary>R10: the counts and the digest of the current state.</summary>
     internal StateTotals Totals => new(
-        Revision, Count, Digest, Sessions.Count, Sessions.Bytes, LacksPast ? -Compacted : Compacted, _leases.Count,
+        Revision, Count, Digest, Sessions.Count, Sessions.Bytes, LacksHistory ? -Compacted : Compacted, _leases.Count,
         _keys.History.First, _keys.History.Last, _leases.Clock.Reading, _access.Records.Count);
 
     /// <summary>R10: begins a capture of the changes since the last one. Only one may be in progress.</summary>
@@ -23,10 +23,10 @@ public sealed partial class KeyValueState
     internal StateCapture Capture(bool movesOn = false, bool losesOrder = false)
     {
         var isAll = _keys.Changed.IsAll || Sessions.Changed.IsAll || _leases.IsAll;
-        if (isAll) ForgetCapture();
+        if (isAll) AbandonCapture();
         var leases = _leases.Capture();
         if (HasBug(InjectedBugs.EndedLeasesKept)) leases = leases.Where(l => l.Record is not null);
-        var history = _keys.History.RowsBehind(_captured);
+        var history = _keys.History.RowsAfter(_captured);
         _captured = _keys.History.Last;
         var capture = new StateCapture(
             Applied, Totals, isAll, history, leases, _keys.Changed, Sessions.Changed, CaptureAccess(),
@@ -48,7 +48,7 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>R10: discards the latest capture, finished or not. The next capture is a full one.</summary>
-    internal void ForgetCapture()
+    internal void AbandonCapture()
     {
         _keys.Changed.Abandon();
         _leases.Abandon();
@@ -97,7 +97,7 @@ public sealed partial class KeyValueState
     internal void Restored(Uid applied, StateTotals totals)
     {
         (Applied, Revision, Compacted) = (applied, totals.Revision, Math.Abs(totals.Compacted));
-        LacksPast = totals.Compacted < 0;
+        LacksHistory = totals.Compacted < 0;
         _leases.Clock.Restore(totals.LeaseClock);
         _keys.History.Compact(Compacted);
         if (totals.Differs(Totals) is { } wrong)

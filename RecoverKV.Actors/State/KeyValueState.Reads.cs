@@ -27,30 +27,30 @@ public sealed partial class KeyValueState
     /// The number of requests prefetched at once. It is small enough for their data to stay in the CPU cache until they
     /// run.
     /// </summary>
-    internal const int Foreseen = 64;
+    internal const int PrefetchBatch = 64;
 
     /// <summary>
-    /// Loads the keys of the next <see cref="Foreseen"/> reads into the CPU cache, which is much faster than one
+    /// Loads the keys of the next <see cref="PrefetchBatch"/> reads into the CPU cache, which is much faster than one
     /// cache miss after another. Changes nothing.
     /// </summary>
-    internal void Foresee(ReadOnlySpan<Read> reads)
+    internal void Prefetch(ReadOnlySpan<Read> reads)
     {
-        Span<int> hashes = stackalloc int[Math.Min(Foreseen, reads.Length)];
+        Span<int> hashes = stackalloc int[Math.Min(PrefetchBatch, reads.Length)];
         // Most reads have only one key.
         for (var i = 0; i < hashes.Length; i++)
             if (reads[i].Keys is { Length: > 0 } keys) hashes[i] = keys[0].GetHashCode();
-        _keys.Keys.Foresee(hashes);
+        _keys.Keys.Prefetch(hashes);
     }
 
     /// <summary>Prefetches the keys of writes that are about to be applied.</summary>
-    /// <param name="count">At most <see cref="Foreseen"/>.</param>
+    /// <param name="count">At most <see cref="PrefetchBatch"/>.</param>
     /// <param name="request">Returns the request at a zero-based index.</param>
-    internal void Foresee(int count, Func<int, WriteRequest> request)
+    internal void Prefetch(int count, Func<int, WriteRequest> request)
     {
         Span<int> hashes = stackalloc int[count];
         for (var i = 0; i < hashes.Length; i++)
             if (request(i).Operations is { Length: > 0 } operations) hashes[i] = operations[0].Key.GetHashCode();
-        _keys.Keys.Foresee(hashes, _keys.History);
+        _keys.Keys.Prefetch(hashes, _keys.History);
     }
 
     /// <summary>Serves a read from the applied state.</summary>

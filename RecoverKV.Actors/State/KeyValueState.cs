@@ -31,15 +31,15 @@ public sealed partial class KeyValueState
 
     /// <param name="sessions">The session limits.</param>
     /// <param name="requests">The request limits; null for none.</param>
-    /// <param name="mostGone">R10: above this many deletions or evictions since a capture, the next capture is a full
+    /// <param name="maxRemoved">R10: above this many deletions or evictions since a capture, the next capture is a full
     /// one.</param>
-    internal KeyValueState(SessionLimits sessions, RequestLimits? requests = null, int mostGone = 1 << 20)
+    internal KeyValueState(SessionLimits sessions, RequestLimits? requests = null, int maxRemoved = 1 << 20)
     {
-        Sessions = new SessionTable(sessions, mostGone);
+        Sessions = new SessionTable(sessions, maxRemoved);
         Limits = requests ?? RequestLimits.None;
         _storedLength = key => Find(key)?.Value.Length ?? 0;
-        _leases = new LeaseTable(mostGone);
-        _keys = new KeySpace(_leases, mostGone);
+        _leases = new LeaseTable(maxRemoved);
+        _keys = new KeySpace(_leases, maxRemoved);
         _leasedKeys = new LeasedKeys(_leases, _keys);
         _expected = new DirtyKeys(key => _keys.Find(key, AppliedPoint) is { Fields.Lease: not 0 });
     }
@@ -213,7 +213,7 @@ public sealed partial class KeyValueState
     /// R13: whether the state comes from a version without key history. A log entry starts the history once all members
     /// support it. Until then none is kept, so that it cannot grow or differ between replicas.
     /// </summary>
-    internal bool LacksPast { get; private set; }
+    internal bool LacksHistory { get; private set; }
 
     private void CompactAll()
     {
@@ -225,7 +225,7 @@ public sealed partial class KeyValueState
     internal WriteStatus Compact(long revision)
     {
         if (revision > Revision) return WriteStatus.RevisionUnknown;
-        LacksPast = false;
+        LacksHistory = false;
         if (revision <= Compacted) return WriteStatus.Compacted;
         Compacted = revision;
         _keys.History.Compact(revision);

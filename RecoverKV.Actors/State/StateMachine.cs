@@ -79,7 +79,7 @@ internal sealed class StateMachine : IStateMachine
         }
 
         // A watcher that has missed nothing must not have to resume elsewhere from a revision that is gone.
-        if (_state.Compacted > compacted) Watches.TellProgress();
+        if (_state.Compacted > compacted) Watches.SendProgress();
     }
 
     /// <inheritdoc/>
@@ -93,7 +93,7 @@ internal sealed class StateMachine : IStateMachine
         _state.Capture(_state.HasBug(InjectedBugs.CaptureMovesOn), _state.HasBug(InjectedBugs.SessionOrderLost));
 
     /// <inheritdoc/>
-    public void ForgetCapture() => _state.ForgetCapture();
+    public void AbandonCapture() => _state.AbandonCapture();
 
     /// <inheritdoc/>
     public (ulong Whole, ulong Slice) Digests(StateSlice? slice) =>
@@ -105,8 +105,8 @@ internal sealed class StateMachine : IStateMachine
     // Loads the keys of the next requests into the CPU cache, and returns the last uid that it covered.
     private Uid Prefetch(IAppliedLog log, Uid from, Uid limit)
     {
-        var last = Uid.Min(limit, from + (KeyValueState.Foreseen - 1));
-        _state.Foresee((int)(last - from + 1), i => log.RequestAt(from + i));
+        var last = Uid.Min(limit, from + (KeyValueState.PrefetchBatch - 1));
+        _state.Prefetch((int)(last - from + 1), i => log.RequestAt(from + i));
         return last;
     }
 

@@ -2,8 +2,8 @@ namespace RecoverKV.Client.Network;
 
 /// <summary>Memory that many holders share. Those who wait for it are served in order. Small amounts have a queue of
 /// their own, and an eighth of the budget that large ones cannot take. Thread-safe.</summary>
-/// <param name="most">How many bytes there are.</param>
-internal sealed class ByteBudget(long most)
+/// <param name="limit">How many bytes there are.</param>
+internal sealed class ByteBudget(long limit)
 {
     /// <summary>The largest amount that is small.</summary>
     internal const int Small = 128 * 1024;
@@ -19,10 +19,10 @@ internal sealed class ByteBudget(long most)
     }
 
     /// <summary>How many bytes there are.</summary>
-    internal long MaxBytes => most;
+    internal long MaxBytes => limit;
 
     /// <summary>How many bytes large amounts may take together.</summary>
-    internal long MaxLarge => most - most / 8;
+    internal long MaxLarge => limit - limit / 8;
 
     /// <summary>How many bytes are taken.</summary>
     internal long Taken => Interlocked.Read(ref _taken);
@@ -31,7 +31,7 @@ internal sealed class ByteBudget(long most)
     internal int Waiting => Volatile.Read(ref _waiting);
 
     /// <summary>Takes this many bytes, ahead of those who wait; or none, and returns false.</summary>
-    internal bool TryTake(long bytes) => TryTake(bytes, most);
+    internal bool TryTake(long bytes) => TryTake(bytes, limit);
 
     /// <summary>The same, but only while the total stays within a ceiling.</summary>
     internal bool TryTake(long bytes, long ceiling)
@@ -78,7 +78,7 @@ internal sealed class ByteBudget(long most)
     }
 
     /// <summary>The total up to which a holder of this many bytes is served.</summary>
-    internal long CeilingFor(long bytes) => bytes <= Small ? most : MaxLarge;
+    internal long CeilingFor(long bytes) => bytes <= Small ? limit : MaxLarge;
 
     private void Serve()
     {

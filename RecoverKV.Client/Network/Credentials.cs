@@ -61,7 +61,8 @@ internal sealed class Credentials
     internal static Credentials Load(string authority, string? certificate, string? key)
     {
         var texts = Texts.Read(authority, certificate, key);
-        if (s_last is var (known, last) && known == texts && (last.Certificate is not { } own || NotNow(own) is null))
+        if (s_last is var (known, last) && known == texts
+            && (last.Certificate is not { } own || WhyNotCurrent(own) is null))
             return last;
         return (s_last = new Loaded(texts, Parse(texts))).Credentials;
     }
@@ -76,7 +77,7 @@ internal sealed class Credentials
         chain.RemoveAt(0);
         try
         {
-            return NotNow(own) is { } why
+            return WhyNotCurrent(own) is { } why
                 ? throw new BadCredentialsException(CredentialsFile.Certificate, texts.Certificate.Path, why)
                 : new Credentials(authorities, TlsKeys.Usable(own), chain);
         }
@@ -175,7 +176,7 @@ internal sealed class Credentials
     }
 
     private string? WhyNot(X509Certificate2 certificate, X509Certificate2Collection? between, KeyPurpose use) =>
-        (NotNow(certificate) ?? _authorities.WhyNot(certificate, between, use)) is { } why
+        (WhyNotCurrent(certificate) ?? _authorities.WhyNot(certificate, between, use)) is { } why
             ? $"its certificate ({Name(certificate)}): {why}"
             : null;
 
@@ -224,12 +225,12 @@ internal sealed class Credentials
     /// <summary>How a certificate is called in messages; others chose the text.</summary>
     internal static string Name(X509Certificate2 certificate)
     {
-        const int most = 64;
-        return LogSanitizer.Clean(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), most);
+        const int limit = 64;
+        return LogSanitizer.Clean(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), limit);
     }
 
     /// <summary>Returns why a certificate is outside its validity period, or null if it is within it.</summary>
-    internal static string? NotNow(X509Certificate2 certificate)
+    internal static string? WhyNotCurrent(X509Certificate2 certificate)
     {
         var now = DateTime.UtcNow;
         return now > certificate.NotAfter.ToUniversalTime()

@@ -36,7 +36,7 @@ internal sealed class FrameLink
     /// expected, while keeping them takes memory without end.</summary>
     internal const int Waiting = 64 * 1024 * 1024;
 
-    private const long SignOfLife = 500;
+    private const long ProgressInterval = 500;
 
     private static readonly TimeSpan MemoryTimeout = TimeSpan.FromSeconds(20);
 
@@ -213,7 +213,7 @@ internal sealed class FrameLink
     }
 
     /// <summary>Since when a frame has been coming that is not there completely, in milliseconds; 0: none is.</summary>
-    internal long AmidFrameSince => _incoming.AmidFrameSince;
+    internal long MidFrameSince => _incoming.MidFrameSince;
 
     /// <summary>How many bytes wait to be sent.</summary>
     internal long Pending
@@ -271,7 +271,7 @@ internal sealed class FrameLink
     private static async Task ReceiveAsync(
         Stream stream, FrameReader incoming, ILinkListener listener, Strand.Entry strand)
     {
-        var signAt = 0L;
+        var reportedAt = 0L;
         while (true)
         {
             var any = false;
@@ -281,7 +281,7 @@ internal sealed class FrameLink
                 any = true;
             }
 
-            signAt = any || !incoming.IsAmidFrame ? 0 : TellSignOfLife(listener, signAt);
+            reportedAt = any || !incoming.IsMidFrame ? 0 : ReportProgress(listener, reportedAt);
             if (listener.Pause is { } pause)
             {
                 await pause.ConfigureAwait(false);
@@ -294,17 +294,17 @@ internal sealed class FrameLink
                 await strand;
             }
 
-            if (await stream.ReadAsync(incoming.Room()).ConfigureAwait(false) is not (> 0 and var bytes)) return;
+            if (await stream.ReadAsync(incoming.GetMemory()).ConfigureAwait(false) is not (> 0 and var bytes)) return;
             await strand;
             incoming.Received(bytes);
         }
     }
 
-    private static long TellSignOfLife(ILinkListener listener, long last)
+    private static long ReportProgress(ILinkListener listener, long last)
     {
         var now = Environment.TickCount64;
         if (last == 0) return now;
-        if (now - last < SignOfLife) return last;
+        if (now - last < ProgressInterval) return last;
         listener.StillComing();
         return now;
     }

@@ -22,14 +22,14 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     internal int MaxLength { get; set; } = longest;
 
     /// <summary>Whether a frame has begun to come and is not there completely.</summary>
-    internal bool IsAmidFrame => AmidFrameSince > 0;
+    internal bool IsMidFrame => MidFrameSince > 0;
 
     /// <summary>Since when one has, in milliseconds; 0: none has. May be read by any thread.</summary>
-    internal long AmidFrameSince => Volatile.Read(ref _since);
+    internal long MidFrameSince => Volatile.Read(ref _since);
 
-    private const int Smallest = 4 * 1024;
+    private const int MinSize = 4 * 1024;
     private const int MaxKept = 256 * 1024;
-    private byte[] _buffer = new byte[Smallest];
+    private byte[] _buffer = new byte[MinSize];
     private int _start;
     private int _end;
     private int _taken;
@@ -42,7 +42,8 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     /// <summary>The largest buffer that stays with the connection, and does not count toward the budget.</summary>
     internal int Kept => _budget is null ? MaxKept : (int)Math.Clamp(_budget.MaxBytes / 512, MaxKept / 4, MaxKept);
 
-    /// <summary>Whether <see cref="ReserveAsync"/> should precede <see cref="Room"/>: a frame has filled the buffer,
+    /// <summary>Whether <see cref="ReserveAsync"/> should precede <see cref="GetMemory"/>: a frame has filled the
+    /// buffer,
     /// and the rest of it counts toward the budget.</summary>
     internal bool NeedsMemory => _budget is not null && _end - _start == _buffer.Length && _buffer.Length >= Kept;
 
@@ -69,7 +70,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
 
     /// <summary>Where the next bytes go; never empty.</summary>
     /// <exception cref="InvalidDataException">Too much memory is held by partially received frames.</exception>
-    internal Memory<byte> Room()
+    internal Memory<byte> GetMemory()
     {
         var length = _end - _start;
         var old = _buffer;
@@ -78,7 +79,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         // What has filled the room is probably not all that waits; but no frame needs more than the longest.
         else if (_end == size && size < Kept) size = Math.Min(2 * size, Kept);
         else if (length == size) size = (int)Math.Max(size + 1, Math.Min(2L * size, MaxLength + Kept));
-        else if (length == 0 && size > Kept) size = Smallest;
+        else if (length == 0 && size > Kept) size = MinSize;
         if (size != old.Length)
         {
             Settle(size > Kept ? size : 0);
@@ -150,9 +151,9 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
 }
 
 /// <summary>Gathers frames until they are sent, all at once. Not thread-safe.</summary>
-/// <param name="most">More bytes than that do not wait.</param>
+/// <param name="limit">More bytes than that do not wait.</param>
 /// <param name="kept">The largest buffer that is used again.</param>
-internal sealed class FrameWriter(int most, int kept = FrameWriter.Kept)
+internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
 {
     internal const int Kept = 1024 * 1024;
     private const int Large = 64 * 1024;
@@ -172,7 +173,7 @@ internal sealed class FrameWriter(int most, int kept = FrameWriter.Kept)
     internal bool TryAdd(ReadOnlySpan<byte> head, ReadOnlyMemory<byte> body = default)
     {
         var length = head.Length + body.Length;
-        if (Length + Frame.Header + length > most) return false;
+        if (Length + Frame.Header + length > limit) return false;
         if (body.Length < Large)
         {
             Gather(length, head, body.Span);
@@ -191,7 +192,7 @@ internal sealed class FrameWriter(int most, int kept = FrameWriter.Kept)
     {
         var needed = (long)_length + Frame.Header + head.Length + body.Length;
         if (needed > _waiting.Length)
-            Array.Resize(ref _waiting, (int)Math.Min(most, Math.Max(needed, 2L * _waiting.Length)));
+            Array.Resize(ref _waiting, (int)Math.Min(limit, Math.Max(needed, 2L * _waiting.Length)));
         BinaryPrimitives.WriteInt32LittleEndian(_waiting.AsSpan(_length), length);
         head.CopyTo(_waiting.AsSpan(_length + Frame.Header));
         body.CopyTo(_waiting.AsSpan(_length + Frame.Header + head.Length));

@@ -209,7 +209,8 @@ internal static class Handshake
         byte[] frame;
         while (!incoming.TryRead(out frame))
         {
-            if (await stream.ReadAsync(incoming.Room(), cancellation).ConfigureAwait(false) is not (> 0 and var bytes))
+            if (await stream.ReadAsync(incoming.GetMemory(), cancellation)
+                .ConfigureAwait(false) is not (> 0 and var bytes))
                 return null;
             incoming.Received(bytes);
         }

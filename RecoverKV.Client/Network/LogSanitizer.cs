@@ -7,12 +7,12 @@ namespace RecoverKV.Client.Network;
 internal static class LogSanitizer
 {
     /// <summary>At most so many characters, and none that a terminal does not just show.</summary>
-    internal static string Clean(string text, int most)
+    internal static string Clean(string text, int limit)
     {
         var clean = new StringBuilder();
         foreach (var rune in text.EnumerateRunes())
         {
-            if (clean.Length >= most) return clean.Append("...").ToString();
+            if (clean.Length >= limit) return clean.Append("...").ToString();
             var isShown = Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.Format
                 or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator
                 or UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse or UnicodeCategory.Surrogate);

@@ -59,7 +59,7 @@ internal sealed class TrustAnchors(X509Certificate2Collection authorities)
         var anchor = chain.ChainElements.Skip(1).Select(e => e.Certificate).FirstOrDefault(IsTrusted);
         if (anchor is null) return unknownCa;
         // Not every platform checks the validity period of the last certificate of an incomplete chain.
-        if (Credentials.NotNow(anchor) is { } why) return $"its CA ({Credentials.Name(anchor)}): {why}";
+        if (Credentials.WhyNotCurrent(anchor) is { } why) return $"its CA ({Credentials.Name(anchor)}): {why}";
         foreach (var error in chain.ChainStatus)
         {
             if ((error.Status & ~NoTrustedRoot) != 0) return error.StatusInformation.Trim();

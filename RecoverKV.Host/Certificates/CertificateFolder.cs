@@ -40,7 +40,7 @@ internal sealed class CertificateFolder
     public static CertificateFolder Open(string path) => Try(path, () =>
     {
         path = Path.GetFullPath(path);
-        DurableFiles.CreateFolder(path);
+        DurableFiles.CreateDirectory(path);
         var (certificate, key) = (FileOf(path, AuthorityName, ".pem"), FileOf(path, AuthorityName, ".key"));
         if (!File.Exists(certificate) && !File.Exists(key))
         {
@@ -67,7 +67,7 @@ internal sealed class CertificateFolder
     public CertificateFolder Subdirectory(string name) => Try(_path, () =>
     {
         var child = new CertificateFolder(Path.Combine(_path, name), _authority);
-        DurableFiles.CreateFolder(child._path);
+        DurableFiles.CreateDirectory(child._path);
         Write(child.Authority, PemFile.Read(Authority, CredentialsFile.Authority).Text.Trim(), CertificateMode);
         return child;
     });

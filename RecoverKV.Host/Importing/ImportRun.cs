@@ -42,13 +42,13 @@ internal sealed class ImportRun(
     public async Task<Imported> RunAsync(CancellationToken cancellation)
     {
         if (File.Exists(target)) throw new ImportException($"{target} is a file, not a directory");
-        if (RescueFolder.IsDataFolder(target))
+        if (RescueSource.IsDataDirectory(target))
             throw new ImportException($"{target} already contains data: it is the data directory of a node");
         Backup.CheckTargets(target, nodes);
         var first = DurableFiles.FirstMissing(target);
         try
         {
-            DurableFiles.CreateFolder(target);
+            DurableFiles.CreateDirectory(target);
             using var exclusive = Lock();
             var backup = Path.Combine(target, Partial);
             try

@@ -193,7 +193,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
             }
 
             if (objection is not null) Reject(objection);
-            incoming.Received(await stream.ReadAsync(incoming.Room(), timeout));
+            incoming.Received(await stream.ReadAsync(incoming.GetMemory(), timeout));
             if (IsOtherClient(incoming.Unread))
             {
                 if (objection is null) Reject("it is a client of another port");

@@ -31,7 +31,7 @@ internal static class FrameTarget
         int given = 0, taken = 0;
         while (given < stream.Length)
         {
-            var room = reader.Room();
+            var room = reader.GetMemory();
             var piece = Math.Min(
                 Math.Min(room.Length, stream.Length - given), 1 + pieces.Below(pieces.OneOf(3, 1000, 100_000)));
             stream.AsMemory(given, piece).CopyTo(room);

@@ -200,7 +200,7 @@ public static class Targets
                 history.Add(i, before.Key.Span, 0, random.Chance(0.3) ? null : before);
             }
 
-            return history.RowsBehind(0)[0].Bytes.ToArray();
+            return history.RowsAfter(0)[0].Bytes.ToArray();
         },
         bytes =>
         {

@@ -40,7 +40,7 @@ internal sealed class Checkpoints(
     }
 
     /// <summary>The checkpoint was not completed.</summary>
-    public void Abandon() => machine.ForgetCapture();
+    public void Abandon() => machine.AbandonCapture();
 
     /// <summary>Truncates the events that neither a replay nor a peer will read. While all entries are kept, so are all
     /// events, and the journal alone is enough to start from.</summary>

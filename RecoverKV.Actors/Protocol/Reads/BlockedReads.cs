@@ -26,18 +26,18 @@ internal sealed class BlockedReads(ProtocolOptions options)
 
     /// <summary>The read waits for a uid; false if there is no room for it.</summary>
     public bool TryAdd(ICaller caller, Read read, ReadPoint waitFor) =>
-        WaitingQuestion.Bytes(read) is var bytes && HasRoom(caller, bytes)
-        && Add(new BlockedRead(caller, bytes, WaitingQuestion.Detach(read)), waitFor);
+        WaitingRequest.Bytes(read) is var bytes && HasRoom(caller, bytes)
+        && Add(new BlockedRead(caller, bytes, WaitingRequest.Detach(read)), waitFor);
 
     /// <summary>The same, of a scan.</summary>
     public bool TryAdd(ICaller caller, ScanRequest scan, ReadPoint waitFor) =>
-        WaitingQuestion.Bytes(scan) is var bytes && HasRoom(caller, bytes)
-        && Add(new BlockedRead(caller, bytes, Scan: WaitingQuestion.Detach(scan)), waitFor);
+        WaitingRequest.Bytes(scan) is var bytes && HasRoom(caller, bytes)
+        && Add(new BlockedRead(caller, bytes, Scan: WaitingRequest.Detach(scan)), waitFor);
 
     /// <summary>The same, of a watch: the copy that waits; null if there is no room for it.</summary>
     public WatchRequest? TryAdd(ICaller caller, WatchRequest watch, ReadPoint waitFor)
     {
-        var bytes = WaitingQuestion.Bytes(watch);
+        var bytes = WaitingRequest.Bytes(watch);
         if (!HasRoom(caller, bytes)) return null;
         watch = watch with { Range = watch.Range.Detach() };
         Add(new BlockedRead(caller, bytes, Watch: watch), waitFor);

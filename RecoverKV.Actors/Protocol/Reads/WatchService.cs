@@ -78,7 +78,7 @@ internal sealed class WatchService(
         _watches.CatchUp();
         if (context.Now - _progressAt < ProgressInterval) return;
         _progressAt = context.Now;
-        _watches.TellProgress();
+        _watches.SendProgress();
     }
 
     // False if the watch was cancelled or replaced while it waited.

@@ -136,7 +136,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         if (request.NeedsNewBuild)
         {
             // The members of the next view are not known yet, or the log has yet to say where key history begins.
-            if (conditions.View is null || conditions.Status.LacksPast) return (WriteStatus.Busy, null);
+            if (conditions.View is null || conditions.Status.LacksHistory) return (WriteStatus.Busy, null);
             // Once the cluster has users, no member that is older than them can be in-sync.
             var version = new LogEntry(conditions.Epoch, request).Version;
             if ((conditions.Status.Access.IsEmpty || version > Header.AccessVersion)

@@ -90,11 +90,11 @@ internal abstract record SequencerInput
 /// <param name="Space">How much more data the replica can store.</param>
 /// <param name="Truncated">R10: its journal no longer has the entries up to this uid.</param>
 /// <param name="DiskTrouble">Why its journal is not accepting writes; null if it is.</param>
-/// <param name="LacksPast">R13: whether the log has yet to say where the key history begins.</param>
+/// <param name="LacksHistory">R13: whether the log has yet to say where the key history begins.</param>
 /// <param name="IsLeaving">R8: whether the node is shutting down.</param>
 /// <param name="Access">R16: the users and roles that it has applied.</param>
 internal readonly record struct ReplicaStatus(
-    SpaceReport Space, Uid Truncated, string? DiskTrouble, bool LacksPast, bool IsLeaving, AccessState Access);
+    SpaceReport Space, Uid Truncated, string? DiskTrouble, bool LacksHistory, bool IsLeaving, AccessState Access);
 
 /// <summary>What the state machine knows about a request.</summary>
 /// <param name="Answer">Its response if it has been executed or is not permitted; otherwise null.</param>

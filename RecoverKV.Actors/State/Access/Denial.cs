@@ -23,5 +23,5 @@ internal sealed record Denial(AccessError Error, string Text)
 
     public WatchAnswer ToWatch(long id) => new(id, WatchStatus.Invalid, [], 0, Text) { Error = Error };
 
-    public AdminReply ToOrder(long id) => new(id, false, Text) { Error = Error };
+    public AdminReply ToAdminReply(long id) => new(id, false, Text) { Error = Error };
 }

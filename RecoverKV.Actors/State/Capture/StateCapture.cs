@@ -5,7 +5,7 @@ namespace RecoverKV.Actors.State;
 /// <summary>
 /// R10: a snapshot of the state at one uid, emitted in small parts while the state keeps changing. It is either full or
 /// contains the changes since the previous capture. A capture that was not written completely must not be used, and the
-/// next one is then full (<see cref="KeyValueState.ForgetCapture"/>). Only the state's thread may use a capture, but
+/// next one is then full (<see cref="KeyValueState.AbandonCapture"/>). Only the state's thread may use a capture, but
 /// any thread may read a part.
 /// </summary>
 internal sealed class StateCapture

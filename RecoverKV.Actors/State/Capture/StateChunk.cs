@@ -42,7 +42,7 @@ internal sealed record TakenState(Uid At, StateCursor After, long Keys, long Byt
 /// <param name="Sessions">How many sessions it has.</param>
 /// <param name="SessionBytes">The approximate memory used by their stored responses.</param>
 /// <param name="Compacted">R13: the first readable revision; negative until the log has set it (see
-/// <see cref="KeyValueState.LacksPast"/>).</param>
+/// <see cref="KeyValueState.LacksHistory"/>).</param>
 /// <param name="Leases">How many leases it has.</param>
 /// <param name="FirstChange">The first change that key history needs; earlier ones may still be stored.</param>
 /// <param name="LastChange">The last change.</param>

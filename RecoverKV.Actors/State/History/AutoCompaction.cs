@@ -37,7 +37,7 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
 
     /// <summary>Whether the state comes from a version without key history, and the log has yet to say where that
     /// begins.</summary>
-    public bool LacksPast => state.LacksPast;
+    public bool LacksHistory => state.LacksHistory;
 
     /// <summary>This node begins to lead, and does not know how old the revisions are.</summary>
     public void Begin()
@@ -58,7 +58,7 @@ internal sealed class AutoCompaction(KeyValueState state, OwnRequests requests, 
     {
         var revision = state.Revision;
         if (_marks.Count == 0 || now - _marks.Last().At >= keepFor / MarksPerPeriod) _marks.Enqueue((now, revision));
-        if (state.LacksPast && isCaughtUp && now >= _proposed.RetryAt) Compact(revision);
+        if (state.LacksHistory && isCaughtUp && now >= _proposed.RetryAt) Compact(revision);
         if (IsLargeLastRevisionDue(now))
         {
             proposals.Add(requests.EmptyRevision());

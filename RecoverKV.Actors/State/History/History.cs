@@ -233,7 +233,7 @@ internal sealed class History
     }
 
     /// <summary>All changes in memory after this number, as checkpoint rows.</summary>
-    public List<HistoryRow> RowsBehind(long number)
+    public List<HistoryRow> RowsAfter(long number)
     {
         var rows = new List<HistoryRow>();
         for (var next = Math.Max(number + 1, _from); next <= Last;)
@@ -284,13 +284,13 @@ internal sealed class History
         // The segment is marked as full, so that nothing is appended to it.
         _segments.Add(new Segment(MemoryMarshal.AsMemory(row.Bytes)) { Used = row.Bytes.Length });
         var entry = new Entry { Segment = _firstSegment + _segments.Count - 1 };
-        Span<ChangeExtent> some = stackalloc ChangeExtent[KeyValueState.Foreseen];
+        Span<ChangeExtent> some = stackalloc ChangeExtent[KeyValueState.PrefetchBatch];
         Span<int> hashes = stackalloc int[some.Length];
         var bytes = row.Bytes.Span;
         while (entry.Offset < bytes.Length)
         {
             var count = MeasureBatch(bytes[entry.Offset..], some, hashes);
-            keys.Foresee(hashes[..count], this, keysOnly: true);
+            keys.Prefetch(hashes[..count], this, keysOnly: true);
             for (var i = 0; i < count; i++)
             {
                 var (at, length) = (entry.Offset + some[i].KeyAt, some[i].KeyLength);

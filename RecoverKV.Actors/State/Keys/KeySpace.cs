@@ -20,9 +20,9 @@ internal sealed class KeySpace
     private readonly LeaseTable _leases;
 
     /// <param name="leases">The leases that keys can be attached to.</param>
-    /// <param name="mostGone">R10: above this many deletions since a capture, the next capture is a full one.</param>
-    public KeySpace(LeaseTable leases, int mostGone) =>
-        (_leases, Changed) = (leases, new ChangedKeys(_keys, mostGone));
+    /// <param name="maxRemoved">R10: above this many deletions since a capture, the next capture is a full one.</param>
+    public KeySpace(LeaseTable leases, int maxRemoved) =>
+        (_leases, Changed) = (leases, new ChangedKeys(_keys, maxRemoved));
 
     /// <summary>The current keys.</summary>
     public KeyTable Keys => _keys;

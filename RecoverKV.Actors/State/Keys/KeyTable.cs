@@ -74,7 +74,7 @@ internal sealed class KeyTable
     /// <param name="hashes">The hashes of the keys.</param>
     /// <param name="history">The key history, if the keys are about to be changed.</param>
     /// <param name="keysOnly">Whether to skip the values.</param>
-    public void Foresee(ReadOnlySpan<int> hashes, History? history = null, bool keysOnly = false)
+    public void Prefetch(ReadOnlySpan<int> hashes, History? history = null, bool keysOnly = false)
     {
         foreach (var hash in hashes) _byHash.Prefetch(hash);
         Span<int> slots = stackalloc int[hashes.Length];

@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.State;
 internal sealed class Queries(KeyValueState state, int answerBytes)
 {
     /// <summary>How many reads <see cref="Prefetch"/> prepares.</summary>
-    public const int Prefetched = KeyValueState.Foreseen;
+    public const int Prefetched = KeyValueState.PrefetchBatch;
 
     private const int ScanPageBytes = 1024 * 1024;
 
@@ -26,7 +26,7 @@ internal sealed class Queries(KeyValueState state, int answerBytes)
     public string? Check(WatchRequest watch) => state.Check(watch);
 
     /// <summary>Loads the keys of the first reads into the CPU cache.</summary>
-    public void Prefetch(ReadOnlySpan<Read> reads) => state.Foresee(reads);
+    public void Prefetch(ReadOnlySpan<Read> reads) => state.Prefetch(reads);
 
     /// <summary>The last expected uid that must be applied before the read is linearizable.</summary>
     public Uid WaitsFor(Read read) => state.WaitsFor(read);

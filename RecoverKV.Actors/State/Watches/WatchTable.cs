@@ -335,13 +335,13 @@ internal sealed class WatchTable(KeyValueState state, Action<ICaller, WatchAnswe
     private long CompleteBelow(long number) => History.RevisionOf(number) - 1;
 
     /// <summary>Sends the current revision to up-to-date watches, so that they can resume from it elsewhere.</summary>
-    public void TellProgress()
+    public void SendProgress()
     {
-        foreach (var caller in _watches.Keys) TellProgress(caller);
+        foreach (var caller in _watches.Keys) SendProgress(caller);
     }
 
     /// <summary>Sends the current revision to one client's up-to-date watches.</summary>
-    public void TellProgress(ICaller caller)
+    public void SendProgress(ICaller caller)
     {
         if (!_watches.TryGetValue(caller, out var own)) return;
         if (!own.Values.Any(w => w.IsLate) || state.HasBug(InjectedBugs.ProgressOfLate))

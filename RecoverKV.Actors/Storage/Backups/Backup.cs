@@ -24,9 +24,9 @@ internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int 
         ArgumentOutOfRangeException.ThrowIfNegative(bump);
         if (bump == 0) return this;
         // A node that starts with an empty disk refuses uids above UidsAhead. Half of that is left for future writes.
-        var room = Math.Max(0, MessageValidator.UidsAhead / 2 - At.Value);
-        if (bump > room)
-            throw new BadBackupException($"the data is at uid {At}, so its revision can be bumped by at most {room}");
+        var limit = Math.Max(0, MessageValidator.UidsAhead / 2 - At.Value);
+        if (bump > limit)
+            throw new BadBackupException($"the data is at uid {At}, so its revision can be bumped by at most {limit}");
         var revision = Totals.Revision + bump;
         return this with
         {
@@ -79,7 +79,7 @@ internal static class Backup
         string path, KeyValueState state, BackupInfo info, CancellationToken cancellation = default)
     {
         const int partRecords = 8192, partBytes = 1024 * 1024;
-        state.ForgetCapture();
+        state.AbandonCapture();
         var capture = state.Capture();
         using var file = CheckpointFile.Open(path);
         for (var part = new StatePart(); part is not null; part = capture.Next(partRecords, partBytes))
@@ -127,7 +127,7 @@ internal static class Backup
             or IOException or UnauthorizedAccessException)
         {
             throw new BadBackupException(
-                e is OtherFormException
+                e is UnknownFormatException
                     ? $"{path} was written by an incompatible version of RecoverKV: {e.Message}"
                     : $"{path} is damaged or is not a backup: {e.OneLine()}",
                 e);
@@ -147,23 +147,23 @@ internal static class Backup
     /// are complete.
     /// </summary>
     /// <param name="path">The backup.</param>
-    /// <param name="folder">The parent of the data directories, which are named after the nodes.</param>
+    /// <param name="directory">The parent of the data directories, which are named after the nodes.</param>
     /// <param name="nodes">The <see cref="RestoredNodes">nodes</see>, in the order that ranks them.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
     /// <param name="check">Gets the path of each node's checkpoint before any directory appears, and may throw.</param>
     /// <returns>The backup, and the id of the new cluster.</returns>
     /// <exception cref="BadBackupException">The backup is unusable, or a target directory has data.</exception>
     public static (BackupInfo Backup, Guid Cluster) Restore(
-        string path, string folder, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
-        Restore(path, Verify(path), folder, nodes, bump, check);
+        string path, string directory, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
+        Restore(path, Verify(path), directory, nodes, bump, check);
 
     /// <summary>The same for a backup that has just been written or verified.</summary>
     public static (BackupInfo Backup, Guid Cluster) Restore(
-        string path, BackupInfo backup, string folder, IReadOnlyList<string> nodes, long bump,
+        string path, BackupInfo backup, string directory, IReadOnlyList<string> nodes, long bump,
         Action<string>? check = null)
     {
         var info = backup.Bumped(bump);
-        CheckTargets(folder, nodes);
+        CheckTargets(directory, nodes);
         var cluster = Guid.NewGuid();
         MemberId[] members = [.. nodes.Select(n => new MemberId(new NodeId(RestoredNodes.NameOf(n)), Guid.NewGuid()))];
         var view = new View
@@ -181,12 +181,12 @@ internal static class Backup
             Roster = RestoredNodes.RosterOf(nodes, info.Roster),
         };
         var made = new List<(string From, string To)>();
-        var first = DurableFiles.FirstMissing(folder);
+        var first = DurableFiles.FirstMissing(directory);
         try
         {
             foreach (var member in members)
             {
-                var target = Path.Combine(folder, member.Node.Name);
+                var target = Path.Combine(directory, member.Node.Name);
                 var temporary = Directory.Exists(target) ? Path.Combine(target, Unfinished) : $"{target}.{Unfinished}";
                 if (Directory.Exists(temporary)) Directory.Delete(temporary, recursive: true);
                 made.Add((temporary, target));
@@ -195,16 +195,16 @@ internal static class Backup
             }
 
             // A node may have been started there meanwhile.
-            CheckTargets(folder, nodes);
+            CheckTargets(directory, nodes);
             foreach (var (from, to) in made) PutInPlace(from, to);
-            DurableFiles.FlushFolder(folder);
+            DurableFiles.FlushDirectory(directory);
             return (backup, cluster);
         }
         catch
         {
             foreach (var (from, _) in made.Where(m => Directory.Exists(m.From)))
                 Directory.Delete(from, recursive: true);
-            DurableFiles.DeleteEmpty(folder, first);
+            DurableFiles.DeleteEmpty(directory, first);
             throw;
         }
     }
@@ -222,16 +222,16 @@ internal static class Backup
         foreach (var file in Directory.GetFiles(from).OrderBy(f => Path.GetFileName(f) == DataFolder.IdentityName))
             File.Move(file, Path.Combine(to, Path.GetFileName(file)), overwrite: false);
         Directory.Delete(from);
-        DurableFiles.FlushFolder(to);
+        DurableFiles.FlushDirectory(to);
     }
 
     /// <summary>Checks that the data directories of a new cluster can be created.</summary>
     /// <exception cref="BadBackupException">One of them has data.</exception>
-    public static void CheckTargets(string folder, IReadOnlyList<string> nodes)
+    public static void CheckTargets(string directory, IReadOnlyList<string> nodes)
     {
         foreach (var node in nodes)
         {
-            var target = Path.Combine(folder, RestoredNodes.NameOf(node));
+            var target = Path.Combine(directory, RestoredNodes.NameOf(node));
             if (!Directory.Exists(target) && new FileInfo(target).LinkTarget is { } other)
                 throw new BadBackupException($"{target} is a symbolic link to {other}, which is not a directory");
             if (File.Exists(target) || DirectoryContents.Of(target).Any(entry => entry.Name != Unfinished))
@@ -240,12 +240,12 @@ internal static class Backup
         }
     }
 
-    private static void Restore(string path, string folder, MemberId member, View view, BackupInfo info)
+    private static void Restore(string path, string directory, MemberId member, View view, BackupInfo info)
     {
-        DurableFiles.CreateFolder(folder);
+        DurableFiles.CreateDirectory(directory);
         var (id, store, journal) = (
-            DataFolder.PersistenceIdOf(member), Path.Combine(folder, CheckpointFile.Name),
-            Path.Combine(folder, JournalFile.Name));
+            DataFolder.PersistenceIdOf(member), Path.Combine(directory, CheckpointFile.Name),
+            Path.Combine(directory, JournalFile.Name));
         // Copy into a new file, because the backup may be read-only.
         using (var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read))
         using (var to = PrivateFile.Create(store))
@@ -273,11 +273,11 @@ internal static class Backup
         {
             table.Append([.. facts.Select((fact, i) => new Persistent(fact, i + 1, id, "", false, null, writer))]);
             // Record that this journal cannot be replayed without its checkpoint.
-            table.MayForget(id, facts.Length, info.At.Value);
+            table.RecordTruncation(id, facts.Length, info.At.Value);
         }
 
         using (var count = new JournalCount(JournalCount.PathOf(journal))) count.Write(id, facts.Length);
-        DurableFiles.Write(Path.Combine(folder, DataFolder.IdentityName), new Identity(member, view.Cluster).Text);
+        DurableFiles.Write(Path.Combine(directory, DataFolder.IdentityName), new Identity(member, view.Cluster).Text);
     }
 
     private static CheckpointHead Head(string replica, Guid cluster, StateTotals totals, LogBase from) => new(

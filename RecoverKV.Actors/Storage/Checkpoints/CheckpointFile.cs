@@ -154,10 +154,10 @@ internal sealed class CheckpointFile : IDisposable
     private void BeginChanges(bool keepsKeys = true)
     {
         JournalFile.Execute(_connection, "BEGIN IMMEDIATE");
-        var form = FormatOf(_connection);
-        if (form == 1) JournalFile.Execute(_connection, CheckpointSchema.Second);
-        if (form < FirstWithBlocks) ConvertToBlocks(keepsKeys);
-        if (form < CheckpointSchema.FirstWithLeaseAges) JournalFile.Execute(_connection, CheckpointSchema.LeaseAges);
+        var format = FormatOf(_connection);
+        if (format == 1) JournalFile.Execute(_connection, CheckpointSchema.Second);
+        if (format < FirstWithBlocks) ConvertToBlocks(keepsKeys);
+        if (format < CheckpointSchema.FirstWithLeaseAges) JournalFile.Execute(_connection, CheckpointSchema.LeaseAges);
     }
 
     private void ConvertToBlocks(bool keepsKeys)
@@ -251,7 +251,7 @@ internal sealed class CheckpointFile : IDisposable
         // The commit survives a process crash at once, and a power loss once the write-ahead log is synced. Only then
         // may the log be copied into the file. The log may be restarted only after the file is synced too.
         JournalFile.Execute(_connection, "COMMIT");
-        DurableFiles.FlushFolder(_directory);
+        DurableFiles.FlushDirectory(_directory);
         _log.Sync(hurries);
         // Release the caches until the next checkpoint.
         _keys?.Dispose();

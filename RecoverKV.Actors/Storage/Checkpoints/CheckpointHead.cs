@@ -18,7 +18,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
     /// <summary>Replaces the metadata in a file.</summary>
     public void Write(SqliteConnection connection)
     {
-        var form = CheckpointFile.FormatOf(connection);
+        var format = CheckpointFile.FormatOf(connection);
         using var command = connection.CreateCommand();
         command.CommandText = """
             INSERT OR REPLACE INTO checkpoint (
@@ -27,7 +27,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
             VALUES (
               1, $replica, $cluster, $uid, $revision, $compacted, $keys, $digest, $sessions, $session_bytes, $leases,
               $first_change, $last_change, $lease_clock, $log, $checksum)
-            """ + (form < CheckpointSchema.FirstWithAccess ? "" : "; UPDATE checkpoint SET access = $access");
+            """ + (format < CheckpointSchema.FirstWithAccess ? "" : "; UPDATE checkpoint SET access = $access");
         var log = LogBaseCodec.Encode(Base);
         var parameters = command.Parameters;
         parameters.AddWithValue("$replica", Replica);
@@ -45,7 +45,7 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
         parameters.AddWithValue("$lease_clock", Totals.LeaseClock);
         parameters.AddWithValue("$access", Totals.Access);
         parameters.AddWithValue("$log", log);
-        parameters.AddWithValue("$checksum", (long)Checksum(log, form));
+        parameters.AddWithValue("$checksum", (long)Checksum(log, format));
         command.ExecuteNonQuery();
     }
 
@@ -53,41 +53,41 @@ internal sealed record CheckpointHead(string Replica, Guid Cluster, StateTotals 
     /// <exception cref="FormatException">The data is damaged.</exception>
     public static CheckpointHead? Read(SqliteConnection connection)
     {
-        var form = CheckpointFile.FormatOf(connection);
+        var format = CheckpointFile.FormatOf(connection);
         using var command = connection.CreateCommand();
         command.CommandText =
             "SELECT replica, cluster, log, checksum, revision, keys, digest, sessions, session_bytes"
-            + (form == 1 ? "" : ", compacted, leases, first_change, last_change")
-            + (form < CheckpointSchema.FirstWithLeaseAges ? ", 0" : ", lease_clock")
-            + (form < CheckpointSchema.FirstWithAccess ? ", 0" : ", access") + " FROM checkpoint";
+            + (format == 1 ? "" : ", compacted, leases, first_change, last_change")
+            + (format < CheckpointSchema.FirstWithLeaseAges ? ", 0" : ", lease_clock")
+            + (format < CheckpointSchema.FirstWithAccess ? ", 0" : ", access") + " FROM checkpoint";
         using var reader = command.ExecuteReader();
         if (!reader.Read()) return null;
         if (Enumerable.Range(0, reader.FieldCount).Any(reader.IsDBNull)) throw Damaged();
         var (cluster, log) = (reader.GetFieldValue<byte[]>(1), reader.GetFieldValue<byte[]>(2));
         if (cluster.Length != 16) throw Damaged();
         long Number(int column) => reader.GetInt64(column);
-        var totals = form == 1
+        var totals = format == 1
             ? StateTotals.WithoutHistory(Number(4), Number(5), (ulong)Number(6), Number(7), Number(8))
             : new StateTotals(
                 Number(4), Number(5), (ulong)Number(6), Number(7), Number(8), Number(9), Number(10), Number(11),
                 Number(12), Number(13), Number(14));
         var head = new CheckpointHead(reader.GetString(0), new Guid(cluster, bigEndian: true), totals, LogBase.None);
-        if (head.Checksum(log, form) != (ulong)Number(3)) throw Damaged();
-        return head with { Base = OtherFormException.UnlessKnown(() => LogBaseCodec.Decode(log)) };
+        if (head.Checksum(log, format) != (ulong)Number(3)) throw Damaged();
+        return head with { Base = UnknownFormatException.UnlessKnown(() => LogBaseCodec.Decode(log)) };
     }
 
     private static FormatException Damaged() => new("its header is damaged");
 
-    private ulong Checksum(byte[] log, long form)
+    private ulong Checksum(byte[] log, long format)
     {
         long[] numbers =
         [
             Totals.Revision, Totals.Keys, (long)Totals.Digest, Totals.Sessions, Totals.SessionBytes,
-            .. form == 1
+            .. format == 1
                 ? (long[])[]
                 : [Totals.Compacted, Totals.Leases, Totals.FirstChange, Totals.LastChange],
-            .. form < CheckpointSchema.FirstWithLeaseAges ? (long[])[] : [Totals.LeaseClock],
-            .. form < CheckpointSchema.FirstWithAccess ? (long[])[] : [Totals.Access],
+            .. format < CheckpointSchema.FirstWithLeaseAges ? (long[])[] : [Totals.LeaseClock],
+            .. format < CheckpointSchema.FirstWithAccess ? (long[])[] : [Totals.Access],
         ];
         var bytes = new byte[numbers.Length * sizeof(long)];
         for (var i = 0; i < numbers.Length; i++)

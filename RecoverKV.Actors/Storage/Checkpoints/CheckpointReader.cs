@@ -256,10 +256,10 @@ internal static class CheckpointReader
         {
             if (JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master") is 0L)
                 throw new FormatException("it is empty");
-            if (CheckpointFile.FormatOf(connection) is var form
+            if (CheckpointFile.FormatOf(connection) is var format
                 and (< CheckpointFile.OldestFormat or > CheckpointFile.Format))
-                throw new OtherFormException(
-                    $"it has format version {form}, but this version of RecoverKV reads "
+                throw new UnknownFormatException(
+                    $"it has format version {format}, but this version of RecoverKV reads "
                     + $"{CheckpointFile.OldestFormat} to {CheckpointFile.Format}");
             return connection;
         }

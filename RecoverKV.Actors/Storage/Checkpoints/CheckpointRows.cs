@@ -164,7 +164,7 @@ internal static class CheckpointRows
                 throw new FormatException($"session {id} is damaged");
             before = id;
             yield return new SessionRecord(
-                id, lowWater, used, OtherFormException.UnlessKnown(() => SessionCodec.Decode(answers)), owner);
+                id, lowWater, used, UnknownFormatException.UnlessKnown(() => SessionCodec.Decode(answers)), owner);
         }
     }
 

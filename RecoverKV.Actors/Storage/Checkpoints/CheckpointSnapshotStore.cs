@@ -154,7 +154,7 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
     }
 
     // The state cannot be rebuilt from a truncated journal alone.
-    private DamagedFolderException Lacking(long before, string how, Exception? cause) => JournalFile.Damaged(
+    private DamagedDataException Lacking(long before, string how, Exception? cause) => JournalFile.Damaged(
         _setup.Store, $"{how}; the journal begins at event {before} and needs its checkpoint", cause);
 
     private LoadedCheckpoint? Read(string persistenceId, long neededBefore)
@@ -176,19 +176,19 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
 #pragma warning restore CA1031
         {
             if (neededBefore > 0 && JournalFile.IsOfTheDisk(e)) throw Lacking(neededBefore, e.Message, e);
-            if (neededBefore > 0 || e is OtherFormException)
+            if (neededBefore > 0 || e is UnknownFormatException)
                 throw new NodeFailedException(
                     $"{_setup.Store} cannot be read: {JournalFile.Unread(_setup.Store, e)}", e);
             _log.Write(
                 LogEvents.CheckpointUnusable,
                 $"{_setup.Store} cannot be used: {e.OneLine()}. Quarantining it as {CheckpointFile.Name}{Damaged} and "
                 + "replaying the whole journal", ("path", _setup.Store));
-            SetAside();
+            Quarantine();
             return null;
         }
     }
 
-    private void SetAside()
+    private void Quarantine()
     {
         foreach (var file in JournalFile.Files(_setup.Store))
         {
@@ -197,9 +197,9 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
         }
     }
 
-    private ((long Before, long To) Forgotten, long Last) JournalEnds(string persistenceId)
+    private ((long Before, long To) TruncationPoint, long Last) JournalEnds(string persistenceId)
     {
         using var table = new JournalTable(JournalFile.Connect(_setup.Journal));
-        return (table.Forgotten(persistenceId), table.Highest(persistenceId));
+        return (table.TruncationPoint(persistenceId), table.Highest(persistenceId));
     }
 }

@@ -25,12 +25,12 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
     /// <exception cref="IOException">The disk fails.</exception>
     public static void Leave(SqliteConnection reader, string path)
     {
-        DurableFiles.FlushFolder(Path.GetDirectoryName(path)!);
+        DurableFiles.FlushDirectory(Path.GetDirectoryName(path)!);
         var length = LengthOf(path);
         if (length == 0) return;
         if (length > PacedSync.ShortBytes) SkipCopyOnClose(reader);
         using var log = new CheckpointWal(reader, path);
-        log.Guard(() => log._log.Finish(rests: false));
+        log.Guard(() => log._log.Finish(isThrottled: false));
     }
 
     private static void SkipCopyOnClose(SqliteConnection connection) =>
@@ -102,11 +102,11 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
 
     private void SyncAndMove(bool hurries)
     {
-        _log.Finish(rests: !hurries);
+        _log.Finish(isThrottled: !hurries);
         try
         {
             _isMoved = Move() is not null;
-            _file.Finish(rests: !hurries);
+            _file.Finish(isThrottled: !hurries);
             if (_isMoved) Empty(keepsLength: hurries);
         }
         catch (SqliteException e) when (JournalFile.IsPassing(e))

@@ -146,7 +146,7 @@ internal sealed class CheckpointWriter : ReceiveActor
             var taken = new Taken(Attempt(() => Keep(take), DropIncoming));
             // Leave the disk to other nodes on this machine. The pause is only as long as the work, because this node
             // is out of service until the transfer is complete.
-            if (take.Chunk.Next is not null && !take.Hurries) PacedSync.Rest(Stopwatch.GetElapsedTime(begun));
+            if (take.Chunk.Next is not null && !take.Hurries) PacedSync.Throttle(Stopwatch.GetElapsedTime(begun));
             Context.Parent.Tell(taken);
         });
         Receive<Drop>(_ => Quietly(DropIncoming));
@@ -296,7 +296,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         var begun = Stopwatch.GetTimestamp();
         // Parts that arrive after a failure are ignored.
         if (!Tried(action) || _file is null) return;
-        if (isThrottled) PacedSync.Rest(PauseFactor * Stopwatch.GetElapsedTime(begun));
+        if (isThrottled) PacedSync.Throttle(PauseFactor * Stopwatch.GetElapsedTime(begun));
         Context.Parent.Tell(More.Instance);
     }
 

@@ -12,7 +12,7 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="bytes">The records of the row.</param>
 internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
 {
-    private ReadOnlySpan<byte> _rest = bytes;
+    private ReadOnlySpan<byte> _remaining = bytes;
     private ReadOnlySpan<byte> _numbers;
 
     // The size of the three lengths.
@@ -37,17 +37,17 @@ internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
     /// <exception cref="FormatException">The bytes are not valid records.</exception>
     public bool Next()
     {
-        if (_rest.IsEmpty) return false;
-        if (_rest.Length < Head) throw Torn();
-        var key = BinaryPrimitives.ReadInt32LittleEndian(_rest);
-        var value = BinaryPrimitives.ReadInt32LittleEndian(_rest[sizeof(int)..]);
-        var numbers = _rest[Head - 1];
-        if (key < 0 || value < 0 || (long)Head + numbers + key + value > _rest.Length) throw Torn();
-        Record = _rest[..(Head + numbers + key + value)];
+        if (_remaining.IsEmpty) return false;
+        if (_remaining.Length < Head) throw Torn();
+        var key = BinaryPrimitives.ReadInt32LittleEndian(_remaining);
+        var value = BinaryPrimitives.ReadInt32LittleEndian(_remaining[sizeof(int)..]);
+        var numbers = _remaining[Head - 1];
+        if (key < 0 || value < 0 || (long)Head + numbers + key + value > _remaining.Length) throw Torn();
+        Record = _remaining[..(Head + numbers + key + value)];
         _numbers = Record.Slice(Head, numbers);
         Key = Record.Slice(Head + numbers, key);
         Value = Record[(Head + numbers + key)..];
-        _rest = _rest[Record.Length..];
+        _remaining = _remaining[Record.Length..];
         return true;
     }
 
@@ -56,7 +56,7 @@ internal ref struct KeyBlock(ReadOnlySpan<byte> bytes)
     /// <summary>Copies the remaining records.</summary>
     public List<KeyRecord> ToRecords()
     {
-        var (bytes, records, at) = (_rest.ToArray().AsMemory(), new List<KeyRecord>(), 0);
+        var (bytes, records, at) = (_remaining.ToArray().AsMemory(), new List<KeyRecord>(), 0);
         while (Next())
         {
             at += Record.Length;

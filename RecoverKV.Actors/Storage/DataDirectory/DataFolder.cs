@@ -28,14 +28,14 @@ public sealed class DataFolder : IDisposable
 
     // Damage this frequent is not a coincidence, so an operator must inspect the disk and the quarantined files.
     private const int MaxDamaged = 3;
-    private FolderLock _lock;
+    private DirectoryLock _lock;
     private readonly NodeId _node;
     private readonly Lock _using = new();
     private bool _isClosed;
     private Guid _cluster;
     private volatile bool _hasSmallLimits;
 
-    private DataFolder(string path, NodeId node, FolderLock taken)
+    private DataFolder(string path, NodeId node, DirectoryLock taken)
     {
         SilentSince = Stopwatch.GetElapsedTime(0);
         Path = path;
@@ -124,7 +124,7 @@ public sealed class DataFolder : IDisposable
 
     private string RetiringFile => In("retiring");
 
-    private string AsideFile => In("aside");
+    private string QuarantinedFile => In("aside");
 
     /// <summary>Opens or creates a node's data directory.</summary>
     /// <param name="path">The directory.</param>
@@ -139,7 +139,7 @@ public sealed class DataFolder : IDisposable
             if (File.Exists(path))
                 throw new NodeFailedException(
                     $"The data directory {path} is a file. Set recoverkv.data to a directory.");
-            DurableFiles.CreateFolder(path);
+            DurableFiles.CreateDirectory(path);
             string[] files =
                 [System.IO.Path.Combine(path, JournalFile.Name), System.IO.Path.Combine(path, CheckpointFile.Name)];
             if (files.FirstOrDefault(f => new FileInfo(f).LinkTarget is not null) is { } link)
@@ -150,7 +150,7 @@ public sealed class DataFolder : IDisposable
                 throw new NodeFailedException(
                     $"{other} is a directory, but the node needs this name for a file; move the directory away");
             DiskQuota.GiveBack(path);
-            var taken = FolderLock.Take(path);
+            var taken = DirectoryLock.Take(path);
             try
             {
                 var folder = new DataFolder(path, node, taken);
@@ -159,9 +159,9 @@ public sealed class DataFolder : IDisposable
                 {
                     folder.OpenOrCreate();
                 }
-                catch (DamagedFolderException damage) when (setDamagedAside)
+                catch (DamagedDataException damage) when (setDamagedAside)
                 {
-                    folder.Notice = folder.SetAside(damage);
+                    folder.Notice = folder.Quarantine(damage);
                     if (folder.Notice is null) throw;
                 }
 
@@ -188,7 +188,7 @@ public sealed class DataFolder : IDisposable
     /// </summary>
     public void Retire()
     {
-        DurableFiles.CreateFolder(Path);
+        DurableFiles.CreateDirectory(Path);
         // A concurrent check for deleted files could otherwise hold the file lock briefly.
         lock (_using) _lock = _lock.Renew();
         JournalFile.Close(Journal);
@@ -204,13 +204,13 @@ public sealed class DataFolder : IDisposable
     /// never deleted, because the peers may lack some of their data. The journal must not be in use.
     /// </summary>
     /// <returns>A notice for the operator; null if there are already too many quarantined directories.</returns>
-    internal string? SetAside(DamagedFolderException damage)
+    internal string? Quarantine(DamagedDataException damage)
     {
         if (DamagedDirectories().Length >= MaxDamaged) return null;
         var name = Damaged + DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmssfff'Z'", CultureInfo.InvariantCulture);
         JournalFile.Close(Journal);
         // After a crash, this file tells the next start where to move the remaining files.
-        DurableFiles.Write(AsideFile, name);
+        DurableFiles.Write(QuarantinedFile, name);
         BeginRetirement();
         FinishRetirement();
         Create();
@@ -304,13 +304,13 @@ public sealed class DataFolder : IDisposable
                 $"{IdentityFile} was written by a newer version of RecoverKV. {JournalFile.HowToStartOver(Journal)}");
         Become(Identity.Parse(text) ?? throw WithoutIdentity("is damaged"));
         if (!File.Exists(Journal))
-            throw new DamagedFolderException(
+            throw new DamagedDataException(
                 $"{Journal} is missing, although node {_node} had a journal",
                 JournalFile.HowToStartOver(Journal), null);
         DurableFacts = JournalCount.Read(CountFile, PersistenceId) ?? (File.Exists(UsedFile) ? 1 : 0);
         JournalFile.Check(Journal, PersistenceId);
         // The previous run may have ended before it synced the names, and SQLite ignores a failed sync of a directory.
-        DurableFiles.FlushFolder(Path);
+        DurableFiles.FlushDirectory(Path);
     }
 
     private void Become(Identity identity)
@@ -332,7 +332,7 @@ public sealed class DataFolder : IDisposable
             return new NodeFailedException(
                 $"{damage}, so it is unknown which node the data directory belongs to. {help}");
         Become(found);
-        return new DamagedFolderException(damage, help, null);
+        return new DamagedDataException(damage, help, null);
     }
 
     /// <summary>A journal without an identity is what a crash in <see cref="Create"/> leaves, if it is empty and
@@ -353,7 +353,7 @@ public sealed class DataFolder : IDisposable
         {
             return File.Exists(Journal) && JournalFile.IsEmpty(Journal);
         }
-        catch (DamagedFolderException)
+        catch (DamagedDataException)
         {
             return false;
         }
@@ -365,7 +365,7 @@ public sealed class DataFolder : IDisposable
         IsNew = true;
         DurableFacts = 0;
         // A replica that starts over keeps its cluster id, so it cannot form a new cluster with other empty ones (R12).
-        if (_cluster == Guid.Empty && LastAside() is { } last
+        if (_cluster == Guid.Empty && LastQuarantined() is { } last
             && File.Exists(System.IO.Path.Combine(last, IdentityName)))
             _cluster = Storage.Identity.Parse(File.ReadAllText(System.IO.Path.Combine(last, IdentityName)))?.Cluster
                 ?? Guid.Empty;
@@ -392,14 +392,14 @@ public sealed class DataFolder : IDisposable
         if (!File.Exists(RetiringFile))
         {
             // The retirement either never began or is complete.
-            File.Delete(AsideFile);
+            File.Delete(QuarantinedFile);
             return;
         }
 
-        if (File.Exists(AsideFile))
+        if (File.Exists(QuarantinedFile))
         {
-            MoveTo(In(File.ReadAllText(AsideFile)));
-            File.Delete(AsideFile);
+            MoveTo(In(File.ReadAllText(QuarantinedFile)));
+            File.Delete(QuarantinedFile);
             return;
         }
 
@@ -410,7 +410,7 @@ public sealed class DataFolder : IDisposable
 
     private void MoveTo(string folder)
     {
-        DurableFiles.CreateFolder(folder);
+        DurableFiles.CreateDirectory(folder);
         CheckpointFile.Delete(Store + CheckpointFile.Incoming);
         CheckpointFile.Delete(Store + CheckpointFile.Anew);
         foreach (var file in JournalFile.Files(Journal)
@@ -423,7 +423,7 @@ public sealed class DataFolder : IDisposable
     private string[] DamagedDirectories() =>
         [.. Directory.EnumerateDirectories(Path, $"{Damaged}*").Order(StringComparer.Ordinal)];
 
-    private string? LastAside() => RetiredDirectories().OrderBy(r => r.Number).Select(r => r.Path)
+    private string? LastQuarantined() => RetiredDirectories().OrderBy(r => r.Number).Select(r => r.Path)
         .Concat(DamagedDirectories())
         .OrderBy(Directory.GetCreationTimeUtc).LastOrDefault();
 

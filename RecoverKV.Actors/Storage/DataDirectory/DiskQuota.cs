@@ -7,10 +7,10 @@ namespace RecoverKV.Actors.Storage;
 /// checkpoint allows the journal to be truncated. A reserve file is released if the volume fills up anyway, so that
 /// promises, views and deletions can still be written. Not thread-safe.
 /// </summary>
-/// <param name="folder">The data directory.</param>
+/// <param name="directory">The data directory.</param>
 /// <param name="quota">Its maximum size, or null for the whole volume.</param>
 /// <param name="sharers">The number of nodes that probably write to the volume.</param>
-internal sealed class DiskQuota(string folder, long? quota, int sharers)
+internal sealed class DiskQuota(string directory, long? quota, int sharers)
 {
     /// <summary>The name of the reserve file.</summary>
     internal const string ReserveName = "reserve";
@@ -18,8 +18,8 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024;
 
     // Other nodes on the machine do not share a directory that is a volume of its own.
-    private readonly int _sharers = IsVolume(folder) ? 1 : sharers;
-    private readonly string _reserve = Path.Combine(folder, ReserveName);
+    private readonly int _sharers = IsVolume(directory) ? 1 : sharers;
+    private readonly string _reserve = Path.Combine(directory, ReserveName);
     private string? _full;
 
     /// <summary>False for a key space, which shares the reserve file of its node.</summary>
@@ -32,15 +32,15 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     public (long Used, long Limit) Size { get; private set; }
 
     /// <summary>The share of the space that data awaiting truncation may take.</summary>
-    public static long ShareOf(string folder, long? quota) =>
-        Math.Min(quota ?? long.MaxValue, new DriveInfo(folder).TotalSize) / 8;
+    public static long ShareOf(string directory, long? quota) =>
+        Math.Min(quota ?? long.MaxValue, new DriveInfo(directory).TotalSize) / 8;
 
     /// <summary>Checks the space. Returns a short reason if it is insufficient, otherwise null.</summary>
     /// <param name="most">The estimated maximum size of the checkpoint file.</param>
     /// <exception cref="IOException">The volume cannot be queried.</exception>
     public string? Look(long most)
     {
-        var volume = new DriveInfo(folder);
+        var volume = new DriveInfo(directory);
         var reserve = Math.Clamp(Math.Min(quota ?? long.MaxValue, volume.TotalSize) / 64, MinReserve, MaxReserve);
         var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
         var (used, file, log) = Used();
@@ -58,17 +58,17 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
         return _full = full;
     }
 
-    private static bool IsVolume(string folder)
+    private static bool IsVolume(string directory)
     {
-        var path = new DirectoryInfo(folder).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? folder;
+        var path = new DirectoryInfo(directory).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? directory;
         return DriveInfo.GetDrives().Any(d => d.Name == path);
     }
 
     /// <summary>Deletes the reserve file if the volume is full. Call it before the first write.</summary>
-    internal static void GiveBack(string folder)
+    internal static void GiveBack(string directory)
     {
-        var reserve = new FileInfo(Path.Combine(folder, ReserveName));
-        if (reserve.Exists && new DriveInfo(folder).AvailableFreeSpace < reserve.Length / 2) reserve.Delete();
+        var reserve = new FileInfo(Path.Combine(directory, ReserveName));
+        if (reserve.Exists && new DriveInfo(directory).AvailableFreeSpace < reserve.Length / 2) reserve.Delete();
     }
 
     private long KeepReserve(long size, long free)
@@ -108,13 +108,13 @@ internal sealed class DiskQuota(string folder, long? quota, int sharers)
     private (long All, long File, long Log) Used()
     {
         long all = 0, store = 0, log = 0;
-        foreach (var file in DirectoryContents.AllFiles(folder))
+        foreach (var file in DirectoryContents.AllFiles(directory))
         {
             if (file.FullName == _reserve) continue;
             // A file may be deleted during the scan.
             var length = file.Exists ? file.Length : 0;
             all += length;
-            if (file.DirectoryName != folder) continue;
+            if (file.DirectoryName != directory) continue;
             if (file.Name == CheckpointFile.Name) store = length;
             else if (file.Name == CheckpointFile.Name + "-wal") log = length;
         }

@@ -24,7 +24,7 @@ internal static class LostIdentity
                     ? new Identity(member, ClusterIn(connection, id) ?? ClusterIn(store, id))
                     : null);
         }
-        catch (DamagedFolderException)
+        catch (DamagedDataException)
         {
             return null;
         }

@@ -38,8 +38,8 @@ internal static class DurableFiles
     public static void Move(string from, string to)
     {
         File.Move(from, to, overwrite: true);
-        FlushFolder(Path.GetDirectoryName(to)!);
-        if (Path.GetDirectoryName(from) != Path.GetDirectoryName(to)) FlushFolder(Path.GetDirectoryName(from)!);
+        FlushDirectory(Path.GetDirectoryName(to)!);
+        if (Path.GetDirectoryName(from) != Path.GetDirectoryName(to)) FlushDirectory(Path.GetDirectoryName(from)!);
     }
 
     /// <summary>Syncs a complete file that is no longer open, and then gives it its final name. If the file cannot be
@@ -57,17 +57,17 @@ internal static class DurableFiles
         }
 
         File.Move(draft, path, overwrite);
-        FlushFolder(Path.GetDirectoryName(path)!);
+        FlushDirectory(Path.GetDirectoryName(path)!);
     }
 
     /// <summary>Creates a directory and its missing parents.</summary>
-    public static void CreateFolder(string path)
+    public static void CreateDirectory(string path)
     {
         if (Directory.Exists(path)) return;
         var parent = Path.GetDirectoryName(path);
-        if (parent is not null) CreateFolder(parent);
+        if (parent is not null) CreateDirectory(parent);
         Directory.CreateDirectory(path);
-        if (parent is not null) FlushFolder(parent);
+        if (parent is not null) FlushDirectory(parent);
     }
 
     /// <summary>The topmost missing directory on a path; null if the path exists.</summary>
@@ -82,15 +82,15 @@ internal static class DurableFiles
     /// <param name="first">The topmost directory that may be deleted; null to delete none.</param>
     public static void DeleteEmpty(string path, string? first)
     {
-        for (var folder = path; first is not null && folder.Length >= first.Length;
-            folder = Path.GetDirectoryName(folder)!)
+        for (var directory = path; first is not null && directory.Length >= first.Length;
+            directory = Path.GetDirectoryName(directory)!)
         {
-            if (!Directory.Exists(folder)) continue;
-            if (Directory.EnumerateFileSystemEntries(folder).Any()) return;
-            Directory.Delete(folder);
+            if (!Directory.Exists(directory)) continue;
+            if (Directory.EnumerateFileSystemEntries(directory).Any()) return;
+            Directory.Delete(directory);
         }
     }
 
     /// <inheritdoc cref="FileSync.FlushDirectory"/>
-    public static void FlushFolder(string path) => FileSync.FlushDirectory(path);
+    public static void FlushDirectory(string path) => FileSync.FlushDirectory(path);
 }

@@ -31,9 +31,9 @@ internal sealed class PacedSync(string path) : IDisposable
     /// </summary>
     /// <param name="end">The approximate end of the written data, if the file may be longer.</param>
     /// <exception cref="IOException">The disk fails.</exception>
-    public void Run(long end = long.MaxValue) => _from = Sync(_from, Math.Min(end, _from + Ahead), rests: true);
+    public void Run(long end = long.MaxValue) => _from = Sync(_from, Math.Min(end, _from + Ahead), isThrottled: true);
 
-    private long Sync(long from, long to, bool rests)
+    private long Sync(long from, long to, bool isThrottled)
     {
         if (!OperatingSystem.IsLinux() || !File.Exists(path)) return from;
         var end = Math.Min(to, RandomAccess.GetLength(Opened));
@@ -45,7 +45,7 @@ internal sealed class PacedSync(string path) : IDisposable
             if (!FileSync.TryWriteBack(Opened, path, from, Step)) break;
             var took = Stopwatch.GetElapsedTime(begun);
             if (took <= Nothing) continue;
-            if (rests && from + Step < end) Rest(took);
+            if (isThrottled && from + Step < end) Throttle(took);
             last = from;
         }
 
@@ -56,7 +56,8 @@ internal sealed class PacedSync(string path) : IDisposable
     /// Sleeps for at most a quarter of a second, because one disk stall does not predict another. A timer could fire a
     /// scheduler tick late, which is ten times the duration of a step.
     /// </summary>
-    public static void Rest(TimeSpan time) => Thread.Sleep((int)Math.Ceiling(Math.Min(time.TotalMilliseconds, 250)));
+    public static void Throttle(TimeSpan time) =>
+        Thread.Sleep((int)Math.Ceiling(Math.Min(time.TotalMilliseconds, 250)));
 
     /// <summary>How long the file is.</summary>
     public long Length => RandomAccess.GetLength(Opened);
@@ -72,7 +73,7 @@ internal sealed class PacedSync(string path) : IDisposable
         {
             var begun = Stopwatch.GetTimestamp();
             RandomAccess.SetLength(Opened, length = Math.Max(ShortBytes, length - ShortBytes));
-            Rest(2 * Stopwatch.GetElapsedTime(begun));
+            Throttle(2 * Stopwatch.GetElapsedTime(begun));
         }
     }
 
@@ -80,11 +81,11 @@ internal sealed class PacedSync(string path) : IDisposable
         _file ??= File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
     /// <summary>Makes everything written durable.</summary>
-    /// <param name="rests">Whether to pause between the steps.</param>
+    /// <param name="isThrottled">Whether to pause between the steps.</param>
     /// <exception cref="IOException">The disk fails.</exception>
-    public void Finish(bool rests = true)
+    public void Finish(bool isThrottled = true)
     {
-        Sync(0, long.MaxValue, rests);
+        Sync(0, long.MaxValue, isThrottled);
         FileSync.Flush(Opened, path);
     }
 

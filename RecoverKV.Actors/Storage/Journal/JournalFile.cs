@@ -80,10 +80,10 @@ public static class JournalFile
     /// <summary>All that an actor system needs to know of its journal, and of the checkpoint beside it.</summary>
     internal static Setup[] Setups(
         string path, Durability durability, string pragmas = "", Func<KeyValueState>? newState = null,
-        long logRoom = WriteAheadLog.MaxBytes) =>
+        long walQuota = WriteAheadLog.MaxBytes) =>
     [
         new DataOptionsSetup(DataOptions(path, durability, pragmas)),
-        new ReplicaJournalSetup(path, durability, pragmas, logRoom),
+        new ReplicaJournalSetup(path, durability, pragmas, walQuota),
         new CheckpointSetup(path, newState ?? (() => new KeyValueState())),
     ];
 
@@ -132,7 +132,7 @@ public static class JournalFile
             if (cause is NodeFailedException known) return known;
             if (IsOfTheDisk(cause)) return Damaged(path, cause.Message, exception);
             // Data written incorrectly or by a newer build is not disk damage.
-            if (cause is OtherFormException or SerializationException or InvariantViolationException
+            if (cause is UnknownFormatException or SerializationException or InvariantViolationException
                 or InvalidCastException or SqliteException { SqliteErrorCode: SqliteError })
                 return new NodeFailedException(Damaged(path, cause.Message, exception).Message, exception);
         }
@@ -157,7 +157,7 @@ public static class JournalFile
 
     /// <summary>Whether the disk returned corrupt data. Any other failure may be a bug or transient.</summary>
     internal static bool IsOfTheDisk(Exception exception) =>
-        exception is FormatException and not OtherFormException
+        exception is FormatException and not UnknownFormatException
             or SqliteException { SqliteErrorCode: SqliteCorrupt or SqliteNotADatabase or SqliteMismatch };
 
     /// <summary>
@@ -289,7 +289,7 @@ public static class JournalFile
         foreach (var file in Files(path)) File.Delete(file);
     }
 
-    internal static DamagedFolderException Damaged(string path, string how, Exception? cause) =>
+    internal static DamagedDataException Damaged(string path, string how, Exception? cause) =>
         new($"{path} is damaged: {how.ReplaceLineEndings(" ").TrimEnd('.')}", HowToStartOver(path), cause);
 
     /// <summary>Describes a read failure. An unreadable sector may be lost permanently.</summary>

@@ -124,7 +124,7 @@ internal sealed class JournalTable : IDisposable
     /// R10: the recorded truncation point, or (1, 0) if there is none. A start needs a checkpoint with all entries up
     /// to the uid <c>To</c>, and no fact below the number <c>Before</c>.
     /// </summary>
-    public (long Before, long To) Forgotten(string persistenceId)
+    public (long Before, long To) TruncationPoint(string persistenceId)
     {
         using var command = _connection.CreateCommand();
         command.CommandText = "SELECT COUNT(*) FROM sqlite_master WHERE name = 'forgotten'";
@@ -137,11 +137,11 @@ internal sealed class JournalTable : IDisposable
 
     /// <summary>
     /// R10: records that facts below a number are obsolete, because a durable checkpoint has all entries up to a uid.
-    /// <see cref="Forget"/> deletes them.
+    /// <see cref="Truncate"/> deletes them.
     /// </summary>
-    public void MayForget(string persistenceId, long before, long to)
+    public void RecordTruncation(string persistenceId, long before, long to)
     {
-        if (Forgotten(persistenceId) is var known && known.Before >= before && known.To >= to) return;
+        if (TruncationPoint(persistenceId) is var known && known.Before >= before && known.To >= to) return;
         using var transaction = _connection.BeginTransaction();
         using var command = _connection.CreateCommand();
         command.Transaction = transaction;
@@ -166,7 +166,7 @@ internal sealed class JournalTable : IDisposable
     /// <param name="before">Only facts below this number are deleted.</param>
     /// <param name="next">The approximate number of bytes that will be written soon.</param>
     /// <param name="bytes">The approximate number of bytes to delete.</param>
-    public bool Forget(string persistenceId, long before, long next, long bytes = TruncateStepBytes)
+    public bool Truncate(string persistenceId, long before, long next, long bytes = TruncateStepBytes)
     {
         var last = LastOfSome(persistenceId, before, bytes);
         if (last == 0 && !HasExcessFreePages(next))

@@ -19,8 +19,8 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="path">The SQLite file.</param>
 /// <param name="durability">What a commit waits for.</param>
 /// <param name="pragmas">Further PRAGMAs of the connection, for specs.</param>
-/// <param name="logRoom">Bytes that its write-ahead log may take.</param>
-internal sealed class ReplicaJournalSetup(string path, Durability durability, string pragmas, long logRoom) : Setup
+/// <param name="walQuota">Bytes that its write-ahead log may take.</param>
+internal sealed class ReplicaJournalSetup(string path, Durability durability, string pragmas, long walQuota) : Setup
 {
     /// <summary>Opens the journal for writing.</summary>
     /// <param name="hadIoError">Whether an earlier connection had an I/O error.</param>
@@ -28,7 +28,7 @@ internal sealed class ReplicaJournalSetup(string path, Durability durability, st
     public JournalTable OpenTable(bool hadIoError, Action<SqliteException> report)
     {
         var connection = Connect();
-        var log = new WriteAheadLog(connection, Connect, logRoom, report);
+        var log = new WriteAheadLog(connection, Connect, walQuota, report);
         if (hadIoError) log.Distrust();
         return new JournalTable(connection, log, new JournalCount(JournalCount.PathOf(path)));
     }
@@ -75,10 +75,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     /// R10: truncate the facts below <c>Before</c>, because a durable checkpoint has all entries up to the uid
     /// <c>To</c>. About <c>Next</c> bytes will be written before the next checkpoint.
     /// </summary>
-    public sealed record Forget(string PersistenceId, long Before, long To, long Next);
+    public sealed record Truncate(string PersistenceId, long Before, long To, long Next);
 
     // The pending truncation. It runs in steps, so that no write waits for long.
-    private Forget? _truncate;
+    private Truncate? _truncate;
     private bool _isTruncateRecorded;
     private bool _truncateFailed;
     private ICancelable? _nextStep;
@@ -108,9 +108,9 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             case Retry:
                 if (_held is { } held) Write(held);
                 return true;
-            case Forget forget:
+            case Truncate truncation:
                 var isRunning = _truncate is not null;
-                (_truncate, _isTruncateRecorded) = (forget, false);
+                (_truncate, _isTruncateRecorded) = (truncation, false);
                 if (!isRunning) TruncateSome();
                 return true;
             case TruncateStep:
@@ -177,7 +177,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         }
 
         // If the strand is idle, this thread runs the replica up to its next write, which saves a thread wake-up.
-        _strand.ExecuteHere(new JournalAnswer(request, failure), () => _self.Underlying.HasMessages);
+        _strand.ExecuteHere(new JournalResponse(request, failure), () => _self.Underlying.HasMessages);
         // The response has been sent, so this does not delay it.
         _table?.MoveLog();
         if (_truncate is not null && (_outrun += bytes) >= JournalTable.TruncateStepBytes) TruncateSome();
@@ -208,7 +208,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
     // Truncation is retried on a full disk, because it frees space. Other failures stop it until the next checkpoint.
     private void TruncateSome()
     {
-        if (_truncate is not { } forget) return;
+        if (_truncate is not { } truncation) return;
         _nextStep?.Cancel();
         // Twice what was written, so that it catches up.
         var bytes = Math.Max(JournalTable.TruncateStepBytes, 2 * _outrun);
@@ -218,9 +218,10 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         var failure = Try(table =>
         {
             // Record the truncation point once, before deleting any fact.
-            if (!_isTruncateRecorded) table.MayForget(forget.PersistenceId, forget.Before, forget.To);
+            if (!_isTruncateRecorded)
+                table.RecordTruncation(truncation.PersistenceId, truncation.Before, truncation.To);
             _isTruncateRecorded = true;
-            isMore = table.Forget(forget.PersistenceId, forget.Before, forget.Next, bytes);
+            isMore = table.Truncate(truncation.PersistenceId, truncation.Before, truncation.Next, bytes);
         });
         if (failure is not null && !_truncateFailed)
             _logger.Write(

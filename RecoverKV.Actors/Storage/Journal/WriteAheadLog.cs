@@ -13,11 +13,11 @@ namespace RecoverKV.Actors.Storage;
 /// </remarks>
 /// <param name="writer">The writing connection, with automatic WAL checkpoints off.</param>
 /// <param name="connect">Opens another connection to the same file.</param>
-/// <param name="room">The log's size limit, if below <see cref="MaxBytes"/>. The log file keeps its length, which
+/// <param name="limit">The log's size limit, if below <see cref="MaxBytes"/>. The log file keeps its length, which
 /// counts against the quota.</param>
 /// <param name="report">Called, on any thread, for the first of a series of failed copies.</param>
 internal sealed class WriteAheadLog(
-    SqliteConnection writer, Func<SqliteConnection> connect, long room, Action<SqliteException>? report = null)
+    SqliteConnection writer, Func<SqliteConnection> connect, long limit, Action<SqliteException>? report = null)
     : IDisposable
 {
     /// <summary>The approximate number of bytes logged between copies.</summary>
@@ -29,7 +29,7 @@ internal sealed class WriteAheadLog(
     /// </summary>
     internal const long MaxBytes = 8 * Interval;
 
-    private const long Rest = Interval / 8;
+    private const long Remainder = Interval / 8;
 
     // What a transaction logs beyond its events: pages of the index, of the table's last row, and of the header.
     private const long Overhead = 5 * 4096;
@@ -80,9 +80,9 @@ internal sealed class WriteAheadLog(
     public void Run()
     {
         // This limit applies even during a background copy, which may take arbitrarily long.
-        var isTooLong = _loggedSince + _logged >= Math.Min(MaxBytes, room);
+        var isTooLong = _loggedSince + _logged >= Math.Min(MaxBytes, limit);
         if (!isTooLong && (_moving is null ? _logged < Interval : !_moving.IsCompleted)) return;
-        if (isTooLong || _moving is not null && _logged <= Rest)
+        if (isTooLong || _moving is not null && _logged <= Remainder)
         {
             RunWhole();
             return;

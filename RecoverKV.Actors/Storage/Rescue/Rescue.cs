@@ -24,26 +24,26 @@ internal static class Rescue
     /// <param name="target">The parent of the data directories, which are named after the nodes.</param>
     /// <param name="paths">Data directories that no node uses.</param>
     /// <param name="nodes">The nodes of the new cluster.</param>
-    /// <param name="tell">Receives report lines: each source's contents, the donor and possible losses.</param>
+    /// <param name="report">Receives report lines: each source's contents, the donor and possible losses.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
     /// <exception cref="BadBackupException">A rescue is not possible.</exception>
     /// <exception cref="NodeFailedException">A node uses one of the directories.</exception>
     public static Rescued Run(
-        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> tell, long bump = 0)
+        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> report, long bump = 0)
     {
-        if (RescueFolder.IsDataFolder(target))
+        if (RescueSource.IsDataDirectory(target))
             throw new BadBackupException($"{target} already contains data: it is the data directory of a node");
         Backup.CheckTargets(target, nodes);
-        var folders = new List<RescueFolder>();
+        var directories = new List<RescueSource>();
         var first = DurableFiles.FirstMissing(target);
         try
         {
-            foreach (var path in paths) folders.Add(RescueFolder.Open(path));
-            return Run(target, folders, nodes, tell, bump);
+            foreach (var path in paths) directories.Add(RescueSource.Open(path));
+            return Run(target, directories, nodes, report, bump);
         }
         finally
         {
-            foreach (var folder in folders) folder.Dispose();
+            foreach (var directory in directories) directory.Dispose();
             var working = Path.Combine(target, Working);
             if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
             DurableFiles.DeleteEmpty(target, first);
@@ -51,20 +51,20 @@ internal static class Rescue
     }
 
     private static Rescued Run(
-        string target, List<RescueFolder> folders, IReadOnlyList<string> nodes, Action<string> tell, long bump)
+        string target, List<RescueSource> directories, IReadOnlyList<string> nodes, Action<string> report, long bump)
     {
         // Only one replica at a time is loaded and has a working copy, so each is read again when needed.
         var working = Path.Combine(target, Working);
         // An interrupted rescue may have left files, possibly of another state.
         if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
         var copy = Path.Combine(working, "copy");
-        var found = folders.Select(folder => folder.Read(copy, null).Found).ToArray();
+        var found = directories.Select(directory => directory.Read(copy, null).Found).ToArray();
         SeeThatTheyAreOfOneStore(found);
         var (witness, newest) = found.Select(f => (f.Path, f.View)).MaxBy(f => f.View.Epoch);
         for (var i = 0; i < found.Length; i++)
         {
-            if (found[i].Replayed < newest.Epoch) found[i] = folders[i].Read(copy, newest).Found;
-            tell(found[i].ToString());
+            if (found[i].Replayed < newest.Epoch) found[i] = directories[i].Read(copy, newest).Found;
+            report(found[i].ToString());
             if (found[i].IsOfOtherHistory || found[i].View.Epoch == newest.Epoch && found[i].View.DiffersFrom(newest))
                 throw new BadBackupException(
                     $"{found[i].Path} and {witness} have different writes for the same epoch: a majority of the data "
@@ -75,11 +75,11 @@ internal static class Rescue
         var best = found.MaxBy(f => f.Usable)!;
         if (best.Usable == Uid.Zero)
             throw new BadBackupException("none of the data directories contains a usable write");
-        tell($"the best data directory is {best.Path}: it has all uids up to {best.Usable}");
-        foreach (var line in RescueLosses.Lines(found, best, newest)) tell(line);
+        report($"the best data directory is {best.Path}: it has all uids up to {best.Usable}");
+        foreach (var line in RescueLosses.Lines(found, best, newest)) report(line);
 
         var file = Path.Combine(working, "rescued.rkv");
-        var core = folders[Array.IndexOf(found, best)].Read(copy, newest).Core!;
+        var core = directories[Array.IndexOf(found, best)].Read(copy, newest).Core!;
         Write(file, core, newest with { Cluster = best.Cluster });
         var (info, cluster) = Backup.Restore(file, target, nodes, bump);
         return new Rescued(best.Path, info, cluster);

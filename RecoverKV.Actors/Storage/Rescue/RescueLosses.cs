@@ -23,12 +23,12 @@ internal static class RescueLosses
     private static IEnumerable<string> Known(IReadOnlyList<RescuedReplica> all, RescuedReplica best, View newest)
     {
         var had = best.Usable;
-        var told = all.MaxBy(f => f.Committed)!;
-        if (told.Committed > had)
+        var source = all.MaxBy(f => f.Committed)!;
+        if (source.Committed > had)
         {
-            yield return $"{told.Path} records that uids up to {told.Committed} were committed, but the best data "
-                + $"directory has them only up to {had}: {told.Committed - had} writes are missing";
-            had = told.Committed;
+            yield return $"{source.Path} records that uids up to {source.Committed} were committed, but the best data "
+                + $"directory has them only up to {had}: {source.Committed - had} writes are missing";
+            had = source.Committed;
         }
 
         if (newest.FirstUid.Previous > had)

@@ -23,8 +23,8 @@ internal static class ReportOutput
         if (json == "-") terminal.Out.WriteLine(Json(report));
         else if (html == "-") terminal.Out.Write(ReportHtml.Page(report));
         else ReportTable.Write(terminal, report);
-        if (Complaint(report) is { } complaint)
-            terminal.Error.WriteLine($"{Failures.Prefix}{FailureText.OneLine(complaint)}");
+        if (DescribeProblem(report) is { } problem)
+            terminal.Error.WriteLine($"{Failures.Prefix}{FailureText.OneLine(problem)}");
         if (!report.Check.Holds) return ExitCode.Negative;
         return report.Errors > 0 ? ExitCode.NotDone : ExitCode.Done;
     }
@@ -32,7 +32,7 @@ internal static class ReportOutput
     /// <summary>The report as JSON.</summary>
     public static string Json(Report report) => JsonSerializer.Serialize(report, JsonOptions);
 
-    private static string? Complaint(Report report)
+    private static string? DescribeProblem(Report report)
     {
         var check = report.Check;
         if (check.Wrong > 0) return $"{check.Wrong} reads were wrong: {check.AWrong}";

@@ -210,7 +210,7 @@ internal static class BackupCommands
             RemoveAbandoned(name);
             var info = await create(partial);
             File.Move(partial, name, overwrite: false);
-            DurableFiles.FlushFolder(Path.GetDirectoryName(name)!);
+            DurableFiles.FlushDirectory(Path.GetDirectoryName(name)!);
             var bytes = new FileInfo(name).Length;
             JsonOutput.Print(
                 terminal, parsed, $"{name}: {Describe(info)}, {bytes} bytes",

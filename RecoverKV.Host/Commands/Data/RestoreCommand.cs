@@ -128,8 +128,9 @@ internal sealed class RestoreCommand
         progress.Show("writing the data directories", 0);
         BackupCommands.Run(() =>
         {
-            var (created, file) = (DurableFiles.FirstMissing(plan.Target), Path.Combine(plan.Target, "restore.partial"));
-            DurableFiles.CreateFolder(plan.Target);
+            var (created, file) =
+                (DurableFiles.FirstMissing(plan.Target), Path.Combine(plan.Target, "restore.partial"));
+            DurableFiles.CreateDirectory(plan.Target);
             try
             {
                 CheckpointFile.Delete(file);

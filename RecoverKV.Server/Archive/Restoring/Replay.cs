@@ -49,7 +49,7 @@ internal sealed class Replay(ClusterArchive archive)
             State.Restore(rest.SelectMany(part => part.Access));
             State.Restored(new Uid(name.End.Uid), totals);
             // Nothing will be written incrementally, so changes need not be tracked.
-            State.ForgetCapture();
+            State.AbandonCapture();
             Follow(manifest.Membership);
         }
         catch (Exception e) when (e is FormatException or InvariantViolationException)
@@ -71,13 +71,13 @@ internal sealed class Replay(ClusterArchive archive)
     {
         var marks = new Queue<Mark>(segment.Marks.Where(mark => mark.Uid > State.Applied.Value));
         var batches = segment.Requests().Skip((int)(State.Applied.Value + 1 - name.First))
-            .Select(bytes => WriteRequestCodec.Decode(bytes)).Chunk(KeyValueState.Foreseen);
+            .Select(bytes => WriteRequestCodec.Decode(bytes)).Chunk(KeyValueState.PrefetchBatch);
         try
         {
             Follow(segment.Membership);
             foreach (var batch in batches)
             {
-                State.Foresee(batch.Length, i => batch[i]);
+                State.Prefetch(batch.Length, i => batch[i]);
                 foreach (var request in batch)
                 {
                     if (State.Applied.Value >= uid || State.Revision >= revision) return;

@@ -16,7 +16,7 @@ internal sealed class DirectoryStore(string root) : IObjectStore
         "write to", () =>
         {
             var (target, draft) = (Path.Combine(root, path), NewDraft());
-            DurableFiles.CreateFolder(Path.GetDirectoryName(target)!);
+            DurableFiles.CreateDirectory(Path.GetDirectoryName(target)!);
             try
             {
                 using (var file = PrivateFile.Create(draft)) file.Write(content);
@@ -89,7 +89,7 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     private string NewDraft()
     {
         var drafts = new DirectoryInfo(Path.Combine(root, Drafts));
-        DurableFiles.CreateFolder(drafts.FullName);
+        DurableFiles.CreateDirectory(drafts.FullName);
         foreach (var old in drafts.GetFiles().Where(file => file.LastWriteTimeUtc < DateTime.UtcNow.AddDays(-1)))
             old.Delete();
         return Path.Combine(drafts.FullName, $"{Guid.NewGuid():N}");

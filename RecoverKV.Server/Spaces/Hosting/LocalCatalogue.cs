@@ -79,7 +79,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         try
         {
             var json = JsonSerializer.Serialize(catalogue.After(0), NodeCall.Json) + "\n";
-            DurableFiles.CreateFolder(Root);
+            DurableFiles.CreateDirectory(Root);
             DurableFiles.Write(FilePath, $"{HeaderOf(json)}\n{json}");
             _saved = catalogue.Version;
         }

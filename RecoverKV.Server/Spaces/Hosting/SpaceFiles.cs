@@ -29,7 +29,7 @@ internal static class SpaceFiles
         // A backup also has the key history, the sessions and free pages.
         if (offset + part.Length > 3 * space.Quota + 128 * 1024 * 1024)
             throw new SpaceException(SpaceError.NoCapacity, "the backup is too large for the quota of the space");
-        DurableFiles.CreateFolder(ScratchOf(data));
+        DurableFiles.CreateDirectory(ScratchOf(data));
         var path = Path.Combine(ScratchOf(data), BackupName);
         using var file = File.Exists(path) ? File.OpenWrite(path) : PrivateFile.Create(path);
         file.Position = offset;
@@ -54,7 +54,7 @@ internal static class SpaceFiles
         }
 
         Directory.Move(Path.Combine(scratch, settings.Self.Node.Name), data);
-        DurableFiles.FlushFolder(Path.GetDirectoryName(data)!);
+        DurableFiles.FlushDirectory(Path.GetDirectoryName(data)!);
         Directory.Delete(scratch, recursive: true);
     }
 

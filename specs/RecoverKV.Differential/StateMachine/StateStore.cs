@@ -220,7 +220,7 @@ internal sealed class StateStore : IStore
         {
             var before = events.ToldTo;
             _watches.CatchUp();
-            _watches.TellProgress();
+            _watches.SendProgress();
             if (events.ToldTo == before)
                 throw new DifferenceException($"a watch does not get beyond revision {before}");
         }
@@ -238,7 +238,7 @@ internal sealed class StateStore : IStore
         foreach (var events in _events)
             if (_random.Chance(0.1)) events.TakesMore = !events.TakesMore;
         if (_random.Chance(0.1)) _watches.CatchUp();
-        if (_random.Chance(0.1)) _watches.TellProgress();
+        if (_random.Chance(0.1)) _watches.SendProgress();
         if (_random.Chance(0.1)) _state.Sweep();
         if (_random.Chance(0.1) && _done.Count > 0) Retry();
         if (!_checkpoint.IsUnderWay)

@@ -83,17 +83,17 @@ public sealed class ByteBudgetSpec
         using var stream = new MemoryStream(bytes);
         using var reader = new FrameReader(2 * MiB, _budget);
         Assert.True(await TakeAsync(_budget.MaxLarge));
-        while (!reader.NeedsMemory) reader.Received(await stream.ReadAsync(reader.Room()));
+        while (!reader.NeedsMemory) reader.Received(await stream.ReadAsync(reader.GetMemory()));
 
         var reserved = reader.ReserveAsync(Long);
         Assert.Equal((1, reader.Kept), (_budget.Waiting, stream.Position));
         _budget.Return(_budget.MaxLarge);
         await reserved;
-        reader.Received(await stream.ReadAsync(reader.Room()));
+        reader.Received(await stream.ReadAsync(reader.GetMemory()));
 
         Assert.True(reader.TryRead(out var frame));
         Assert.Equal((MiB, bytes.Length), (frame.Length, _budget.Taken));
-        reader.Room();
+        reader.GetMemory();
         Assert.Equal(0, _budget.Taken);
     }
 

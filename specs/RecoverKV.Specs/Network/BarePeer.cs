@@ -31,7 +31,7 @@ internal sealed class BarePeer(TcpClient socket) : IDisposable
     }
 
     /// <summary>A connection of a node that has this door.</summary>
-    public static async Task<BarePeer> GreetAsync(
+    public static async Task<BarePeer> HandshakeAsync(
         ListenerContext context, Member to, Role role = Role.Node, int port = 0, int buffer = 0)
     {
         var peer = await ConnectAsync(to, buffer);

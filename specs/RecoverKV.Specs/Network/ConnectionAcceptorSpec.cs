@@ -230,9 +230,9 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     [Fact]
     public async Task A_lane_for_the_link_of_another_node_is_closed()
     {
-        using var link = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"]);
+        using var link = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         await ToldOfAsync(link);
-        using var lane = await BarePeer.GreetAsync(_nodes.ListenerContext("c"), _nodes["a"], Role.Lane, link.Port);
+        using var lane = await BarePeer.HandshakeAsync(_nodes.ListenerContext("c"), _nodes["a"], Role.Lane, link.Port);
         Assert.Null(await lane.NextAsync());
         await AssertToldOfNobodyAsync();
     }
@@ -240,7 +240,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     [Fact]
     public async Task A_lane_without_the_secret_is_refused()
     {
-        using var link = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"]);
+        using var link = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         await ToldOfAsync(link);
         using var lane = await ConnectAsync();
         var (knock, response) = await HelloAsync(lane, h => h with { Role = Role.Lane, Port = link.Port });
@@ -472,7 +472,7 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
 
     private async Task AssertToldOfNobodyAsync()
     {
-        using var good = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"]);
+        using var good = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         await AssertToldOnlyOfAsync(good);
     }
 

@@ -29,7 +29,7 @@ public class FramesSpec
             Assert.True(writer.TryTake(out var stream));
             while (!stream.IsEmpty)
             {
-                var room = reader.Room();
+                var room = reader.GetMemory();
                 var piece = Math.Min(stream.Length, random.Next(1, Math.Min(room.Length, random.Next(1, 50_000)) + 1));
                 stream[..piece].CopyTo(room);
                 stream = stream[piece..];
@@ -53,7 +53,7 @@ public class FramesSpec
     {
         var reader = ReaderAfter(BitConverter.GetBytes(MaxLength));
         Assert.False(reader.TryRead(out _));
-        Assert.InRange(reader.Room().Length, 1, 20_000);
+        Assert.InRange(reader.GetMemory().Length, 1, 20_000);
     }
 
     [Fact]
@@ -96,22 +96,22 @@ public class FramesSpec
     public void How_long_a_frame_may_be_can_change_between_two()
     {
         var reader = new FrameReader(1);
-        new byte[] { 1, 0, 0, 0, 7, 2, 0, 0, 0, 8, 9 }.CopyTo(reader.Room());
+        new byte[] { 1, 0, 0, 0, 7, 2, 0, 0, 0, 8, 9 }.CopyTo(reader.GetMemory());
         reader.Received(11);
         Assert.True(reader.TryRead(out var first));
         Assert.Equal([7], first);
         Assert.Throws<InvalidDataException>(() => reader.TryRead(out _));
         reader.MaxLength = 2;
-        Assert.True(reader.IsAmidFrame);
+        Assert.True(reader.IsMidFrame);
         Assert.True(reader.TryRead(out var second));
         Assert.Equal([8, 9], second);
-        Assert.False(reader.IsAmidFrame);
+        Assert.False(reader.IsMidFrame);
     }
 
     private static FrameReader ReaderAfter(byte[] bytes)
     {
         var reader = new FrameReader(MaxLength);
-        bytes.CopyTo(reader.Room());
+        bytes.CopyTo(reader.GetMemory());
         reader.Received(bytes.Length);
         return reader;
     }

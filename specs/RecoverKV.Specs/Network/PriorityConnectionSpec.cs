@@ -98,12 +98,12 @@ public sealed class PriorityConnectionSpec : IAsyncLifetime
     [Fact]
     public async Task What_comes_by_a_lane_is_delivered_as_the_links_own()
     {
-        using var main = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"]);
+        using var main = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         var handle = await _inbound.Reader.ReadAsync().AsTask().WaitAsync(Limit);
         var came = Channel.CreateUnbounded<ByteString?>();
         handle.ReadHandlerSource.SetResult(new Handler(e => came.Writer.TryWrite((e as InboundPayload)?.Payload)));
 
-        using var lane = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"], Role.Lane, main.Port);
+        using var lane = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"], Role.Lane, main.Port);
         var heartbeat = AkkaFrames.Instruction(AkkaFrames.HeartbeatCommand);
         var goodbye = AkkaFrames.Instruction(AkkaFrames.DisassociateCommand);
         await lane.SendAsync(heartbeat);
@@ -121,9 +121,9 @@ public sealed class PriorityConnectionSpec : IAsyncLifetime
     [InlineData("c", 0)]
     public async Task A_lane_of_no_link_of_its_peer_is_closed(string from, int portOffset)
     {
-        using var main = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"]);
+        using var main = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         await _inbound.Reader.ReadAsync().AsTask().WaitAsync(Limit);
-        using var lane = await BarePeer.GreetAsync(
+        using var lane = await BarePeer.HandshakeAsync(
             _nodes.ListenerContext(from), _nodes["a"], Role.Lane, (main.Port + portOffset) % 65536);
         Assert.Null(await lane.NextAsync());
         Assert.False(_inbound.Reader.TryRead(out _));

@@ -267,7 +267,7 @@ public sealed class SocketTransportSpec : IAsyncLifetime
         var (_, _, inbound) = await ListenAsync("a");
         // So that it is the transport that keeps what is not read, and not the system, whose buffers may grow to tens
         // of MiB.
-        var raw = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"], buffer: 64 * 1024);
+        var raw = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"], buffer: 64 * 1024);
         return (raw, await inbound.NextAsync());
     }
 

@@ -39,7 +39,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     public async Task A_node_gets_in_by_its_certificate(SslProtocols version)
     {
         using var peer = await ConnectAsync("b", version);
-        Assert.Null(await GreetAsync(peer, "b"));
+        Assert.Null(await HandshakeAsync(peer, "b"));
         await AssertToldOnlyOfAsync(peer);
     }
 
@@ -56,7 +56,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         foreach (var role in new[] { Role.Node, Role.Lane })
         {
             using var peer = await ConnectAsync(certificate);
-            Assert.Contains(why, await GreetAsync(peer, node, role), StringComparison.Ordinal);
+            Assert.Contains(why, await HandshakeAsync(peer, node, role), StringComparison.Ordinal);
             Assert.Contains(why, _context.Refusal, StringComparison.Ordinal);
             Assert.Null(await peer.NextAsync());
         }
@@ -94,7 +94,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         await StopAsync();
         await StartAsync(clients);
         using var client = await ConnectAsync(certificate);
-        var refusal = await GreetAsync(client, "", Role.Client);
+        var refusal = await HandshakeAsync(client, "", Role.Client);
         if (why is null) Assert.Null(refusal);
         else Assert.Contains(why, refusal, StringComparison.Ordinal);
         await AssertToldOfNobodyAsync();
@@ -176,7 +176,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         _certificates.Own.MakeNode("b", [], 30);
         File.Copy(_certificates.Own.Certificate("b"), _certificates.Own.Certificate("a"), overwrite: true);
         File.Copy(_certificates.Own.Key("b"), _certificates.Own.Key("a"), overwrite: true);
-        using (var peer = await ConnectAsync("b")) Assert.Null(await GreetAsync(peer, "b"));
+        using (var peer = await ConnectAsync("b")) Assert.Null(await HandshakeAsync(peer, "b"));
         Assert.Equal(second, await SerialAsync());
 
         _certificates.Own.MakeNode("a", [], 30);
@@ -261,7 +261,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
 
     /// <summary>Says who it is.</summary>
     /// <returns>Why it is refused.</returns>
-    private async Task<string?> GreetAsync(Peer peer, string node, Role role = Role.Node)
+    private async Task<string?> HandshakeAsync(Peer peer, string node, Role role = Role.Node)
     {
         using var limit = new CancellationTokenSource(Limit);
         if (role == Role.Client)
@@ -300,7 +300,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
     private async Task AssertToldOfNobodyAsync()
     {
         using var good = await ConnectAsync("b");
-        Assert.Null(await GreetAsync(good, "b"));
+        Assert.Null(await HandshakeAsync(good, "b"));
         await AssertToldOnlyOfAsync(good);
     }
 

@@ -90,7 +90,7 @@ public sealed class DeafConnectionSpec : IAsyncDisposable
 
     private async Task BreakSecondConnectionAsync()
     {
-        using var connection = await BarePeer.GreetAsync(_nodes.ListenerContext("b"), _nodes["a"]);
+        using var connection = await BarePeer.HandshakeAsync(_nodes.ListenerContext("b"), _nodes["a"]);
         await connection.SendAsync(AkkaFrames.Associate(_nodes["b"], AddressUidExtension.Uid(_b)));
         Assert.NotNull(await connection.NextAsync());
     }

@@ -167,7 +167,7 @@ public class PeerFormSpec
         history.Add(9, "k2"u8, 0, key with { Fields = new RecordFields(248, 7, 8, 2) });
         history.Add(9, "k3"u8, 0, null);
         var outcome = new TransactionOutcome(true, [], IsOmitted: true, Changed: true);
-        var part = new StatePart { Leases = [new LeaseRecord(7, 240, 60_000)], History = history.RowsBehind(0) };
+        var part = new StatePart { Leases = [new LeaseRecord(7, 240, 60_000)], History = history.RowsAfter(0) };
         part.Keys.Add(key);
         part.Sessions.Add(new SessionRecord(
             1, 5, 249, [new WriteAnswer(1, 6, WriteStatus.Done, 249, [], Revision: 9, Transaction: outcome)]));

@@ -18,7 +18,7 @@ public sealed class CaptureSpec
     {
     }
 
-    private CaptureSpec(int mostGone) => _state = new KeyValueState(Few, mostGone: mostGone);
+    private CaptureSpec(int maxRemoved) => _state = new KeyValueState(Few, maxRemoved: maxRemoved);
 
     private static WriteRequest Open => WriteRequestCodec.Create(0, 1, 0, []);
 
@@ -53,9 +53,9 @@ public sealed class CaptureSpec
         Gen.Select(
             Gen.OneOf(Gen.Const(0), Gen.Int[1, 3], Gen.Const(100)),
             Gen.Select(AnyRequest.Array[0, 30], AnyRequest.Array[0, 30], Gen.Int[0, 9]).Array[1, 5]).Sample(
-            (mostGone, rounds) =>
+            (maxRemoved, rounds) =>
             {
-                var spec = new CaptureSpec(mostGone);
+                var spec = new CaptureSpec(maxRemoved);
                 spec.Apply(Open);
                 foreach (var (before, meanwhile, giveUp) in rounds)
                 {
@@ -83,7 +83,7 @@ public sealed class CaptureSpec
 
                     if (giveUp == 1)
                     {
-                        spec._state.ForgetCapture();
+                        spec._state.AbandonCapture();
                         continue;
                     }
 
@@ -114,7 +114,7 @@ public sealed class CaptureSpec
         Apply(Write(1, 11, Put("k3", "w"), new WriteOperation(OperationKind.Delete, "k4", default)));
         Assert.Equal(1, Keys(_state.Capture()));
         _ = _state.Capture().Next(1, 1000);
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         var all = _state.Capture();
         Assert.True(all.IsAll);
         Assert.Equal(9, Keys(all));
@@ -128,7 +128,7 @@ public sealed class CaptureSpec
         void Do(Command command) => Apply(WriteRequestCodec.Create(1, _state.Applied.Value, 0, [], command: command));
         Apply(Open);
         for (var id = 1; id <= leases; id++) Do(new GrantLease(id, 1000));
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         var before = GC.GetAllocatedBytesForCurrentThread();
         var capture = _state.Capture();
         var captured = capture.Next(PartKeys, 1000)!.Leases;

@@ -86,7 +86,7 @@ public sealed class KeySpaceSpec
         }
 
         other.Restored();
-        var rows = History.RowsBehind(0);
+        var rows = History.RowsAfter(0);
         other.History.Begin(rows.Count > 0 ? rows[0].First : History.Last + 1);
         foreach (var row in rows)
         {
@@ -176,7 +176,7 @@ public sealed class KeySpaceSpec
     {
         Change([(1, 10), (2, 20)]);
         Change([(1, null)]);
-        var row = History.RowsBehind(0).Single();
+        var row = History.RowsAfter(0).Single();
         var other = new KeySpace(new LeaseTable(100), 100);
         Assert.Throws<FormatException>(() => other.Restore(row with { First = 2 }));
         Assert.Throws<FormatException>(() => other.Restore(row with { Last = 4 }));

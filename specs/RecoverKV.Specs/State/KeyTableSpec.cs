@@ -51,7 +51,7 @@ public sealed class KeyTableSpec
                 for (var i = 0; i < steps.Count; i++)
                 {
                     Key key = $"key {steps[i].Item1}";
-                    table.Foresee([key.GetHashCode(), i, -i]);
+                    table.Prefetch([key.GetHashCode(), i, -i]);
                     if (steps[i].Item2 == 0)
                     {
                         if (expected.Remove(key, out var removed)) table.Remove(removed.Slot);

@@ -140,7 +140,7 @@ public sealed class WatchModelSpec
                     if (kind < 20) spec.Begin(client, watch);
                     else if (kind < 30) spec._clients[client].TakesMore ^= true;
                     else if (kind < 40) spec._table.CatchUp();
-                    else if (kind < 45) spec._table.TellProgress();
+                    else if (kind < 45) spec._table.SendProgress();
                     else if (kind < 48 && spec._watchers.Count > 0)
                     {
                         var ended = spec._watchers[number % spec._watchers.Count];
@@ -152,7 +152,7 @@ public sealed class WatchModelSpec
 
                 foreach (var client in spec._clients) client.TakesMore = true;
                 spec._table.CatchUp();
-                spec._table.TellProgress();
+                spec._table.SendProgress();
                 Assert.Equal(spec._watchers.Count, spec._table.Count);
                 Assert.Equal(spec._watchers.Count, spec._clients.Sum(c => c.Share.Watches));
                 foreach (var watcher in spec._watchers)

@@ -176,7 +176,7 @@ public sealed class WatchTableSpec
         Do(APut("k", "2"));
         Do(APut("k", "3"));
         _table.CatchUp();
-        _table.TellProgress();
+        _table.SendProgress();
         // Of him nothing is said that is not so.
         Said("ann 1 Done to 2: k=2@2", "ann 1 Done to 3: k=3@3", "ann 0 Done to 3:");
         _bob.TakesMore = true;
@@ -184,7 +184,7 @@ public sealed class WatchTableSpec
         Said("ann 1 Done to 4: k=4@4");
         _table.CatchUp();
         Said("bob 1 Done to 4: k=2@2 k=3@3 k=4@4");
-        _table.TellProgress();
+        _table.SendProgress();
         Said("ann 0 Done to 4:", "bob 0 Done to 4:");
     }
 
@@ -195,7 +195,7 @@ public sealed class WatchTableSpec
         _table.Begin(_ann, new WatchRequest(1, KeyRange.All, From: 2));
         _table.Begin(_ann, new WatchRequest(2, KeyRange.All));
         _told.Clear();
-        _table.TellProgress();
+        _table.SendProgress();
         Said("ann 2 Done to 2:");
     }
 
@@ -250,7 +250,7 @@ public sealed class WatchTableSpec
         Said("ann 0 NotAlive to 0:", "bob 0 NotAlive to 0:");
         Do(APut("k"));
         _table.CatchUp();
-        _table.TellProgress();
+        _table.SendProgress();
         Said();
         Assert.Equal((0, 0, 0), (_table.Count, _ann.Share.Watches, _bob.Share.Watches));
     }

@@ -146,7 +146,7 @@ public sealed class AccessCheckpointSpec : CheckpointFileFixture
         Fill(State);
         Save();
         Change(State, new(AccessAction.DeleteUser) { User = "alice" }, new(AccessAction.AddUser) { User = "bob" });
-        if (isAll) State.ForgetCapture();
+        if (isAll) State.AbandonCapture();
         Save();
         Assert.Equal(["bob", "root"], Load().State.Access.Users.Keys);
     }

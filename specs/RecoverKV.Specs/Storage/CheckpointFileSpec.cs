@@ -166,7 +166,7 @@ public sealed class CheckpointFileSpec : CheckpointFileFixture
         Assert.Equal((before, 1), (state.Digest, state.Count));
         Assert.Equal(U(2), head!.Base.Applied);
         // The next one has all, as nobody knows what was written.
-        State.ForgetCapture();
+        State.AbandonCapture();
         Save();
         Assert.Equal(State.Digest, Load().State.Digest);
     }

@@ -52,7 +52,7 @@ public sealed class CheckpointFormatsSpec : CheckpointFileFixture
     }
 
     private static string[] Changes(KeyValueState state) =>
-        [.. state.History.RowsBehind(0)
+        [.. state.History.RowsAfter(0)
             .SelectMany(row => Enumerable.Range((int)row.First, (int)(row.Last - row.First) + 1))
             .Select(number => Protocol.Text.Of(state.History[number]))];
 
@@ -66,7 +66,7 @@ public sealed class CheckpointFormatsSpec : CheckpointFileFixture
         Assert.Equal((State.Digest, State.Revision, U(5)), (state.Digest, state.Revision, head!.Base.Applied));
         Assert.Equal((state.Revision, 0L), (state.Compacted, state.History.KeptBytes));
         Assert.Equal("v3", System.Text.Encoding.UTF8.GetString(state.Find("k1")!.Value.Span));
-        Assert.True(state.LacksPast);
+        Assert.True(state.LacksHistory);
         // Those builds told no revision.
         Assert.Equal(
             Protocol.Text.Of(State.Sessions.Find(Retry)! with { Revision = 0 }),
@@ -85,10 +85,10 @@ public sealed class CheckpointFormatsSpec : CheckpointFileFixture
         var after = Load().State;
         Assert.Equal((state.Digest, state.Revision, 1), (after.Digest, after.Revision, after.Leases.Count));
         Assert.Single(Changes(after));
-        Assert.True(after.LacksPast);
+        Assert.True(after.LacksHistory);
         after.Compact(after.Revision);
         after.Apply(U(8), Write(1, 12, Put("k1", "v5")));
-        Assert.Equal((false, 2), (after.LacksPast, Changes(after).Length));
+        Assert.Equal((false, 2), (after.LacksHistory, Changes(after).Length));
     }
 
     /// <summary>The builds before had a row for each key.</summary>

@@ -46,7 +46,7 @@ public sealed partial class CheckpointWriterSpec
         AwaitWriter();
         Assert.True(IsLocked());
 
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         Assert.IsType<CheckpointWriter.Done>(
             Save(beforeEnd: () => Assert.True(File.Exists(Store + CheckpointFile.Anew))));
         Assert.True(IsLocked());
@@ -77,7 +77,7 @@ public sealed partial class CheckpointWriterSpec
         _state.Compact(_state.Revision);
         Assert.InRange(Assert.IsType<CheckpointWriter.Done>(Save()).Bytes, 5_000_000, long.MaxValue);
 
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         Assert.InRange(Assert.IsType<CheckpointWriter.Done>(Save(shrinks: true)).Bytes, 150_000, 500_000);
         Do(Put("k1", "later"));
         Assert.IsType<CheckpointWriter.Done>(Save());
@@ -89,7 +89,7 @@ public sealed partial class CheckpointWriterSpec
     {
         Do(Put("key", "value"));
         Assert.IsType<CheckpointWriter.Done>(Save());
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         using (new FailingSyncs((call, path) => call == FileSync.Call.File && path == Store + CheckpointFile.Anew))
             Assert.IsType<CheckpointWriter.Failed>(Save(shrinks: true));
         AssertFileHasTheState();

@@ -167,7 +167,7 @@ public sealed partial class CheckpointWriterSpec : TestKit
         else File.Delete(Store);
         Do(Put("k2", "later"));
         Assert.IsType<CheckpointWriter.Failed>(Save());
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         Assert.IsType<CheckpointWriter.Done>(Save());
         Stop();
         var loaded = new KeyValueState();
@@ -194,7 +194,7 @@ public sealed partial class CheckpointWriterSpec : TestKit
         var failed = Assert.IsType<CheckpointWriter.Failed>(Save());
         Assert.True(JournalFile.IsOfTheDisk(failed.Cause), failed.Cause.Message);
         Assert.NotNull(CheckpointReader.Load(Store, new KeyValueState()));
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         Assert.IsType<CheckpointWriter.Done>(Save());
         // From then on as before.
         Do(Put("last", "of all"));
@@ -226,7 +226,7 @@ public sealed partial class CheckpointWriterSpec : TestKit
         Do(Put("k8", "later"));
         var failed = Assert.IsType<CheckpointWriter.Failed>(Save());
         Assert.True(JournalFile.IsOfTheDisk(failed.Cause), failed.Cause.Message);
-        _state.ForgetCapture();
+        _state.AbandonCapture();
         Assert.IsType<CheckpointWriter.Done>(Save());
         Stop();
         var loaded = new KeyValueState();

@@ -138,7 +138,7 @@ public sealed class DamagedJournalSpec : IDisposable
         Execute($"UPDATE journal SET {change} WHERE sequence_number = {number}");
         await using var node = JournalHarness.Start(_folder.Path);
         var error = await Assert.ThrowsAnyAsync<Exception>(() => node.Recovered);
-        Assert.IsType<DamagedFolderException>(JournalFile.Damage(Journal, error));
+        Assert.IsType<DamagedDataException>(JournalFile.Damage(Journal, error));
     }
 
     /// <summary>Beyond the limit of the full check: wherever the noise falls, the check or the replay finds it, unless

@@ -14,7 +14,7 @@ public sealed class DurableFilesSpec
         Directory.CreateDirectory(folder.File("there"));
         var made = folder.File(path);
         var first = DurableFiles.FirstMissing(made);
-        DurableFiles.CreateFolder(made);
+        DurableFiles.CreateDirectory(made);
         DurableFiles.DeleteEmpty(made, first);
         Assert.Equal([folder.File("there")], Directory.GetFileSystemEntries(folder.Path));
         Assert.Empty(Directory.GetFileSystemEntries(folder.File("there")));
@@ -26,7 +26,7 @@ public sealed class DurableFilesSpec
         using var folder = new TemporaryFolder();
         var made = folder.File("a/b/c");
         var first = DurableFiles.FirstMissing(made);
-        DurableFiles.CreateFolder(made);
+        DurableFiles.CreateDirectory(made);
         File.WriteAllText(folder.File("a/file"), "x");
         DurableFiles.DeleteEmpty(made, first);
         Assert.Equal([folder.File("a/file")], Directory.GetFileSystemEntries(folder.File("a")));

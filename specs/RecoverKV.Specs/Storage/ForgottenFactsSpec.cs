@@ -34,10 +34,10 @@ public sealed class ForgottenFactsSpec : IDisposable
         var (id, path) = await WrittenAsync();
         using (var table = Open(path))
         {
-            Assert.Equal((1L, 0L), table.Forgotten(id));
-            table.MayForget(id, 301, 250);
+            Assert.Equal((1L, 0L), table.TruncationPoint(id));
+            table.RecordTruncation(id, 301, 250);
             var steps = 0;
-            while (table.Forget(id, 301, long.MaxValue))
+            while (table.Truncate(id, 301, long.MaxValue))
             {
                 steps++;
                 var first = table.Read(id, 1, Facts).First().Number;
@@ -48,10 +48,10 @@ public sealed class ForgottenFactsSpec : IDisposable
             Assert.Equal(
                 Enumerable.Range(301, 100).Select(n => (long)n), table.Read(id, 1, Facts).Select(r => r.Number));
             Assert.Equal((long)Facts, table.Highest(id));
-            Assert.Equal((301L, 250L), table.Forgotten(id));
+            Assert.Equal((301L, 250L), table.TruncationPoint(id));
             // It never goes back.
-            table.MayForget(id, 200, 100);
-            Assert.Equal((301L, 250L), table.Forgotten(id));
+            table.RecordTruncation(id, 200, 100);
+            Assert.Equal((301L, 250L), table.TruncationPoint(id));
         }
 
         // The file is whole for the next start.
@@ -64,8 +64,8 @@ public sealed class ForgottenFactsSpec : IDisposable
         var (id, path) = await WrittenAsync();
         using (var table = Open(path))
         {
-            table.MayForget(id, Facts, 0);
-            while (table.Forget(id, Facts, long.MaxValue)) { }
+            table.RecordTruncation(id, Facts, 0);
+            while (table.Truncate(id, Facts, long.MaxValue)) { }
         }
 
         var before = new FileInfo(path).Length;
@@ -90,10 +90,10 @@ public sealed class ForgottenFactsSpec : IDisposable
         var (id, path) = await WrittenAsync();
         using var connection = JournalFile.ConnectForWriting(path, Durability.Full, "");
         using var table = new JournalTable(connection);
-        table.MayForget(id, Facts, 0);
-        while (table.Forget(id, Facts, long.MaxValue)) { }
+        table.RecordTruncation(id, Facts, 0);
+        while (table.Truncate(id, Facts, long.MaxValue)) { }
         Assert.True(Size() > 3 * mib);
-        while (table.Forget(id, Facts, mib)) { }
+        while (table.Truncate(id, Facts, mib)) { }
         Assert.InRange(Size(), 1, mib + mib / 4);
 
         long Size() => (long)JournalFile.Scalar(connection, "PRAGMA page_count")! * 4096;
@@ -106,8 +106,8 @@ public sealed class ForgottenFactsSpec : IDisposable
         using var connection = JournalFile.ConnectForWriting(path, Durability.Full, "");
         using var table = new JournalTable(connection);
         var before = JournalFile.Scalar(connection, "PRAGMA synchronous");
-        table.MayForget(id, 100, 0);
-        while (table.Forget(id, 100, long.MaxValue)) { }
+        table.RecordTruncation(id, 100, 0);
+        while (table.Truncate(id, 100, long.MaxValue)) { }
         Assert.Equal(2L, before);
         Assert.Equal(before, JournalFile.Scalar(connection, "PRAGMA synchronous"));
     }

@@ -96,7 +96,7 @@ internal sealed class JournalHarness : IAsyncDisposable
 
     /// <summary>R10: lets the journal forget the facts below a number, as behind a checkpoint.</summary>
     public void Forget(long before) => Persistence.Instance.Apply(_system).JournalFor("")
-        .Tell(new ReplicaJournal.Forget(Folder.PersistenceId, before, 0, long.MaxValue));
+        .Tell(new ReplicaJournal.Truncate(Folder.PersistenceId, before, 0, long.MaxValue));
 
     /// <summary>Has the plugin delete the facts up to this number, which no replica does.</summary>
     public Task DeleteAsync(long last) => _writer.Ask<DeleteMessagesSuccess>(new Deletion(last), Timeout);

@@ -60,7 +60,7 @@ public sealed class LeaseClockCheckpointSpec : CheckpointFileFixture
     public void A_checkpoint_has_the_ages_of_its_uid_although_they_change_while_it_is_written(bool isAll)
     {
         Fill();
-        if (isAll) State.ForgetCapture();
+        if (isAll) State.AbandonCapture();
         var capture = State.Capture();
         Apply(State, new AdvanceLeaseClock(3000, IsTakeover: true, [7]));
         Write(capture);

@@ -21,7 +21,7 @@ public sealed class ObserverDirectorySpec
     public void The_journal_and_the_checkpoint_name_the_observers(string files, string observers)
     {
         using var folder = new TemporaryFolder();
-        using var data = RescueFolder.Open(Copy(files, folder.File("data")));
+        using var data = RescueSource.Open(Copy(files, folder.File("data")));
 
         var view = data.Read(folder.File("copy"), null).View;
 

@@ -449,7 +449,7 @@ public sealed class RescueSpec : IDisposable
         var one = Folder(1, [Accepted(First), Entries(1, 1, 20, 10)]);
         using (DataFolder.Open(one, Node(1)))
             Refused<NodeFailedException>("is in use by pid", one);
-        using (RescueFolder.Open(one))
+        using (RescueSource.Open(one))
         {
             var error = Assert.Throws<NodeFailedException>(() => DataFolder.Open(one, Node(1)));
             Assert.Contains("is in use by", error.Message, StringComparison.Ordinal);

@@ -22,7 +22,7 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     private string WriteBackup(string directory)
     {
         var path = Path.Combine(directory, "backup.rkv");
-        State.ForgetCapture();
+        State.AbandonCapture();
         var capture = State.Capture();
         using var file = CheckpointFile.Open(path);
         while (capture.Next(50, 10_000) is { } part) file.Take(State.Applied, part);
@@ -98,7 +98,7 @@ public sealed class SyncFailureSpec : CheckpointFileFixture
     [LinuxFact]
     public void A_checkpoint() => FailsWithEachSync(directory =>
     {
-        State.ForgetCapture();
+        State.AbandonCapture();
         using var file = CheckpointFile.Open(Path.Combine(directory, CheckpointFile.Name));
         Save(file);
     });

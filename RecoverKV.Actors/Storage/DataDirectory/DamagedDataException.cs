@@ -7,7 +7,7 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="damage">Describes the damage, without a final period.</param>
 /// <param name="howToStartOver">Instructions for the operator, if the node does not start over by itself.</param>
 /// <param name="cause">The exception that revealed the damage.</param>
-internal sealed class DamagedFolderException(string damage, string howToStartOver, Exception? cause)
+internal sealed class DamagedDataException(string damage, string howToStartOver, Exception? cause)
     : NodeFailedException($"{damage}. {howToStartOver}", cause)
 {
     /// <summary>Describes the damage, without a final period.</summary>

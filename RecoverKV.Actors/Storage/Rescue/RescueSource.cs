@@ -6,11 +6,11 @@ namespace RecoverKV.Actors.Storage;
 /// R11: a source for <see cref="Rescue"/>: a stopped node's data directory, or a retired or quarantined one. It is
 /// never modified, because SQLite works on copies. It stays locked until disposal. Not thread-safe.
 /// </summary>
-internal sealed class RescueFolder : IDisposable
+internal sealed class RescueSource : IDisposable
 {
-    private readonly FolderLock? _lock;
+    private readonly DirectoryLock? _lock;
 
-    private RescueFolder(string path, FolderLock? taken) => (Path, _lock) = (path, taken);
+    private RescueSource(string path, DirectoryLock? taken) => (Path, _lock) = (path, taken);
 
     /// <summary>Full path.</summary>
     public string Path { get; }
@@ -18,18 +18,18 @@ internal sealed class RescueFolder : IDisposable
     /// <summary>Opens and locks the directory.</summary>
     /// <exception cref="BadBackupException">It is not a data directory.</exception>
     /// <exception cref="NodeFailedException">A node uses it.</exception>
-    public static RescueFolder Open(string path)
+    public static RescueSource Open(string path)
     {
         if (!Directory.Exists(path)) throw new BadBackupException($"{path}: no such directory");
-        if (!IsDataFolder(path))
+        if (!IsDataDirectory(path))
             throw new BadBackupException(
                 $"{path} is not a data directory: it contains none of {DataFolder.IdentityName}, {JournalFile.Name} "
                 + $"and {CheckpointFile.Name}");
-        return new RescueFolder(path, FolderLock.TakeForReading(path));
+        return new RescueSource(path, DirectoryLock.TakeForReading(path));
     }
 
     /// <summary>Whether the directory directly contains a replica's files.</summary>
-    public static bool IsDataFolder(string path) =>
+    public static bool IsDataDirectory(string path) =>
         new[] { DataFolder.IdentityName, JournalFile.Name, CheckpointFile.Name }
             .Any(name => File.Exists(System.IO.Path.Combine(path, name)));
 
@@ -39,7 +39,7 @@ internal sealed class RescueFolder : IDisposable
     public RescuedReplica Read(string working, View? newest)
     {
         if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
-        DurableFiles.CreateFolder(working);
+        DurableFiles.CreateDirectory(working);
         try
         {
             var damage = new List<string>();

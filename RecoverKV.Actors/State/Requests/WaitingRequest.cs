@@ -6,7 +6,7 @@ namespace RecoverKV.Actors.State;
 /// <summary>
 /// R5: estimates the memory of requests that wait for a write, and copies them out of their messages.
 /// </summary>
-internal static class WaitingQuestion
+internal static class WaitingRequest
 {
     // The approximate fixed memory of a request, and of each of its keys.
     private const int Overhead = 128, KeyOverhead = 64;

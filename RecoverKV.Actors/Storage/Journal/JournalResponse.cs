@@ -6,7 +6,7 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>Reports the result of an atomic journal write to the replica.</summary>
 /// <param name="request">The write.</param>
 /// <param name="failure">The failure; null on success.</param>
-internal sealed class JournalAnswer(WriteMessages request, Exception? failure) : IThreadPoolWorkItem
+internal sealed class JournalResponse(WriteMessages request, Exception? failure) : IThreadPoolWorkItem
 {
     /// <inheritdoc/>
     public void Execute()

@@ -1,7 +1,7 @@
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>A file, or a part of it, has a form that this build does not know: it is of a newer one.</summary>
-internal sealed class OtherFormException(string message) : FormatException(message)
+internal sealed class UnknownFormatException(string message) : FormatException(message)
 {
     /// <summary>Reads what is as it was written, by its checksum: if it cannot be read, its form is not
     /// known.</summary>
@@ -13,7 +13,7 @@ internal sealed class OtherFormException(string message) : FormatException(messa
         }
         catch (FormatException e)
         {
-            throw new OtherFormException(e.Message);
+            throw new UnknownFormatException(e.Message);
         }
     }
 }

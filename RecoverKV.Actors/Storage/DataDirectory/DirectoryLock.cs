@@ -5,14 +5,14 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>
 /// Restricts a data directory to one node. The operating system releases the lock when the process exits.
 /// </summary>
-internal sealed class FolderLock : IDisposable
+internal sealed class DirectoryLock : IDisposable
 {
     private readonly FileStream _file;
 
     // Some file systems silently ignore locks.
     private readonly bool _isSeen;
 
-    private FolderLock(FileStream file) =>
+    private DirectoryLock(FileStream file) =>
         (_file, _isSeen) = (file, Obstacle(file.Name) is { } obstacle && DurableFiles.IsHeld(obstacle));
 
     /// <summary>False if the directory was replaced, for example by a copy. Its lock file is then unlocked.</summary>
@@ -20,7 +20,7 @@ internal sealed class FolderLock : IDisposable
 
     /// <summary>Returns a lock on the directory that is now at this path.</summary>
     /// <exception cref="NodeFailedException">Another node holds the lock.</exception>
-    public FolderLock Renew()
+    public DirectoryLock Renew()
     {
         if (_isSeen && File.Exists(_file.Name) && IsInPlace) return this;
         Dispose();
@@ -42,12 +42,12 @@ internal sealed class FolderLock : IDisposable
     }
 
     /// <exception cref="NodeFailedException">Another node holds the lock.</exception>
-    public static FolderLock Take(string folder)
+    public static DirectoryLock Take(string directory)
     {
-        var file = Open(folder, FileMode.OpenOrCreate, FileAccess.ReadWrite);
+        var file = Open(directory, FileMode.OpenOrCreate, FileAccess.ReadWrite);
         try
         {
-            File.WriteAllText(PidFile(folder), Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+            File.WriteAllText(PidFile(directory), Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
         }
         catch (IOException)
         {
@@ -59,38 +59,38 @@ internal sealed class FolderLock : IDisposable
             throw;
         }
 
-        return new FolderLock(file);
+        return new DirectoryLock(file);
     }
 
     /// <summary>Locks a directory without modifying it; null if no node has ever used it.</summary>
     /// <exception cref="NodeFailedException">A node holds the lock.</exception>
-    public static FolderLock? TakeForReading(string folder) =>
-        File.Exists(LockFile(folder)) ? new FolderLock(Open(folder, FileMode.Open, FileAccess.Read)) : null;
+    public static DirectoryLock? TakeForReading(string directory) =>
+        File.Exists(LockFile(directory)) ? new DirectoryLock(Open(directory, FileMode.Open, FileAccess.Read)) : null;
 
     public void Dispose() => _file.Dispose();
 
-    private static string LockFile(string folder) => Path.Combine(folder, "lock");
+    private static string LockFile(string directory) => Path.Combine(directory, "lock");
 
     // The process id is in a separate file, because other processes cannot read the locked one.
-    private static string PidFile(string folder) => Path.Combine(folder, "pid");
+    private static string PidFile(string directory) => Path.Combine(directory, "pid");
 
-    private static FileStream Open(string folder, FileMode mode, FileAccess access)
+    private static FileStream Open(string directory, FileMode mode, FileAccess access)
     {
         try
         {
-            return new FileStream(LockFile(folder), mode, access, FileShare.None);
+            return new FileStream(LockFile(directory), mode, access, FileShare.None);
         }
         catch (IOException e) when (DurableFiles.IsHeld(e))
         {
-            throw new NodeFailedException($"The data directory {folder} is in use by {Holder(folder)}.", e);
+            throw new NodeFailedException($"The data directory {directory} is in use by {Holder(directory)}.", e);
         }
     }
 
-    private static string Holder(string folder)
+    private static string Holder(string directory)
     {
         try
         {
-            return File.ReadAllText(PidFile(folder)) is { Length: > 0 } pid ? $"pid {pid}" : "another process";
+            return File.ReadAllText(PidFile(directory)) is { Length: > 0 } pid ? $"pid {pid}" : "another process";
         }
         catch (IOException)
         {

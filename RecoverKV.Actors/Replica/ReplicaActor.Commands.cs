@@ -1,0 +1,239 @@
+using Akka.Actor;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Sequencing;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Timers;
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Actors.Replica;
+
+// The messages of a replica, by subject. Each handler returns whether it has taken the message.
+internal sealed partial class ReplicaActor
+{
+    /// <inheritdoc/>
+    protected override void OnCommand(object message)
+    {
+        // After a failed recovery, the node is about to stop.
+        if (_replay is not null) return;
+        _core.ReportsResults = _owner.Progress.Forwarder is { AwaitsResults: true };
+        var deferred = message as AccessGate.Deferred;
+        message = deferred?.Request ?? message;
+        if (OnRestartCause(message))
+        {
+            // The supervisor starts the replica again, with the new limits or from the new checkpoint.
+            Context.Stop(Self);
+            return;
+        }
+
+        // Admission must come before the handlers that serve clients.
+        var isHandled = OnProtocol(message) || OnAdmission(message, deferred) || OnClientRequest(message)
+            || OnStorage(message) || OnAdministration(message);
+        if (!isHandled) Unhandled(message);
+        if (_ticks.IsDueAfter(message, Now)) Tick(Now);
+        CarryOut();
+    }
+
+    private bool OnRestartCause(object message)
+    {
+        switch (message)
+        {
+            case PeerEnvelope envelope when _core.View.Epoch == Epoch.Zero && HasSmallLimits(envelope.Header):
+                _log.Write(LogEvents.ClusterLimitsAdopted, "Using the key and value limits of the existing cluster");
+                _folder.KeepSmallLimits();
+                _gateway.Tell(new GatewayActor.PlannedRestart());
+                break;
+            case CheckpointWriter.Installed { Failure: { } why }:
+                _log.Write(
+                    LogEvents.StateInstallFailed,
+                    $"Cannot install the state received from a peer (will retry): {why.OneLine()}");
+                break;
+            case CheckpointWriter.Installed:
+                _gateway.Tell(new GatewayActor.PlannedRestart());
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool OnProtocol(object message)
+    {
+        switch (message)
+        {
+            case PeerEnvelope envelope:
+                if (_links.IsOpen(envelope.Header.From.Node)) _core.Receive(Now, envelope.Header, envelope.Message);
+                break;
+            case SequencerOutput output:
+                _core.Receive(Now, output);
+                break;
+            case MemberLags lags:
+                _report.Lags = lags;
+                break;
+            case Terminated terminated when terminated.ActorRef.Equals(_sequencer.Current):
+                _log.Write(
+                    LogEvents.SequencerFailed,
+                    "The sequencer has failed; this node steps down, and an election follows");
+                _core.SequencerFailed(Now);
+                break;
+            case Ticker.Tick:
+                break;
+            case Effect.ApplyMore:
+                _core.ApplyMore(Now);
+                _checkpoints.Tick(Now);
+                break;
+            case Leave:
+                _core.Leave(Now);
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    // Handles the requests that need no admission, and those that are refused or deferred.
+    private bool OnAdmission(object message, AccessGate.Deferred? deferred)
+    {
+        switch (message)
+        {
+            case WriteBatch or ReadBatch or ScanRequest or WatchRequest or LeaseRequest or AccessRequest
+                when ClusterIdMismatch.Refusal(message, _folder.Cluster, () => ViewFor(0)) is { } refusal:
+                Sender.Tell(refusal, _gateway);
+                break;
+            case WatchProgressRequest:
+                _core.ReportWatchProgress(Caller);
+                break;
+            case WatchesResumed:
+                _core.CatchUpWatches();
+                break;
+            case TransactionQuery query:
+                _transactions.Begin(query);
+                break;
+            case TransactionQueries.Step step:
+                _transactions.Continue(step);
+                break;
+            case PartitionNode partition:
+                // The gateway has checked it.
+                SetPartition(partition);
+                break;
+            case IClientMessage request when !_gate.Admits(Now, request, deferred?.WaitsFor):
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool OnClientRequest(object message)
+    {
+        switch (message)
+        {
+            case WriteBatch writes:
+                // The gateway knew no sequencer, so the client is redirected.
+                _core.Submit(Now, Caller, writes.Requests);
+                break;
+            case ReadBatch reads:
+                _core.Read(Now, Caller, reads.Consistency, reads.Reads);
+                _checkpoints.Read(reads.Reads.Count);
+                _load.Read(reads.Reads.Count);
+                break;
+            case ScanRequest scan:
+                _core.Scan(Now, Caller, scan);
+                _load.Read(1);
+                break;
+            case WatchRequest watch:
+                _core.Watch(Now, Caller, watch);
+                break;
+            case CancelWatch cancel:
+                _core.CancelWatch(Caller, cancel.Id);
+                break;
+            case LeaseRequest leases:
+                _core.Ask(Now, Caller, leases);
+                break;
+            case ClientConnection.Gone:
+                foreach (var gone in _callers.Gone(Sender)) _core.EndWatches(gone);
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool OnStorage(object message)
+    {
+        switch (message)
+        {
+            case JournalTrouble trouble:
+                _core.DiskTrouble(Now, trouble.What);
+                break;
+            case DiskSpaceMonitor.Seen seen:
+                _room.End(Now, seen);
+                break;
+            case DiskReads.Result result:
+                if (_reads.Take(Now, result) is { } damage) _checkpoints.IsDamaged(damage);
+                break;
+            case ArchiveFeed.Request request:
+                _archive?.Handle(Now, request, Sender);
+                break;
+            case CheckpointWriter.Taken taken:
+                if (taken.Failure is { } lost)
+                    _log.Write(
+                        LogEvents.StateTransferFailed,
+                        $"The state transfer from a peer failed (will retry): {lost.OneLine()}");
+                _core.StateTaken(Now, taken.Failure is null);
+                break;
+            case CheckpointWriter.More:
+                _checkpoints.Next(Now);
+                break;
+            case CheckpointWriter.Done done:
+                _checkpoints.Done(Now, done);
+                break;
+            case CheckpointWriter.Failed failed:
+                _checkpoints.Failed(Now, failed.Cause);
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool OnAdministration(object message)
+    {
+        switch (message)
+        {
+            case MembershipRequest request:
+                var reply = MembershipRequests.Answer(request, _core, Now, ViewFor(0));
+                if (reply.Status == MembershipStatus.Done) _gate.Served(request);
+                Sender.Tell(reply, _gateway);
+                break;
+            case BackupRequest backup:
+                _reads.Serve(Now, backup, Sender);
+                break;
+            case ClusterViewRequest request:
+                Sender.Tell(ViewFor(request.Id), _gateway);
+                break;
+            case NodeStatusRequest request:
+                Sender.Tell(_report.Status(Now, request.Id, _checkpoints, _room), _gateway);
+                break;
+            case CheckpointNode request:
+                // A client that asks for a new checkpoint has abandoned its backup of the current one.
+                _reads.EndBackup(Now, Sender);
+                _checkpoints.Ask(request, Sender);
+                break;
+            case Inspect:
+                Sender.Tell(new Inspection(_core.FetchedUids, _ticks.IsIdle));
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+}
