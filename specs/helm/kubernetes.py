@@ -38,7 +38,9 @@ def start_control_plane():
         with open(f"{command[0]}.log", "w") as log:
             subprocess.Popen(command, stdout=log, stderr=log)
 
-    for command in "link set lo up", "link add pods type bridge", f"address add {HOST}/16 dev pods", "link set pods up":
+    # Without a MAC address of its own, a bridge takes one from a pod, and changes it when that pod is deleted.
+    bridge = "link add pods address 02:00:00:00:00:01 type bridge"
+    for command in "link set lo up", bridge, f"address add {HOST}/16 dev pods", "link set pods up":
         ip(command)
     run("mount", "-t", "tmpfs", "tmpfs", "/run")  # `ip netns` keeps its names there.
     os.environ.update(KUBECONFIG=os.path.abspath("kubeconfig"), HOME=os.getcwd(), no_proxy="*")
