@@ -15,9 +15,11 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="Roster">Its members, observers and limits; null if they were those of its configuration.</param>
 internal sealed record BackupInfo(Guid Cluster, Uid At, StateTotals Totals, int FrameSize, Roster? Roster = null)
 {
-    /// <summary>The same keys at a revision that is so much higher, with all earlier revisions compacted. The uid moves
-    /// too: uids identify versions in conditional writes and are the ids of leases, so they must not repeat
-    /// either.</summary>
+    /// <summary>
+    /// The same keys with the revision raised by <paramref name="bump"/>, and all earlier revisions compacted. The uid
+    /// is raised too: uids identify versions in conditional writes and are the ids of client leases, so they must not
+    /// repeat either.
+    /// </summary>
     /// <exception cref="BadBackupException">The uid would be too high.</exception>
     public BackupInfo Bumped(long bump)
     {
@@ -57,7 +59,7 @@ internal static class Backup
     private static readonly Epoch First = new(1);
 
     /// <summary>Completes a backup after all of its parts have been written.</summary>
-    /// <exception cref="BadBackupException">The parts do not match the description.</exception>
+    /// <exception cref="BadBackupException">The parts do not match the expected totals.</exception>
     public static BackupInfo Finish(CheckpointFile file, BackupInfo info)
     {
         if (info.Totals.Differs(file.Sum()) is { } wrong)
@@ -74,7 +76,7 @@ internal static class Backup
     }
 
     /// <summary>Writes a state that is in memory to a new backup file.</summary>
-    /// <exception cref="BadBackupException">The file does not match the description.</exception>
+    /// <exception cref="BadBackupException">The file does not match the expected totals.</exception>
     public static void Write(
         string path, KeyValueState state, BackupInfo info, CancellationToken cancellation = default)
     {
@@ -149,7 +151,7 @@ internal static class Backup
     /// <param name="path">The backup.</param>
     /// <param name="directory">The parent of the data directories, which are named after the nodes.</param>
     /// <param name="nodes">The <see cref="RestoredNodes">nodes</see>, in the order that ranks them.</param>
-    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, the uid and the history.</param>
+    /// <param name="bump">See <see cref="BackupInfo.Bumped"/>; 0 keeps the revision, uid and key history.</param>
     /// <param name="check">Gets the path of each node's checkpoint before any directory appears, and may throw.</param>
     /// <returns>The backup, and the id of the new cluster.</returns>
     /// <exception cref="BadBackupException">The backup is unusable, or a target directory has data.</exception>
@@ -157,7 +159,7 @@ internal static class Backup
         string path, string directory, IReadOnlyList<string> nodes, long bump = 0, Action<string>? check = null) =>
         Restore(path, Verify(path), directory, nodes, bump, check);
 
-    /// <summary>The same for a backup that has just been written or verified.</summary>
+    /// <summary>Restores a backup that has just been written or verified, without verifying it again.</summary>
     public static (BackupInfo Backup, Guid Cluster) Restore(
         string path, BackupInfo backup, string directory, IReadOnlyList<string> nodes, long bump,
         Action<string>? check = null)

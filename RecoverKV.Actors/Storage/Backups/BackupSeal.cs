@@ -9,7 +9,7 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal static class BackupSeal
 {
-    /// <summary>Its length in bytes.</summary>
+    /// <summary>The length of the seal in bytes.</summary>
     public const int Length = 16;
 
     private static ReadOnlySpan<byte> Mark => "rkv-seal"u8;

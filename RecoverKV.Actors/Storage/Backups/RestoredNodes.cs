@@ -8,11 +8,13 @@ namespace RecoverKV.Actors.Storage;
 /// of a restore are given either all as "id" or all as "id@host:port".</summary>
 internal static class RestoredNodes
 {
-    /// <summary>The id of a node of a restore.</summary>
+    /// <summary>The node id, without any address.</summary>
     public static string NameOf(string node) => node.Split('@')[0];
 
-    /// <summary>What a backup records: the members, the observers and the limits. Null if the view has no roster,
-    /// because the configuration has all that then.</summary>
+    /// <summary>
+    /// The roster that a backup records: the members, the observers and the limits. Null if the view has no roster, in
+    /// which case the configuration defines them.
+    /// </summary>
     public static Roster? Record(ClusterView view) => view.MembershipVersion == 0 ? null : new Roster
     {
         Version = view.MembershipVersion,
@@ -30,14 +32,16 @@ internal static class RestoredNodes
     public static Roster? Record(View view) =>
         view.Roster?.Without(node => !view.HasMember(node) && !view.HasObserver(node));
 
-    /// <summary>The roster of the restored cluster; null if neither the backup nor the nodes give it one. It keeps the
-    /// observers if all members are where they were. See <see cref="Roster.CompletedBy"/> for what it leaves
-    /// open.</summary>
+    /// <summary>
+    /// The roster of the restored cluster; null if the backup has none and no addresses are given. The observers are
+    /// kept if all members keep their addresses. <see cref="Roster.CompletedBy"/> supplies the missing values.
+    /// </summary>
     public static Roster? RosterOf(IReadOnlyList<string> nodes, Roster? recorded)
     {
         var hasAddresses = nodes.All(node => Member.Parse(node) is not null);
         if (!hasAddresses && recorded is null) return null;
-        // With recorded addresses, a restore of one member on each machine would start a writable cluster on each.
+        // Recorded addresses are used only if the members are the same. Otherwise, restoring one member on each machine
+        // would start a separate writable cluster on each.
         var known = recorded?.HasExactly(nodes.Select(node => new NodeId(NameOf(node)))) == true ? recorded : null;
         RosterNode[] members = [.. nodes.Select(Place)];
         var observers = recorded is not null && members.All(recorded.Has)

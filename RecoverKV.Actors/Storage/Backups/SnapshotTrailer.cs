@@ -8,13 +8,14 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal static class SnapshotTrailer
 {
-    /// <summary>Its length in bytes. A backup consists of whole pages and its seal, so the padding is always the same.
+    /// <summary>
+    /// The length of the trailer in bytes. A backup consists of whole pages and its seal, so the padding is constant.
     /// </summary>
     public const int Length = PaddingLength + SHA256.HashSizeInBytes;
 
     private const int PaddingLength = 512 - BackupSeal.Length;
 
-    /// <summary>The padding.</summary>
+    /// <summary>The zero bytes between the seal and the hash.</summary>
     public static byte[] Padding() => new byte[PaddingLength];
 
     /// <summary>Whether a file of this length ends with a trailer.</summary>

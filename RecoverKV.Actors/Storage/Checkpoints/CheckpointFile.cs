@@ -20,7 +20,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>R10: the file name suffix of an incomplete state transfer.</summary>
     public const string Incoming = ".incoming";
 
-    /// <summary>R10: the file name suffix of a checkpoint that is being rebuilt.</summary>
+    /// <summary>R10: the file name suffix of a checkpoint that is being rewritten, to repair or shrink it.</summary>
     public const string Anew = ".anew";
 
     /// <summary>The file name suffix of a backup that is being sent to a client of etcd's API.</summary>
@@ -52,7 +52,7 @@ internal sealed class CheckpointFile : IDisposable
     // Key history below this change number is compacted.
     private long _historyFrom;
 
-    // The number of keys copied in one batch.
+    // The number of keys converted or deleted in one batch.
     private const int SomeKeys = 4096;
 
     private const long CacheBytes = 4 * 1024 * 1024;
@@ -259,7 +259,8 @@ internal sealed class CheckpointFile : IDisposable
         JournalFile.Execute(_connection, "PRAGMA shrink_memory");
     }
 
-    // A committed log that cannot be copied into the file would keep its disk space, whereas a rollback frees it.
+    // Fails before the commit if the file cannot grow enough. A committed write-ahead log that cannot be copied into
+    // the file would keep its disk space, whereas a rollback frees it.
     private void CheckFreeSpace()
     {
         var pages = (long)JournalFile.Scalar(_connection, "PRAGMA page_count")!;
@@ -270,10 +271,10 @@ internal sealed class CheckpointFile : IDisposable
     }
 
     /// <summary>
-    /// R10: commits a part of a peer's state, so that it survives a process restart. The part may continue a session.
-    /// If the caller hurries, write-back is left to <see cref="Sync"/>.
+    /// R10: commits a part of a peer's state, so that it survives a process restart. A session may span several parts.
+    /// If <paramref name="hurries"/> is set, write-back is left to <see cref="Sync"/>.
     /// </summary>
-    /// <exception cref="FormatException">It is a part of another state.</exception>
+    /// <exception cref="FormatException">The file is receiving the state at another uid.</exception>
     public void Take(Uid at, StatePart part, bool hurries = false)
     {
         BeginChanges();
@@ -302,7 +303,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <inheritdoc cref="CheckpointWal.Sync"/>
     public void Sync(bool hurries = false) => _log.Sync(hurries);
 
-    /// <summary>R10: the totals of all its records.</summary>
+    /// <summary>R10: computes the totals of all records in the file.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
     public StateTotals Sum() => CheckpointReader.Sum(_connection);
 

@@ -16,10 +16,10 @@ internal static class CheckpointReader
 
     /// <summary>Reads the whole file into an empty state; null if it has no checkpoint yet.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="state">The state.</param>
-    /// <param name="leavesLog">Whether a long log of the file is left to
+    /// <param name="state">The empty state to load into.</param>
+    /// <param name="leavesLog">Whether to sync the write-ahead log, and leave the copying of a long one to
     /// <see cref="CheckpointWriter.MoveLog"/>.</param>
-    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <exception cref="FormatException">The data is damaged or has an unknown format.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? Load(string path, KeyValueState state, bool leavesLog = false)
     {
@@ -31,10 +31,10 @@ internal static class CheckpointReader
     }
 
     /// <summary>
-    /// R11: loads an empty state as if all key history had been compacted; null if the file has no checkpoint yet. Only
-    /// for a rescue, because a replica would diverge from its peers.
+    /// R11: reads the file into an empty state, as if all key history had been compacted; null if the file has no
+    /// checkpoint yet. Only for a rescue, because a replica would diverge from its peers.
     /// </summary>
-    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <exception cref="FormatException">The data is damaged or has an unknown format.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? LoadWithoutHistory(string path, KeyValueState state)
     {
@@ -60,7 +60,7 @@ internal static class CheckpointReader
     }
 
     /// <summary>Reads the metadata; null if the file has no checkpoint yet.</summary>
-    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <exception cref="FormatException">The data is damaged or has an unknown format.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public static CheckpointHead? Head(string path)
     {
@@ -69,12 +69,12 @@ internal static class CheckpointReader
     }
 
     /// <summary>
-    /// The part of a checkpoint after a cursor, for a peer or a backup, and its uid; null if the checkpoint is of
-    /// another uid.
+    /// Reads the part of a checkpoint after a cursor, for a peer or a backup, and returns it with the checkpoint's uid.
+    /// Returns null if there is no checkpoint, or if it is not at the required uid.
     /// </summary>
     /// <param name="path">The file.</param>
     /// <param name="at">The required uid; null for any.</param>
-    /// <param name="after">Where the part before ended; null for the first.</param>
+    /// <param name="after">Where the previous part ended; null for the first.</param>
     /// <param name="maxBytes">The approximate size limit, which a single record may exceed.</param>
     /// <exception cref="FormatException">The data is damaged.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
@@ -104,7 +104,7 @@ internal static class CheckpointReader
         {
             foreach (var record in CheckpointRows.Keys(connection, goesOn ? cursor.Key : null))
             {
-                // The last key comes a second time, as the cursor.
+                // Each key counts twice, because the last one is sent again as the cursor.
                 if (IsFull(2 * record.Key.Length + record.Value.Length)) return false;
                 part.Keys.Add(record);
                 cursor = new StateCursor(StateKind.Keys, record.Key);
@@ -205,8 +205,8 @@ internal static class CheckpointReader
         JournalFile.Scalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name = 'incoming'") is 1L
         && JournalFile.Scalar(connection, "SELECT uid FROM incoming") is long uid ? new Uid(uid) : null;
 
-    /// <summary>Computes the totals of all records, except for the revisions.</summary>
-    /// <exception cref="FormatException">A record is damaged, or changes of history are missing.</exception>
+    /// <summary>Computes the totals of all records. The revisions and the lease clock are left at 0.</summary>
+    /// <exception cref="FormatException">A record is damaged, or the key history lacks changes.</exception>
     internal static StateTotals Sum(SqliteConnection connection)
     {
         var (keys, digest, sessions, bytes, leases) = (0L, 0UL, 0L, 0L, 0L);

@@ -104,7 +104,7 @@ internal static class CheckpointRows
         return block.Key.IsEmpty ? null : block.Key.ToArray();
     }
 
-    /// <summary>The leases after an id, by their ids; all if that is null.</summary>
+    /// <summary>The client leases after the given id, in id order; all of them if it is null.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<LeaseRecord> Leases(SqliteConnection connection, long? after = null)
     {
@@ -127,7 +127,7 @@ internal static class CheckpointRows
         }
     }
 
-    /// <summary>The changes of history from a number on: the first row may begin before it.</summary>
+    /// <summary>The key history, starting at a change number. The first row may begin before that change.</summary>
     /// <exception cref="FormatException">A row is damaged.</exception>
     internal static IEnumerable<HistoryRow> History(SqliteConnection connection, long from = 0)
     {
@@ -146,7 +146,7 @@ internal static class CheckpointRows
         }
     }
 
-    /// <summary>The sessions from an id on, by their ids.</summary>
+    /// <summary>The sessions at or after the given id, in id order.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<SessionRecord> Sessions(SqliteConnection connection, long from = 0)
     {
@@ -168,7 +168,7 @@ internal static class CheckpointRows
         }
     }
 
-    /// <summary>The records of users and roles after an id, by their ids.</summary>
+    /// <summary>The records of users and roles after the given id, in id order.</summary>
     /// <exception cref="FormatException">A record is damaged.</exception>
     internal static IEnumerable<AccessRecord> Access(SqliteConnection connection, long after = 0)
     {
@@ -185,13 +185,13 @@ internal static class CheckpointRows
         }
     }
 
-    /// <summary>One session; null if it is not there.</summary>
+    /// <summary>The session with the given id; null if there is none.</summary>
     internal static SessionRecord? Session(SqliteConnection connection, long id) =>
         Sessions(connection, id).FirstOrDefault() is { } session && session.Id == id ? session : null;
 
     internal static long Number(sqlite3_stmt statement, int column) => Number(statement.DangerousGetHandle(), column);
 
-    // Valid until the next step.
+    // The span points into SQLite's memory, and is valid until the statement's next step.
     internal static ReadOnlySpan<byte> Blob(sqlite3_stmt statement, int column)
     {
         var row = statement.DangerousGetHandle();
@@ -236,7 +236,7 @@ internal static class CheckpointRows
         return result == raw.SQLITE_OK ? statement : throw Failure(connection, result);
     }
 
-    /// <summary>Runs a statement that has no rows.</summary>
+    /// <summary>Runs a statement that returns no rows, and resets it.</summary>
     internal static void Run(SqliteConnection connection, sqlite3_stmt statement)
     {
         var result = raw.sqlite3_step(statement);

@@ -11,7 +11,7 @@ internal static class CheckpointSchema
     /// <summary>The first format with <see cref="Access"/>.</summary>
     public const int FirstWithAccess = 5;
 
-    /// <summary>What format 2 adds.</summary>
+    /// <summary>What format 2 adds: client leases and key history.</summary>
     public const string Second = """
         ALTER TABLE checkpoint ADD COLUMN leases INTEGER NOT NULL DEFAULT 0;
         ALTER TABLE checkpoint ADD COLUMN first_change INTEGER NOT NULL DEFAULT 1;
@@ -31,7 +31,8 @@ internal static class CheckpointSchema
         """;
 
     /// <summary>
-    /// R10: the keys (<see cref="KeyBlocks"/>). The formats before had a row for each, in a table <c>records</c>.
+    /// R10: what format 3 adds, the table of <see cref="KeyBlocks"/>. Earlier formats have one row per key, in the
+    /// table <c>records</c>.
     /// </summary>
     public const string Blocks = """
         CREATE TABLE blocks (
@@ -84,7 +85,10 @@ internal static class CheckpointSchema
 
     private const string Next = "at + 9 + numbers + key + value";
 
-    /// <summary>The keys one by one (<see cref="KeyBlock"/>), for SQLite's own tools, also old ones.</summary>
+    /// <summary>
+    /// SQL views that decode each <see cref="KeyBlock"/> into one row per key. They are for SQLite's own tools, and
+    /// must work in old versions of them.
+    /// </summary>
     public static readonly string Views = string.Create(CultureInfo.InvariantCulture, $"""
         CREATE VIEW records AS
           WITH RECURSIVE
@@ -105,7 +109,7 @@ internal static class CheckpointSchema
           SELECT CAST(key AS TEXT) AS key, CAST(value AS TEXT) AS value, uid, created, modified, version FROM records;
         """);
 
-    /// <summary>A new file, which has format 4.</summary>
+    /// <summary>The schema of a new file, which has format 4.</summary>
     public static readonly string New = string.Create(CultureInfo.InvariantCulture, $"""
         PRAGMA page_size = {CheckpointFile.PageBytes};
         BEGIN;

@@ -21,10 +21,10 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
     /// <summary>The SQLite file of the journal.</summary>
     public string Journal => journal;
 
-    /// <summary>The checkpoint beside it.</summary>
+    /// <summary>The checkpoint file in the same directory.</summary>
     public string Store => Path.Combine(Path.GetDirectoryName(journal)!, CheckpointFile.Name);
 
-    // Used only once, because the first replica may change the file.
+    // Used only once, because the file may have changed by the time the replica restarts.
     private Task<LoadedCheckpoint>? _ahead;
 
     /// <summary>An empty state.</summary>
@@ -32,15 +32,15 @@ internal sealed class CheckpointSetup(string journal, Func<KeyValueState> newSta
 
     /// <summary>
     /// Starts loading the checkpoint, if any, during the half second that the actor system takes to start. The first
-    /// caller gets the result.
+    /// call of <see cref="Load"/> gets the result.
     /// </summary>
     public void LoadAhead()
     {
         if (File.Exists(Store)) _ahead = OwnThread.Run(LoadNow);
     }
 
-    /// <summary>The checkpoint. Thread-safe.</summary>
-    /// <exception cref="FormatException">The data is damaged, or of another version.</exception>
+    /// <summary>Loads the checkpoint, or waits for the result of <see cref="LoadAhead"/>. Thread-safe.</summary>
+    /// <exception cref="FormatException">The data is damaged or has an unknown format.</exception>
     /// <exception cref="SqliteException">The data is damaged, or cannot be read.</exception>
     public LoadedCheckpoint Load() =>
         Interlocked.Exchange(ref _ahead, null) is { } ahead ? ahead.GetAwaiter().GetResult() : LoadNow();
@@ -64,7 +64,7 @@ internal sealed record LoadedCheckpoint(CheckpointHead? Head, KeyValueState Stat
 /// <summary>R10: a replica restored from its checkpoint.</summary>
 /// <param name="Base">The position at which the log continues.</param>
 /// <param name="State">The state at that position.</param>
-/// <param name="JournalEnd">The last fact that the journal had when the checkpoint was about to be read.</param>
+/// <param name="JournalEnd">The number of the journal's last fact before the checkpoint was read.</param>
 /// <param name="Incoming">The progress of an incomplete state transfer.</param>
 internal sealed record RestoredReplica(
     LogBase Base, KeyValueState State, long JournalEnd, TakenState? Incoming)
@@ -171,7 +171,7 @@ internal sealed class CheckpointSnapshotStore : SnapshotStore
             throw new NodeFailedException(
                 $"{_setup.Store} cannot be read: {JournalFile.InWords(e, CheckpointFile.Name)}", e);
         }
-#pragma warning disable CA1031 // Whatever it is that cannot be read, or followed: the journal has everything.
+#pragma warning disable CA1031 // After any other failure, a complete journal may replace the checkpoint.
         catch (Exception e)
 #pragma warning restore CA1031
         {

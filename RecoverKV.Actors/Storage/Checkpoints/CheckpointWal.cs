@@ -19,8 +19,9 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
     /// <summary>The length of a file's write-ahead log; 0 if there is none.</summary>
     public static long LengthOf(string path) => new FileInfo(path + "-wal") is { Exists: true } log ? log.Length : 0;
 
-    /// <summary>Makes the checkpoint that a start has read durable, because its writer may have ended before the sync.
-    /// A long log stays as it is when this connection is closed, which would otherwise copy all of it at once.
+    /// <summary>
+    /// Makes the checkpoint that was read at start-up durable, because its writer may have crashed before the sync. If
+    /// the log is long, this also keeps SQLite from copying all of it at once when the connection closes.
     /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
     public static void Leave(SqliteConnection reader, string path)
@@ -36,8 +37,8 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
     private static void SkipCopyOnClose(SqliteConnection connection) =>
         raw.sqlite3_db_config(connection.Handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
 
-    // After a failed sync, pages of the log or of the file may never reach the disk. Whoever opens the file next must
-    // validate the log, sync all of it, and copy all of it again.
+    // After a failed sync, pages of the log or of the file may never reach the disk. The next connection must validate
+    // the log, sync all of it, and copy all of it again.
     private void Guard(Action sync)
     {
         try
@@ -65,7 +66,7 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         }
     }
 
-    /// <summary>A transaction is about to begin.</summary>
+    /// <summary>Prepares the log for a new transaction.</summary>
     public void Begin()
     {
         // Retry the copy, because space may have been freed or a reader may have finished.
@@ -115,7 +116,7 @@ internal sealed class CheckpointWal(SqliteConnection connection, string path) : 
         }
     }
 
-    // Otherwise the next start would read the whole log in vain. An active reader prevents emptying it.
+    // Empties the log, which the next start would otherwise read in vain. An active reader prevents this.
     private void Empty(bool keepsLength)
     {
         if (_log.Length > PacedSync.ShortBytes)

@@ -30,8 +30,10 @@ internal sealed class CheckpointWriter : ReceiveActor
     private bool _isDamaged;
     private bool _isAnew;
 
-    /// <summary>Lock the file, move what an earlier run has left in its log, and release the log's space. Not sent
-    /// while a checkpoint is written. There is no response: if it fails, the next checkpoint tries again.</summary>
+    /// <summary>
+    /// Lock the file, copy what remains in its write-ahead log, and release the log's space. Not sent while a
+    /// checkpoint is written. There is no response: after a failure, the next checkpoint tries again.
+    /// </summary>
     public sealed class MoveLog
     {
         /// <summary>The single instance.</summary>
@@ -49,8 +51,8 @@ internal sealed class CheckpointWriter : ReceiveActor
     public sealed record Write(StatePart Part, bool IsThrottled = false);
 
     /// <summary>
-    /// Commit the checkpoint. If it hurries, the next one follows soon: the syncs do not pause, and the write-ahead log
-    /// keeps its length until then or until <see cref="MoveLog"/>.
+    /// Commit the checkpoint. <c>Hurries</c> means that the next one follows soon: the syncs are not throttled, and the
+    /// write-ahead log keeps its length until then or until <see cref="MoveLog"/>.
     /// </summary>
     public sealed record Finish(CheckpointHead Head, bool Hurries = false);
 
@@ -74,7 +76,7 @@ internal sealed class CheckpointWriter : ReceiveActor
 
     /// <summary>
     /// Write a part of a peer's state to the incoming file. After the last part, verify the totals that the peer
-    /// announced. If it hurries, there are no clients to leave the disk to.
+    /// announced. <c>Hurries</c> turns throttling off, and is set when there is no client load.
     /// </summary>
     public sealed record Take(Uid At, bool IsFirst, StateChunk Chunk, bool Hurries = false);
 
@@ -227,7 +229,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         }
     });
 
-    // Both connections, because closing any descriptor of a file releases the locks of the whole process on it.
+    // Closes both connections, because closing any descriptor of a file releases all of the process's locks on it.
     private void CloseFile()
     {
         var (held, file) = (_lock, _file);
@@ -310,7 +312,7 @@ internal sealed class CheckpointWriter : ReceiveActor
         return false;
     }
 
-    // After a failed sync, nobody knows which pages of the file are on the disk.
+    // After a failed sync, it is unknown which pages of the file are on the disk.
     private static bool NeedsNewFile(Exception failure) =>
         JournalFile.IsOfTheDisk(failure) || JournalFile.IsIoError(failure);
 

@@ -45,9 +45,9 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
 
     /// <summary>Writes or deletes keys.</summary>
     /// <param name="keys">Distinct keys. The list is sorted in place.</param>
-    /// <param name="areGone">Whether they were deleted.</param>
+    /// <param name="areGone">Whether to delete the keys instead of writing them.</param>
     /// <exception cref="FormatException">A row is damaged.</exception>
-    /// <exception cref="SqliteException">The file cannot be read, or written.</exception>
+    /// <exception cref="SqliteException">The file cannot be read or written.</exception>
     public void Write(List<KeyRecord> keys, bool areGone)
     {
         Sort(keys);
@@ -80,7 +80,7 @@ internal sealed class KeyBlocks(SqliteConnection connection) : IDisposable
         }
     }
 
-    // Merges the row that covers the key with all changes to that row.
+    // Appends the row that covers the key to the buffer, with its pending changes applied.
     private (long? Id, byte[] Start, byte[]? End) Merge(ReadOnlySpan<byte> key)
     {
         CheckpointRows.BindBytes(_find, 1, key);

@@ -43,7 +43,7 @@ public sealed class DataFolder : IDisposable
         _lock = taken;
     }
 
-    /// <summary>Full path.</summary>
+    /// <summary>The full path of the data directory.</summary>
     public string Path { get; }
 
     /// <summary>Full path of the journal.</summary>
@@ -108,10 +108,10 @@ public sealed class DataFolder : IDisposable
         }
     }
 
-    /// <summary>Lifts <see cref="HealFrom"/> of a directory that no node has open.</summary>
+    /// <summary>Lifts the <see cref="HealFrom"/> restriction in a data directory that no node has open.</summary>
     public static void LiftHealFrom(string folder) => File.Delete(System.IO.Path.Combine(folder, HealFromName));
 
-    // Builds before journal.count made this file before the first fact.
+    // Builds without journal.count created this file before they wrote the first fact.
     private string UsedFile => In("used");
 
     private string CountFile => In(JournalCount.Name);
@@ -130,7 +130,8 @@ public sealed class DataFolder : IDisposable
     /// <param name="path">The directory.</param>
     /// <param name="node">The node.</param>
     /// <param name="setDamagedAside">R11: whether to quarantine damaged files and start over.</param>
-    /// <exception cref="NodeFailedException">It is in use, damaged, of another node, or cannot be written.</exception>
+    /// <exception cref="NodeFailedException">The directory is in use, damaged, unwritable or another
+    /// node's.</exception>
     public static DataFolder Open(string path, NodeId node, bool setDamagedAside = false)
     {
         path = System.IO.Path.GetFullPath(path);
@@ -309,7 +310,7 @@ public sealed class DataFolder : IDisposable
                 JournalFile.HowToStartOver(Journal), null);
         DurableFacts = JournalCount.Read(CountFile, PersistenceId) ?? (File.Exists(UsedFile) ? 1 : 0);
         JournalFile.Check(Journal, PersistenceId);
-        // The previous run may have ended before it synced the names, and SQLite ignores a failed sync of a directory.
+        // The previous run may have crashed before it synced the directory, and SQLite ignores a failed directory sync.
         DurableFiles.FlushDirectory(Path);
     }
 
@@ -335,8 +336,10 @@ public sealed class DataFolder : IDisposable
         return new DamagedDataException(damage, help, null);
     }
 
-    /// <summary>A journal without an identity is what a crash in <see cref="Create"/> leaves, if it is empty and
-    /// has no checkpoint beside it.</summary>
+    /// <summary>
+    /// Deletes the journal that a crash in <see cref="Create"/> left without an identity. Throws unless the journal is
+    /// empty and there is no checkpoint.
+    /// </summary>
     private void RemoveUnfinished()
     {
         if (File.Exists(In(Backup.Unfinished, IdentityName)))
@@ -419,7 +422,7 @@ public sealed class DataFolder : IDisposable
         DurableFiles.Move(RetiringFile, System.IO.Path.Combine(folder, IdentityName));
     }
 
-    // The oldest one first.
+    // Sorted from oldest to newest.
     private string[] DamagedDirectories() =>
         [.. Directory.EnumerateDirectories(Path, $"{Damaged}*").Order(StringComparer.Ordinal)];
 

@@ -3,19 +3,23 @@ using System.Globalization;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
-/// Restricts a data directory to one node. The operating system releases the lock when the process exits.
+/// Restricts a data directory to one node. The operating system releases the lock when the process ends, even in a
+/// crash.
 /// </summary>
 internal sealed class DirectoryLock : IDisposable
 {
     private readonly FileStream _file;
 
-    // Some file systems silently ignore locks.
+    // Whether the lock takes effect. Some file systems silently ignore locks.
     private readonly bool _isSeen;
 
     private DirectoryLock(FileStream file) =>
         (_file, _isSeen) = (file, Obstacle(file.Name) is { } obstacle && DurableFiles.IsHeld(obstacle));
 
-    /// <summary>False if the directory was replaced, for example by a copy. Its lock file is then unlocked.</summary>
+    /// <summary>
+    /// False if the lock file at this path is unlocked, which means that the directory was replaced, for example by a
+    /// copy. Always true on a file system that ignores locks.
+    /// </summary>
     public bool IsInPlace => !_isSeen || Obstacle(_file.Name) is not null;
 
     /// <summary>Returns a lock on the directory that is now at this path.</summary>

@@ -17,7 +17,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
 
     private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024;
 
-    // Other nodes on the machine do not share a directory that is a volume of its own.
+    // If the directory is a mount point, the other nodes on the machine are assumed to use other volumes.
     private readonly int _sharers = IsVolume(directory) ? 1 : sharers;
     private readonly string _reserve = Path.Combine(directory, ReserveName);
     private string? _full;
@@ -31,7 +31,10 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     /// <summary>The directory's size at the last check, and the size at which it would have been full.</summary>
     public (long Used, long Limit) Size { get; private set; }
 
-    /// <summary>The share of the space that data awaiting truncation may take.</summary>
+    /// <summary>
+    /// The limit for journal data that can later be truncated: an eighth of the quota or the volume, whichever is
+    /// smaller.
+    /// </summary>
     public static long ShareOf(string directory, long? quota) =>
         Math.Min(quota ?? long.MaxValue, new DriveInfo(directory).TotalSize) / 8;
 
@@ -46,7 +49,7 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         var (used, file, log) = Used();
         // A checkpoint may write the whole state to its write-ahead log, and then grow the file.
         var needed = reserve + Math.Max(0, most - log) + Math.Max(0, most - file);
-        // Hysteresis: the full state ends only well above the threshold.
+        // Hysteresis: a full disk counts as full until it is well above the threshold, so the status does not flap.
         if (_full is not null) needed += reserve;
         var left = (quota ?? long.MaxValue) - used;
         // New data is stored three times: in the checkpoint, its write-ahead log and the journal.

@@ -8,8 +8,8 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="HasSmallLimits">Whether the cluster keeps the default key and value limits of 0.1.1.</param>
 internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimits = false)
 {
-    // The version of everything in the directory. A later one is refused. Version 1 has no cluster id, and versions 1
-    // and 2 stand for the small limits.
+    // The format version of the whole data directory. A later version is refused. Version 1 has no cluster id, and
+    // versions 1 and 2 imply HasSmallLimits.
     private const string Format = Heading + "3";
     private const string SmallLimitsFormat = Heading + "2";
     private const string OldFormat = Heading + "1";
@@ -29,7 +29,7 @@ internal sealed record Identity(MemberId Member, Guid Cluster, bool HasSmallLimi
         _ => null,
     };
 
-    /// <summary>Whether the text begins as an identity of a later version would.</summary>
+    /// <summary>Whether the first line names a later format version.</summary>
     public static bool IsNewer(string text) =>
         text.Split('\n')[0] is not (Format or SmallLimitsFormat or OldFormat) and var first
         && first.StartsWith(Heading, StringComparison.Ordinal)

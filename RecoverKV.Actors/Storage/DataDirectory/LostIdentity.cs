@@ -11,7 +11,8 @@ internal static class LostIdentity
     /// </summary>
     /// <param name="journal">The journal; there may be none.</param>
     /// <param name="store">The checkpoint beside it; there may be none.</param>
-    /// <exception cref="NodeFailedException">The journal cannot be read for now.</exception>
+    /// <exception cref="NodeFailedException">Reading the journal failed for a reason other than disk
+    /// damage.</exception>
     public static Identity? Find(string journal, string store)
     {
         if (!File.Exists(journal) || JournalFile.WrongHeader(journal) is not null) return null;

@@ -8,7 +8,7 @@ internal static class DurableFiles
     /// <summary>Creates or replaces a small file atomically.</summary>
     public static void Write(string path, string text) => Write(path, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>As above, with bytes.</summary>
+    /// <summary>Creates or replaces a small binary file atomically.</summary>
     public static void Write(string path, byte[] content)
     {
         var temporary = path + ".new";
@@ -34,7 +34,7 @@ internal static class DurableFiles
     private const int NoSpace = 28, Quota = 122;
     private const int DiskFull = unchecked((int)0x80070070), HandleDiskFull = unchecked((int)0x80070027);
 
-    /// <summary>Renames a file within one file system, over an existing one if there is one.</summary>
+    /// <summary>Renames a file within one file system, replacing any existing target.</summary>
     public static void Move(string from, string to)
     {
         File.Move(from, to, overwrite: true);

@@ -1,8 +1,8 @@
 namespace RecoverKV.Actors.Storage;
 
-/// <summary>Failures as an operator reads them.</summary>
+/// <summary>Formats exceptions for operators.</summary>
 internal static class Failures
 {
-    /// <summary>The message in one line, to which a sentence may be added.</summary>
+    /// <summary>The message on one line and without a final period, for use within a longer message.</summary>
     public static string OneLine(this Exception failure) => failure.Message.ReplaceLineEndings(" ").TrimEnd('.');
 }

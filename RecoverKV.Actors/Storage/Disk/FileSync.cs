@@ -42,7 +42,7 @@ internal static class FileSync
     internal static Func<Call, string, int>? InjectedError { get; set; }
 
     /// <summary>Makes everything that was written to the stream durable.</summary>
-    /// <exception cref="IOException">It is not durable.</exception>
+    /// <exception cref="IOException">The write or the sync failed.</exception>
     public static void Flush(FileStream file)
     {
         file.Flush();
@@ -50,15 +50,15 @@ internal static class FileSync
     }
 
     /// <summary>Makes everything that was written to the file durable.</summary>
-    /// <exception cref="IOException">It is not durable.</exception>
+    /// <exception cref="IOException">The sync failed.</exception>
     public static void Flush(SafeFileHandle file, string path)
     {
         var error = Run(Call.File, path, () => Sync(file));
         if (error != 0) throw new SyncFailedException(path, error);
     }
 
-    /// <summary>Makes a file durable that this process does not have open.</summary>
-    /// <exception cref="IOException">It is not durable.</exception>
+    /// <summary>Opens and syncs a file. This process must not already have it open.</summary>
+    /// <exception cref="IOException">The file cannot be opened or synced.</exception>
     public static void Flush(string path)
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
@@ -73,7 +73,7 @@ internal static class FileSync
     }
 
     /// <summary>Makes the names in a directory durable. Windows does so by itself.</summary>
-    /// <exception cref="IOException">They are not durable.</exception>
+    /// <exception cref="IOException">The directory cannot be opened or synced.</exception>
     public static void FlushDirectory(string path)
     {
         if (OperatingSystem.IsWindows()) return;
@@ -118,7 +118,7 @@ internal static class FileSync
             return 0;
         }
 
-        // On macOS, fsync leaves the data in the drive's cache. It is the fallback for file systems that have no more.
+        // On macOS, fsync leaves the data in the drive's cache. It is used only if F_FULLFSYNC is not supported.
         if (OperatingSystem.IsMacOS() && ErrorOf(Control(file, FullSyncCommand)) is var error
             and not (NotSupportedOnMac or NotForThisFile or Invalid))
             return error;

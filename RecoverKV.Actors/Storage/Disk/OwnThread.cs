@@ -6,7 +6,7 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal static class OwnThread
 {
-    /// <summary>Does something on a thread of its own.</summary>
+    /// <summary>Runs the work on a new thread.</summary>
     public static Task<T> Run<T>(Func<T> work, CancellationToken cancellation = default) =>
         Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

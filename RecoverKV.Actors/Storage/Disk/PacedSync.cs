@@ -10,7 +10,7 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="path">The file.</param>
 internal sealed class PacedSync(string path) : IDisposable
 {
-    /// <summary>The bytes released in one step of shortening a file.</summary>
+    /// <summary>The length to which <see cref="Shorten"/> truncates a file, and the size of its steps.</summary>
     public const long ShortBytes = 2 * 1024 * 1024;
 
     private const long Step = 512 * 1024;
@@ -41,7 +41,7 @@ internal sealed class PacedSync(string path) : IDisposable
         for (; from < end; from += Step)
         {
             var begun = Stopwatch.GetTimestamp();
-            // Without this call, Finish syncs the file in one step.
+            // If write-back is not supported, Finish syncs the file in one step.
             if (!FileSync.TryWriteBack(Opened, path, from, Step)) break;
             var took = Stopwatch.GetElapsedTime(begun);
             if (took <= Nothing) continue;
@@ -53,13 +53,13 @@ internal sealed class PacedSync(string path) : IDisposable
     }
 
     /// <summary>
-    /// Sleeps for at most a quarter of a second, because one disk stall does not predict another. A timer could fire a
-    /// scheduler tick late, which is ten times the duration of a step.
+    /// Sleeps for the given time, but at most 250 ms, because a disk stall says nothing about the next step. It blocks
+    /// the thread, because a timer could fire a scheduler tick late, which is ten times the duration of a step.
     /// </summary>
     public static void Throttle(TimeSpan time) =>
         Thread.Sleep((int)Math.Ceiling(Math.Min(time.TotalMilliseconds, 250)));
 
-    /// <summary>How long the file is.</summary>
+    /// <summary>The length of the file in bytes.</summary>
     public long Length => RandomAccess.GetLength(Opened);
 
     /// <summary>
@@ -89,8 +89,10 @@ internal sealed class PacedSync(string path) : IDisposable
         FileSync.Flush(Opened, path);
     }
 
-    /// <summary>Writes the file onto itself. After a failed sync the system may consider pages clean that never reached
-    /// the disk; this makes the next sync write them, also in another process. Nobody else may be writing.</summary>
+    /// <summary>
+    /// Overwrites the file with its own contents. After a failed sync, the system may treat unwritten pages as clean.
+    /// This makes the next sync write them, even in another process. There must be no other writer.
+    /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
     public void Rewrite()
     {

@@ -3,10 +3,12 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>Files that nobody but their owner may read.</summary>
 internal static class PrivateFile
 {
-    /// <summary>Opens a file for writing. An existing file keeps its permissions.</summary>
+    /// <summary>Opens a file for writing. A new file is private, but an existing one keeps its permissions.</summary>
     public static StreamWriter Open(string path, FileMode mode) => new(path, Options(mode));
 
-    /// <summary>Creates an empty one. SQLite gives the files beside a database the database's permissions.</summary>
+    /// <summary>
+    /// Creates an empty private file. SQLite gives a database's auxiliary files the same permissions.
+    /// </summary>
     public static FileStream Create(string path) => new(path, Options(FileMode.CreateNew));
 
     private static FileStreamOptions Options(FileMode mode)

@@ -21,9 +21,9 @@ internal static unsafe class WalDataSync
 
     /// <summary>Replaces the sync of the connection's WAL. It changes nothing on other systems, or if SQLite's
     /// structures are not as expected.</summary>
-    /// <param name="connection">It must have committed with a sync, because the first one also syncs the
-    /// directory.</param>
-    /// <returns>Whether it is replaced.</returns>
+    /// <param name="connection">A connection that has already made a synced commit, because SQLite's first sync of the
+    /// WAL also syncs the directory.</param>
+    /// <returns>Whether the sync was replaced.</returns>
     public static bool TryUse(SqliteConnection connection)
     {
         if (!OperatingSystem.IsLinux()) return false;

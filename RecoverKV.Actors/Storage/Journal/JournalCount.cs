@@ -21,7 +21,7 @@ internal sealed class JournalCount(string path) : IDisposable
     private SafeFileHandle? _file;
     private (string PersistenceId, long Seed) _replica = ("", 0);
 
-    /// <summary>The file of a journal.</summary>
+    /// <summary>The path of a journal's count file.</summary>
     public static string PathOf(string journal) => Path.Combine(Path.GetDirectoryName(journal)!, Name);
 
     /// <summary>Durably creates the count file of an empty journal.</summary>
@@ -37,7 +37,7 @@ internal sealed class JournalCount(string path) : IDisposable
         return content.AsSpan().SequenceEqual(Content(persistenceId, number)) ? number : null;
     }
 
-    /// <summary>The facts up to this number are durable.</summary>
+    /// <summary>Records that the facts up to this number are durable.</summary>
     public void Write(string persistenceId, long number)
     {
         if (_replica.PersistenceId != persistenceId) _replica = (persistenceId, Seed(persistenceId));
@@ -50,7 +50,7 @@ internal sealed class JournalCount(string path) : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The count may lag, and the facts are still durable.
+            // The failure is harmless: the facts are durable, and the count is allowed to lag.
         }
     }
 

@@ -18,8 +18,10 @@ public static class JournalFile
     /// <summary>The file name in the data directory.</summary>
     public const string Name = "journal.db";
 
-    /// <summary>Up to this size the whole file is checked at the start. A larger one would hold up the start for
-    /// seconds; damage is then noticed by the replay, which reads every event and its checksum anyway.</summary>
+    /// <summary>
+    /// Up to this size, the whole file is checked at start-up. Checking a larger one would take seconds, so its damage
+    /// is left to the replay, which verifies the checksum of each event that it reads.
+    /// </summary>
     internal const long FullCheckLimit = 32L * 1024 * 1024;
 
     private const int SqliteError = 1;
@@ -62,7 +64,7 @@ public static class JournalFile
         CREATE UNIQUE INDEX journal_uq ON journal (persistence_id, sequence_number);
         """;
 
-    /// <summary>How the journal's plugin connects; with further PRAGMAs for each connection, for specs.</summary>
+    /// <summary>The connection options of the journal plugin. Specs may add PRAGMAs for each connection.</summary>
     internal static DataOptions DataOptions(string path, Durability durability, string pragmas = "")
     {
         var setUp = SetUp(durability, pragmas);
@@ -71,13 +73,13 @@ public static class JournalFile
                 connection => Execute(connection, setUp),
                 (connection, _) =>
                 {
-                    // SQLite has no asynchronous calls: the provider's would run the same way.
+                    // SQLite has no asynchronous I/O, so the provider's asynchronous methods would block too.
                     Execute(connection, setUp);
                     return Task.CompletedTask;
                 });
     }
 
-    /// <summary>All that an actor system needs to know of its journal, and of the checkpoint beside it.</summary>
+    /// <summary>The setups that give an actor system its journal and its checkpoint.</summary>
     internal static Setup[] Setups(
         string path, Durability durability, string pragmas = "", Func<KeyValueState>? newState = null,
         long walQuota = WriteAheadLog.MaxBytes) =>
@@ -118,13 +120,13 @@ public static class JournalFile
         }
     }
 
-    // full: each commit waits for the disk. os: each commit is written, and only moving the write-ahead log into the
-    // file waits for the disk, so that a power loss takes the last events, but never damages the file.
+    // full: each commit is synced. os: SQLite syncs only when it copies the write-ahead log into the file, so a power
+    // loss may lose the last events, but never damages the file.
     private static string SetUp(Durability durability, string pragmas) =>
         $"{FullSync}; PRAGMA synchronous = {(durability == Durability.Full ? "FULL" : "NORMAL")}; "
         + $"PRAGMA wal_autocheckpoint = 2000; PRAGMA journal_size_limit = 67108864; {pragmas}";
 
-    /// <summary>Describes a journal exception for the operator, if it indicates a damaged file.</summary>
+    /// <summary>Describes a journal exception for the operator; null if it does not indicate bad data.</summary>
     public static NodeFailedException? Damage(string path, Exception exception)
     {
         for (var cause = exception; cause is not null; cause = cause.InnerException)
@@ -141,8 +143,9 @@ public static class JournalFile
     }
 
     /// <summary>
-    /// Describes a failed replay for the operator. Any failure to read or apply facts counts as damage, unless memory
-    /// or the disk is temporarily unavailable.
+    /// Describes a failed replay for the operator. The message calls the journal damaged, unless the cause may be
+    /// transient (I/O, memory or a timeout). Only disk damage yields a <see cref="DamagedDataException"/>, which allows
+    /// quarantine.
     /// </summary>
     internal static NodeFailedException NotReplayed(string path, Exception exception)
     {
@@ -175,8 +178,8 @@ public static class JournalFile
         || exception is SqliteException { SqliteErrorCode: SqliteIo } && !IsPassing(exception);
 
     /// <summary>
-    /// Whether the connection is read-only. It stays so even if the file becomes writable. SQLite reports the same
-    /// error for a file that was moved.
+    /// Whether the connection is read-only. It stays so even if the file becomes writable. A moved file, for which
+    /// SQLite reports the same primary error code, does not count.
     /// </summary>
     internal static bool IsReadOnly(Exception exception) =>
         exception is SqliteException { SqliteErrorCode: SqliteReadOnly, SqliteExtendedErrorCode: not SqliteMoved };
@@ -193,7 +196,7 @@ public static class JournalFile
         }
         : exception.Message;
 
-    /// <summary>Makes an empty journal. It appears under its name when it is complete and on disk.</summary>
+    /// <summary>Creates an empty journal. The file gets its final name only when it is complete and durable.</summary>
     internal static void Create(string path)
     {
         var temporary = path + ".new";
@@ -215,8 +218,8 @@ public static class JournalFile
     internal static bool IsEmpty(string path) => new FileInfo(path).Length == 0 || Read(path, connection =>
         Scalar(connection, "SELECT COUNT(*) FROM (SELECT 1 FROM journal LIMIT 1)") is 0L);
 
-    /// <summary>Refuses a journal that is damaged or of another replica.</summary>
-    /// <exception cref="NodeFailedException">It must not be used.</exception>
+    /// <summary>Refuses a journal that is damaged or belongs to another replica.</summary>
+    /// <exception cref="NodeFailedException">The journal must not be used.</exception>
     internal static void Check(string path, string persistenceId, long fullCheckLimit = FullCheckLimit)
     {
         if (WrongHeader(path) is { } wrong) throw Damaged(path, wrong, null);
@@ -226,7 +229,7 @@ public static class JournalFile
                 throw Damaged(path, "write-ahead logging cannot be enabled", null);
             if (new FileInfo(path).Length <= fullCheckLimit) CheckWhole(path, connection);
 
-            // Each of these is one step in the index.
+            // Queried separately, MIN and MAX each take a single index lookup.
             foreach (var end in new[] { "MIN", "MAX" })
             {
                 if (Scalar(connection, $"SELECT {end}(persistence_id) FROM journal") is string found
@@ -273,14 +276,16 @@ public static class JournalFile
             throw Damaged(path, string.Create(CultureInfo.InvariantCulture, $"{missing} events are missing"), null);
     }
 
-    /// <summary>Releases the file.</summary>
+    /// <summary>Closes the pooled connections to the file.</summary>
     internal static void Close(string path)
     {
         using var connection = new SqliteConnection(ConnectionString(path));
         SqliteConnection.ClearPool(connection);
     }
 
-    /// <summary>The files of a SQLite database: the main file, the write-ahead log and the WAL index.</summary>
+    /// <summary>
+    /// The existing files of a SQLite database: the main file, write-ahead log, WAL index and rollback journal.
+    /// </summary>
     internal static IEnumerable<string> Files(string path) =>
         new[] { path, path + "-wal", path + "-shm", path + "-journal" }.Where(File.Exists);
 
@@ -292,7 +297,10 @@ public static class JournalFile
     internal static DamagedDataException Damaged(string path, string how, Exception? cause) =>
         new($"{path} is damaged: {how.ReplaceLineEndings(" ").TrimEnd('.')}", HowToStartOver(path), cause);
 
-    /// <summary>Describes a read failure. An unreadable sector may be lost permanently.</summary>
+    /// <summary>
+    /// Describes a read failure. After an I/O error it adds how to start over, because an unreadable sector may be lost
+    /// permanently.
+    /// </summary>
     internal static string Unread(string path, Exception cause) =>
         cause is SqliteException { SqliteErrorCode: SqliteIo } && !IsPassing(cause)
             ? $"{cause.OneLine()}. {HowToStartOver(path)}"
@@ -322,10 +330,12 @@ public static class JournalFile
         return builder.ConnectionString;
     }
 
-    /// <summary>Connects for writing, so that SQLite can recover the write-ahead log of a node that was
-    /// killed.</summary>
+    /// <summary>
+    /// Reads the journal through a read-write connection, so that SQLite can recover the write-ahead log of a node that
+    /// was killed.
+    /// </summary>
     /// <param name="path">The file.</param>
-    /// <param name="read">What to do with it.</param>
+    /// <param name="read">Runs the queries.</param>
     /// <param name="keepOpen">Whether to keep the file open until <see cref="Close"/>. Closing the last connection
     /// copies the write-ahead log and waits for the disk.</param>
     internal static T Read<T>(string path, Func<SqliteConnection, T> read, bool keepOpen = false)
@@ -343,7 +353,7 @@ public static class JournalFile
         }
     }
 
-    /// <summary>The first value that a statement gives.</summary>
+    /// <summary>Runs a statement and returns the first column of its first row.</summary>
     internal static object? Scalar(SqliteConnection connection, string sql)
     {
         using var command = connection.CreateCommand();

@@ -11,15 +11,17 @@ public sealed class JournalReader
     private readonly string _journal;
     private readonly string _persistenceId;
 
-    /// <summary>Reads the journal of this directory.</summary>
+    /// <summary>Creates a reader for the journal of a data directory.</summary>
     public JournalReader(DataFolder folder)
     {
         _journal = folder.Journal;
         _persistenceId = folder.PersistenceId;
     }
 
-    /// <summary>The facts with numbers from <paramref name="first"/> to <paramref name="last"/> that are durable, in
-    /// order; all of them must fit the memory.</summary>
+    /// <summary>
+    /// Reads the durable facts numbered <paramref name="first"/> to <paramref name="last"/>, in order. All of them must
+    /// fit into memory.
+    /// </summary>
     /// <exception cref="NodeFailedException">The journal is damaged.</exception>
     public Task<IReadOnlyList<Fact>> ReadAsync(long first, long last, CancellationToken cancellationToken = default) =>
         OwnThread.Run<IReadOnlyList<Fact>>(

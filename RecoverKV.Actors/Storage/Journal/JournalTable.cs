@@ -24,7 +24,9 @@ internal sealed class JournalTable : IDisposable
     /// <param name="Writer">The run of the replica that wrote it.</param>
     public readonly record struct Row(long Number, Fact Fact, string Writer);
 
-    /// <summary>Takes ownership of an open connection. A writer also passes its log copier and fact count.</summary>
+    /// <summary>
+    /// Takes ownership of an open connection and, for a writer, of its write-ahead log and count file.
+    /// </summary>
     public JournalTable(SqliteConnection connection, WriteAheadLog? log = null, JournalCount? count = null)
     {
         (_connection, _log, _count) = (connection, log, count);
@@ -47,10 +49,10 @@ internal sealed class JournalTable : IDisposable
     public bool SyncsDataOnly { get; private set; }
 
     /// <summary>Atomically appends events whose payloads are facts, with the connection's durability.</summary>
-    /// <returns>Their bytes.</returns>
+    /// <returns>The encoded size of the facts in bytes.</returns>
     public long Append(IReadOnlyCollection<IPersistentRepresentation> events)
     {
-        // A statement on its own is a transaction.
+        // A single statement needs no explicit transaction.
         long bytes = 0;
         using var transaction = events.Count > 1 ? _connection.BeginTransaction() : null;
         _insert.Transaction = transaction;
@@ -121,8 +123,8 @@ internal sealed class JournalTable : IDisposable
     }
 
     /// <summary>
-    /// R10: the recorded truncation point, or (1, 0) if there is none. A start needs a checkpoint with all entries up
-    /// to the uid <c>To</c>, and no fact below the number <c>Before</c>.
+    /// R10: the recorded truncation point, or (1, 0) if there is none. Facts below <c>Before</c> may have been deleted.
+    /// A start therefore requires a checkpoint that needs none of them and covers all entries up to the uid <c>To</c>.
     /// </summary>
     public (long Before, long To) TruncationPoint(string persistenceId)
     {
@@ -159,8 +161,8 @@ internal sealed class JournalTable : IDisposable
     }
 
     /// <summary>
-    /// R10: deletes a batch of the oldest facts, and returns whether work remains. Their space is reused, and any
-    /// excess is released. The deletion is not synced, so a power loss may undo it.
+    /// R10: deletes a batch of the oldest facts. Their space is reused, and any excess is released. The deletion is not
+    /// synced, so a power loss may undo it. Returns false if there was nothing left to do.
     /// </summary>
     /// <param name="persistenceId">The replica's name in the journal.</param>
     /// <param name="before">Only facts below this number are deleted.</param>
@@ -171,7 +173,7 @@ internal sealed class JournalTable : IDisposable
         var last = LastOfSome(persistenceId, before, bytes);
         if (last == 0 && !HasExcessFreePages(next))
         {
-            // The file gets shorter when its log is moved.
+            // Make a copy of the write-ahead log due, because the file shrinks only then.
             if (_givesBack) _log?.Logged(WriteAheadLog.Interval);
             return _givesBack = false;
         }
@@ -203,7 +205,8 @@ internal sealed class JournalTable : IDisposable
 
     private bool _givesBack;
 
-    // Whether the free pages exceed what will be written soon, or a large share of the volume's free space.
+    // Whether the free pages exceed both the upcoming writes and half of the file, or exceed their share of the
+    // volume's free space.
     private bool HasExcessFreePages(long next)
     {
         if (JournalFile.Scalar(_connection, "PRAGMA freelist_count") is not long free || free < GivenBack
@@ -219,7 +222,7 @@ internal sealed class JournalTable : IDisposable
     // Free pages are limited to the volume's free space divided by this.
     private const int SpareShare = 4;
 
-    /// <summary>The bytes truncated in one step, unless more were written since the last one.</summary>
+    /// <summary>The approximate bytes deleted in one step. Heavy writes make the steps larger.</summary>
     internal const int TruncateStepBytes = 1024 * 1024;
     private const int MaxTruncatedRows = 512;
 

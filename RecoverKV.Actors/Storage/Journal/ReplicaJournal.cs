@@ -19,7 +19,7 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="path">The SQLite file.</param>
 /// <param name="durability">What a commit waits for.</param>
 /// <param name="pragmas">Further PRAGMAs of the connection, for specs.</param>
-/// <param name="walQuota">Bytes that its write-ahead log may take.</param>
+/// <param name="walQuota">The size limit of the write-ahead log, in bytes.</param>
 internal sealed class ReplicaJournalSetup(string path, Durability durability, string pragmas, long walQuota) : Setup
 {
     /// <summary>Opens the journal for writing.</summary>
@@ -53,8 +53,8 @@ internal sealed class ReplicaJournalSetup(string path, Durability durability, st
 /// </remarks>
 internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 {
-    // Limits on replayed events that the replica has not applied yet. The first bounds memory, because each event may
-    // have batch.bytes. The second bounds the requests in them, which the garbage collector has to move.
+    // Limits on replayed events that the replica has not applied yet. The first bounds memory, because an event may be
+    // as large as batch.bytes. The second bounds the requests in them, which the garbage collector has to move.
     private const int EventsAhead = 24, RequestsAhead = 2048;
     private readonly ReplicaJournalSetup _setup = Context.System.Settings.Setup.Get<ReplicaJournalSetup>().Value;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
@@ -178,7 +178,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
         // If the strand is idle, this thread runs the replica up to its next write, which saves a thread wake-up.
         _strand.ExecuteHere(new JournalResponse(request, failure), () => _self.Underlying.HasMessages);
-        // The response has been sent, so this does not delay it.
+        // The response has already been dispatched, so copying the log does not delay it.
         _table?.MoveLog();
         if (_truncate is not null && (_outrun += bytes) >= JournalTable.TruncateStepBytes) TruncateSome();
     }
@@ -205,12 +205,13 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             failure is null ? new RecoverySuccess(highest) : new ReplayMessagesFailure(failure), ActorRefs.NoSender);
     }
 
-    // Truncation is retried on a full disk, because it frees space. Other failures stop it until the next checkpoint.
+    // Truncation frees space, so it is retried on a full disk, as after any transient failure. Other failures stop it
+    // until the next checkpoint.
     private void TruncateSome()
     {
         if (_truncate is not { } truncation) return;
         _nextStep?.Cancel();
-        // Twice what was written, so that it catches up.
+        // Delete twice as much as was written, so that truncation catches up.
         var bytes = Math.Max(JournalTable.TruncateStepBytes, 2 * _outrun);
         _outrun = 0;
         var begun = Stopwatch.GetTimestamp();
@@ -230,7 +231,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         _truncateFailed = failure is not null;
         if (failure is not null && JournalFile.IsPassing(failure))
         {
-            // SQLite then restarts the write-ahead log from its first frame, which needs no more space.
+            // After a full copy, SQLite restarts the write-ahead log from its first frame, which needs no more space.
             _table?.MoveWholeLog();
             _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(Pause, Self, TruncateStep.Instance, Self);
             return;
@@ -243,8 +244,8 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             return;
         }
 
-        // Timed steps take at most a fifth of the time. The pause is capped, because one stall does not predict
-        // another.
+        // Timed steps take at most a fifth of the time. The pause is capped, because a disk stall says nothing about
+        // the next step.
         var pause = 4 * Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
         _nextStep = Context.System.Scheduler.ScheduleTellOnceCancelable(
             TimeSpan.FromMilliseconds(Math.Clamp(pause, MinStepPause, MaxStepPause)), Self, TruncateStep.Instance,
@@ -274,7 +275,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
             if (JournalFile.IsReadOnly(e)) Close();
             return e;
         }
-#pragma warning disable CA1031 // Whatever it was: nothing was written or not all read, and the replica must hear of it.
+#pragma warning disable CA1031 // Every failed write or incomplete read must be reported to the replica.
         catch (Exception e)
 #pragma warning restore CA1031
         {

@@ -49,8 +49,8 @@ internal sealed class WriteAheadLog(
 
     /// <summary>
     /// Must be called before each use of the journal. At the first call and after an I/O error, it copies the whole log
-    /// into the file and syncs that, so that the next write starts a new log. A sync alone would not do: it skips the
-    /// pages that an earlier sync has failed to write, also one of an earlier process.
+    /// into the file and syncs the file, so that the next write starts a new log. A sync alone is not enough: it skips
+    /// the pages that an earlier sync failed to write, even if that sync was in an earlier process.
     /// </summary>
     /// <exception cref="WalNotCopiedException">The journal must not be used yet.</exception>
     public void Recover()
@@ -92,7 +92,7 @@ internal sealed class WriteAheadLog(
         (_loggedSince, _logged) = (_loggedSince + _logged, 0);
     }
 
-    /// <summary>Copies the whole log.</summary>
+    /// <summary>Waits for any background copy, and then copies the rest of the log on this thread.</summary>
     public void RunWhole()
     {
         _moving?.Wait();
@@ -100,7 +100,7 @@ internal sealed class WriteAheadLog(
         (_moving, _loggedSince, _logged) = (null, 0, 0);
     }
 
-    /// <summary>Releases the file.</summary>
+    /// <summary>Waits for any background copy and closes its connection.</summary>
     public void Dispose()
     {
         _moving?.Wait();
@@ -122,7 +122,7 @@ internal sealed class WriteAheadLog(
         }
     }
 
-    // Returns whether another connection has kept it from finishing.
+    // Returns whether another connection blocked the copy.
     private bool Copy(SqliteConnection connection, string mode)
     {
         try
@@ -132,7 +132,7 @@ internal sealed class WriteAheadLog(
         catch (SqliteException e) when (JournalFile.IsIoError(e))
         {
             _isSuspect = true;
-            // At once, because closing the journal also copies the log, and then deletes it.
+            // Reset now, because closing the journal also copies the log, and then deletes it.
             WalIndex.ResetCopiedFrames(connection);
             throw;
         }

@@ -5,13 +5,14 @@ using RecoverKV.Actors.Serialization;
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>A row of a journal that may be damaged.</summary>
-/// <param name="Number">The number of its fact; 0 if none could be read, and it is the last row.</param>
+/// <param name="Number">The number of the fact; 0 if it is unreadable, which ends the scan.</param>
 /// <param name="Fact">The fact; null if it cannot be read.</param>
 /// <param name="Trouble">Why the fact cannot be read.</param>
 internal readonly record struct RescueRow(long Number, Fact? Fact, string? Trouble);
 
-/// <summary>R11: reads whatever can be read of a journal, in the order in which it was written, and without its index,
-/// which may be damaged, too.</summary>
+/// <summary>
+/// R11: reads the readable rows of a journal in insertion order. It does not use the index, which may be damaged too.
+/// </summary>
 internal static class RescueJournal
 {
     /// <summary>Whether an exception indicates unreadable data. Any other is transient or a bug.</summary>
@@ -20,7 +21,7 @@ internal static class RescueJournal
 
     private const int NoSuchTable = 1;
 
-    /// <summary>The replica whose facts the first row has; null if there is none, or it cannot be read.</summary>
+    /// <summary>The persistence id in the first row; null if there is no row or it cannot be read.</summary>
     public static string? ReplicaOf(SqliteConnection connection)
     {
         try
@@ -73,7 +74,7 @@ internal static class RescueJournal
         }
         catch (Exception e) when (IsUnreadable(e) || e is InvalidOperationException)
         {
-            // SQLite's provider throws the last of these exceptions for a row with missing columns.
+            // SQLite's provider throws InvalidOperationException for a column that is NULL.
             return new RescueRow(number, null, e.OneLine());
         }
     }

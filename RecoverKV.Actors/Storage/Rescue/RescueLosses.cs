@@ -5,7 +5,7 @@ namespace RecoverKV.Actors.Storage;
 /// <summary>R11: determines from all source directories which writes a rescue may have lost.</summary>
 internal static class RescueLosses
 {
-    /// <summary>What is known to be missing, and what cannot be known: one line each.</summary>
+    /// <summary>The report lines: first the known losses, then those that cannot be ruled out.</summary>
     public static IEnumerable<string> Lines(IReadOnlyList<RescuedReplica> all, RescuedReplica best, View newest)
     {
         string[] known = [.. Known(all, best, newest)];
@@ -39,7 +39,8 @@ internal static class RescueLosses
             had = newest.FirstUid.Previous;
         }
 
-        // Later entries of replicas outside the newest view were not part of its log, and were never acknowledged.
+        // Only replicas that accepted the newest view count. The later entries of the others were not part of its log,
+        // and were never acknowledged.
         var more = all.Where(f => f.View.Epoch == newest.Epoch).MaxBy(f => f.Highest);
         if (more?.Highest > had)
             yield return $"{more.Path} had uids up to {more.Highest}, but those after {had} are unusable: these writes "
@@ -53,7 +54,7 @@ internal static class RescueLosses
     private static IEnumerable<string> Unknown(IReadOnlyList<RescuedReplica> all, RescuedReplica best, View newest)
     {
         var whole = Whole(all, newest);
-        // Whatever an in-sync member acknowledged is on its disk; and a later view needs the promises of a majority.
+        // Every acknowledged write is on each in-sync member's disk. A later view needs the promises of a majority.
         if (!whole.Any(newest.IsInSync))
             yield return $"no intact data directory of an in-sync member of view {newest.Epoch} "
                 + $"({Names(newest.InSync)}) was given: any writes that were acknowledged after uid {best.Usable} are "

@@ -13,8 +13,8 @@ namespace RecoverKV.Actors.Storage;
 /// <param name="Promised">The highest epoch that it is known to have promised.</param>
 /// <param name="Committed">The highest uid recorded as committed.</param>
 /// <param name="Highest">The highest uid of an entry that it is known to have had.</param>
-/// <param name="Damage">What is missing or damaged; empty if the directory is whole.</param>
-/// <param name="IsOfOtherHistory">Whether it contradicts the newest view that was asked for.</param>
+/// <param name="Damage">What is missing or damaged; empty if the directory is intact.</param>
+/// <param name="IsOfOtherHistory">Whether the replica contradicts the newest view's epoch history.</param>
 /// <param name="Core">The replica with all usable entries applied; null if nothing can be replayed.</param>
 internal sealed record RescuedReplica(
     string Path, MemberId? Member, Guid Cluster, View View, Epoch Promised, Uid Committed, Uid Highest,
@@ -26,13 +26,13 @@ internal sealed record RescuedReplica(
     /// <summary>The uid up to which all entries are usable.</summary>
     public Uid Usable { get; init; } = Core?.Applied ?? Uid.Zero;
 
-    /// <summary>The view as of the last fact that can be replayed.</summary>
+    /// <summary>The epoch of the replica's view after the replay.</summary>
     public Epoch Replayed { get; init; } = Core?.View.Epoch ?? Epoch.Zero;
 
     /// <summary>The number of keys after the replay.</summary>
     public long Keys { get; init; } = Core?.KeyCount ?? 0;
 
-    /// <summary>Whether nothing of it is missing or damaged, as far as can be told.</summary>
+    /// <summary>Whether no missing or damaged data was found.</summary>
     public bool IsWhole => Damage.Count == 0;
 
     /// <inheritdoc/>
@@ -57,13 +57,13 @@ internal sealed record RescuedReplica(
 /// later facts up to the first unreadable one. Facts that cannot be replayed still show what the replica knew. Not
 /// thread-safe.
 /// </summary>
-/// <param name="path">The directory itself.</param>
+/// <param name="path">The source directory.</param>
 /// <param name="working">Its copy.</param>
 /// <param name="identity">The owner, if known.</param>
-/// <param name="count">Its <see cref="JournalCount"/>.</param>
-/// <param name="newest">The newest view that any replica has accepted; null for its own.</param>
+/// <param name="count">The path of the <see cref="JournalCount"/> file.</param>
+/// <param name="newest">The newest view that any replica has accepted; null to use this replica's view.</param>
 /// <param name="damage">What is known to be damaged.</param>
-/// <param name="dropsHistory">Whether the history of the checkpoint is not read.</param>
+/// <param name="dropsHistory">Whether to skip the checkpoint's key history.</param>
 internal sealed class RescueReading(
     string path, string working, Identity? identity, string count, View? newest, IReadOnlyList<string> damage,
     bool dropsHistory = false)
@@ -85,7 +85,7 @@ internal sealed class RescueReading(
             [.. damage, $"the key history in {CheckpointFile.Name} is unusable and is discarded: {_storeDamage}"],
             dropsHistory: true).ReadWhatAgrees();
         if (without.Usable <= found.Usable) return found;
-        // Else a watch could begin at the revision of the checkpoint, whose changes are gone.
+        // Otherwise a watch could start at the checkpoint's revision, whose changes were discarded.
         without.Core!.State.Compact(without.Core.State.Revision);
         return without;
     }
@@ -187,8 +187,8 @@ internal sealed class RescueReading(
         return core;
     }
 
-    // R13: a request that reads key history may have succeeded, but would fail now. Later entries would then be applied
-    // to different data.
+    // R13: a transaction that reads the discarded key history may have succeeded originally, but would fail now. Later
+    // entries would then be applied to different data.
     private static bool ReadsHistory(Fact fact, CheckpointHead head)
     {
         bool Reads(Transaction transaction) => transaction.Then.Concat(transaction.Else).Any(o => o switch

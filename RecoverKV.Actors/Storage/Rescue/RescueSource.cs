@@ -12,7 +12,7 @@ internal sealed class RescueSource : IDisposable
 
     private RescueSource(string path, DirectoryLock? taken) => (Path, _lock) = (path, taken);
 
-    /// <summary>Full path.</summary>
+    /// <summary>The full path of the directory.</summary>
     public string Path { get; }
 
     /// <summary>Opens and locks the directory.</summary>
@@ -33,9 +33,9 @@ internal sealed class RescueSource : IDisposable
         new[] { DataFolder.IdentityName, JournalFile.Name, CheckpointFile.Name }
             .Any(name => File.Exists(System.IO.Path.Combine(path, name)));
 
-    /// <summary>Reads all that can be read.</summary>
+    /// <summary>Recovers as much of the replica as is readable.</summary>
     /// <param name="working">A temporary directory for the copies.</param>
-    /// <param name="newest">The newest view that any replica has accepted; null for its own.</param>
+    /// <param name="newest">The newest view that any replica has accepted; null to use this replica's view.</param>
     public RescuedReplica Read(string working, View? newest)
     {
         if (Directory.Exists(working)) Directory.Delete(working, recursive: true);
@@ -78,7 +78,7 @@ internal sealed class RescueSource : IDisposable
         return identity;
     }
 
-    // Returns the read error, if any. A write error is not damage of the source.
+    // Returns the read error, if any. A write error is thrown, because it is not damage of the source.
     private static string? Copy(string from, string to)
     {
         using var source = new FileStream(
