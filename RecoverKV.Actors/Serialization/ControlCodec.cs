@@ -6,12 +6,12 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// Control messages between replicas of one version, by Hyperion. The types are a closed list: a message of any
-/// other type is neither written nor read, whatever the bytes ask for.
+/// Encodes control messages between replicas of the same version with Hyperion. Only the types on a fixed allowlist are
+/// written or read, whichever type the input names.
 /// </summary>
 public static class ControlCodec
 {
-    /// <summary>The messages. Their order is part of the format.</summary>
+    /// <summary>The message types. Their order is part of the wire format.</summary>
     private static readonly Type[] Messages =
     [
         typeof(Canvass), typeof(CanvassReply), typeof(RequestPromise), typeof(Promise), typeof(Refuse),
@@ -19,7 +19,7 @@ public static class ControlCodec
         typeof(ViewWanted), typeof(Leaving), typeof(TailLost),
     ];
 
-    /// <summary>What they are made of.</summary>
+    /// <summary>The types of the messages' fields.</summary>
     private static readonly Type[] Parts =
     [
         typeof(Epoch), typeof(Uid), typeof(NodeId), typeof(MemberId),
@@ -34,7 +34,7 @@ public static class ControlCodec
 
     private static readonly ControlNulls Nulls = new(All);
 
-    /// <summary>The bytes of a message.</summary>
+    /// <summary>Encodes a control message.</summary>
     public static byte[] Encode(PeerMessage message)
     {
         if (!Messages.Contains(message.GetType()))
@@ -44,8 +44,8 @@ public static class ControlCodec
         return stream.ToArray();
     }
 
-    /// <summary>Reads a message.</summary>
-    /// <exception cref="FormatException">The bytes are no control message.</exception>
+    /// <summary>Decodes a control message.</summary>
+    /// <exception cref="FormatException">The bytes are not a valid control message.</exception>
     public static PeerMessage Decode(ReadOnlyMemory<byte> bytes)
     {
         object? read;
@@ -54,7 +54,7 @@ public static class ControlCodec
         {
             read = Hyperion.Deserialize(stream);
         }
-        // Hyperion has no exception of its own for bytes that it cannot read: anything may come out of it.
+        // Hyperion has no exception type for malformed input, and may throw any exception.
         catch (Exception e)
         {
             throw new FormatException($"Cannot decode a control message: {e.Message}", e);
@@ -66,16 +66,16 @@ public static class ControlCodec
         return Nulls.IsIn(message) ? throw new FormatException($"{message.GetType().Name} is incomplete.") : message;
     }
 
-    /// <summary>Has Hyperion generate its code for all of them, which it otherwise does at the first of each: a fifth
-    /// of a second that an election or a rejoining replica would wait for. Thread-safe, beside encoding and decoding
-    /// too.
+    /// <summary>
+    /// Makes Hyperion generate its serializers now instead of on first use, where an election or a rejoining replica
+    /// would wait about 200 ms for them. Safe to call while other threads encode or decode.
     /// </summary>
     internal static void Prepare()
     {
         foreach (var type in All) Hyperion.GetSerializerByType(type);
     }
 
-    /// <summary>A view travels in the form that the journal has of it, which may gain fields.</summary>
+    /// <summary>The surrogate of a view. It uses the journal's format, to which fields can be added.</summary>
     internal sealed class ViewForm
     {
         public byte[] Encoded { get; set; } = [];
@@ -87,14 +87,16 @@ public static class ControlCodec
             return new ViewForm { Encoded = writer.ToArray() };
         }
 
-        // Three bytes can stand for a form without anything in it, and a view is many times as large.
+        // An empty surrogate takes only three bytes of input, but would allocate a view many times that size.
         public View ToView() => Encoded is { Length: > 0 } bytes
             ? WireTypes.ReadView(bytes)
             : throw new FormatException("A view is empty.");
     }
 
-    /// <summary>Hyperion asks with the full name of a type that it writes and the short one of a type that it
-    /// reads.</summary>
+    /// <summary>
+    /// The type allowlist. Hyperion passes the assembly-qualified name when it writes a type, and a shortened name when
+    /// it reads one.
+    /// </summary>
     private sealed class ClosedList(Type[] types) : ITypeFilter
     {
         private readonly HashSet<string> _names =

@@ -4,14 +4,14 @@ using System.Reflection;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// Looks for nulls where the types of a closed list allow none: Hyperion writes the fields of an object beside its
-/// constructor, so that bytes decide what is null. Thread-safe.
+/// Finds nulls in the non-nullable fields of a decoded message. Hyperion sets fields without calling a constructor, so
+/// malformed input can leave any reference null. Thread-safe.
 /// </summary>
 internal sealed class ControlNulls
 {
     private readonly FrozenDictionary<Type, FieldInfo[]> _fields;
 
-    /// <param name="types">All types but texts and numbers.</param>
+    /// <param name="types">The types whose fields are checked: all allowed types except strings and numbers.</param>
     public ControlNulls(IReadOnlyCollection<Type> types)
     {
         var nullability = new NullabilityInfoContext();
@@ -21,7 +21,7 @@ internal sealed class ControlNulls
             .ToArray());
     }
 
-    /// <summary>Whether a null stands in it, or in what it is made of, where none may be.</summary>
+    /// <summary>Whether the object is null, or contains a forbidden null at any depth.</summary>
     public bool IsIn(object? o) => o switch
     {
         null => true,
@@ -29,7 +29,7 @@ internal sealed class ControlNulls
         _ => _fields.TryGetValue(o.GetType(), out var fields) && fields.Any(f => IsIn(f.GetValue(o))),
     };
 
-    /// <summary>References, and structs with references in them.</summary>
+    /// <summary>Whether the type is a reference type, or a struct that contains a reference.</summary>
     private static bool MayHoldNull(Type type) =>
         !type.IsValueType || !type.IsPrimitive && FieldsOf(type).Any(f => MayHoldNull(f.FieldType));
 

@@ -4,19 +4,21 @@ using System.Runtime.CompilerServices;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// The bytes of one control message, as Hyperion may read them. Hyperion takes every length at its word, before it
-/// looks for the bytes, takes what is missing at the end for zeros, and goes as deep as the bytes lead it; so this
-/// stream ends the reading with a <see cref="FormatException"/> as soon as it would.
+/// A stream over one control message that guards Hyperion against malformed input. Hyperion trusts a declared length
+/// before it reads the data, treats missing bytes at the end as zeros, and does not limit nesting. This stream throws a
+/// <see cref="FormatException"/> in each of these cases. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// No message has a field of 32 bits, so four bytes that are read at once are a length, of an array, a long text or a
-/// name, unless they are a text: its length is in the byte before. Each item takes a byte at least and none belongs to
-/// two lengths (no array is in an array's item), so all lengths together are no more than the message. Not thread-safe.
+/// No message has a 32-bit field. A read of four bytes is therefore the length of an array, a long string or a name,
+/// unless the preceding byte marks it as a four-byte string. Every element takes at least one byte and counts toward
+/// only one length, because arrays are not nested. The sum of all lengths thus cannot exceed the size of the message.
 /// </remarks>
 internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
 {
-    /// <summary>Bytes of the thread's stack; a view in a message takes 4.5 KiB. Hyperion catches and throws again at
-    /// each level, on top of the stack that it has, with a longer text each time.</summary>
+    /// <summary>
+    /// The stack limit for decoding, in bytes; a message with a view needs 4.5 KiB. It is low because Hyperion catches
+    /// and rethrows an exception at every level, each time with more stack and a longer message.
+    /// </summary>
     private const int DeepestStack = 16 * 1024;
 
     private readonly nint _top = Stack();
@@ -67,8 +69,10 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
         return _lastByte;
     }
 
-    /// <summary>Whether four bytes are a text: it begins with a byte of its length and one more. The same byte after
-    /// that of an array says that its items are times, and a length follows.</summary>
+    /// <summary>
+    /// Whether the four bytes being read are a string, whose prefix byte is its length plus one. After Hyperion's array
+    /// marker (252), the same byte means an array of DateTime, and the four bytes are its length.
+    /// </summary>
     private bool IsText => _lastByte == 1 + sizeof(int) && _byteBefore != 252;
 
     /// <inheritdoc/>
@@ -83,7 +87,7 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
     /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <summary>Stacks grow towards lower addresses. Nobody but the stack itself tells how deep Hyperion is.</summary>
+    /// <summary>Hyperion does not expose its nesting depth, so this measures the stack, which grows downward.</summary>
     private void CheckDepth()
     {
         if (_top - Stack() > DeepestStack) throw new FormatException("the message is nested too deeply");

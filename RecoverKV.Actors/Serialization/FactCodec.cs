@@ -6,15 +6,15 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// The form of journal events (journal.proto). An event begins with a checksum of the rest, so that a damaged disk
-/// is noticed when the event is read. Requests stay in the wire form that the client made. Stateless.
+/// Encodes and decodes journal events (journal.proto). An event begins with a checksum of its remaining bytes, so disk
+/// corruption is detected when it is read. Requests keep the client's encoding. Stateless.
 /// </summary>
 public static class FactCodec
 {
     private const int ChecksumTag = 1 << 3 | 5;
     private const int ChecksumField = 5;
 
-    /// <summary>Which of the four events it is.</summary>
+    /// <summary>Returns the manifest that identifies the event's type.</summary>
     public static string Manifest(Fact fact) => fact switch
     {
         EntriesAppended => "E",
@@ -24,7 +24,7 @@ public static class FactCodec
         _ => throw new ArgumentException($"{fact.GetType().Name} is not a journal event.", nameof(fact)),
     };
 
-    /// <summary>The bytes of an event.</summary>
+    /// <summary>Encodes an event, including its checksum.</summary>
     public static byte[] Encode(Fact fact)
     {
         var writer = WireTypes.Writer();
@@ -56,8 +56,8 @@ public static class FactCodec
         return bytes;
     }
 
-    /// <summary>Reads an event. Its requests are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="FormatException">The event is damaged, or of a newer version.</exception>
+    /// <summary>Decodes an event. Its requests are slices of <paramref name="bytes"/>.</summary>
+    /// <exception cref="FormatException">The event is corrupt, or was written by a newer version.</exception>
     public static Fact Decode(string manifest, byte[] bytes)
     {
         if (bytes.Length < ChecksumField || bytes[0] != ChecksumTag
@@ -78,7 +78,7 @@ public static class FactCodec
         }
         catch (FormatException e)
         {
-            // It is as it was written, by its checksum.
+            // The checksum matches, so the event is intact but has an unknown format.
             throw new UnknownFormatException(e.Message);
         }
     }
@@ -123,7 +123,7 @@ public static class FactCodec
 
     private static ViewAccepted ReadViewAccepted(ReadOnlyMemory<byte> content)
     {
-        // Of several the last one counts, and only that is made.
+        // If the field is repeated, the last occurrence wins, and only that one is decoded.
         ReadOnlyMemory<byte>? view = null;
         var dropped = new List<UidRange>();
         long committed = 0;

@@ -5,10 +5,10 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Serialization;
 
-/// <summary>Journal events for Akka.Persistence; see <see cref="FactCodec"/>.</summary>
+/// <summary>The Akka.Persistence serializer for journal events; see <see cref="FactCodec"/>.</summary>
 public sealed class FactSerializer : SerializerWithStringManifest
 {
-    /// <summary>Stands in every row of a journal: it must never change.</summary>
+    /// <summary>The serializer id. It is stored in every journal row, so it must never change.</summary>
     public const int Id = 4102;
 
     /// <summary>Called by Akka.</summary>

@@ -3,11 +3,12 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Serialization;
 
-/// <summary>The form of a <see cref="LogBase"/> in a checkpoint: on the wire format of Protobuf, with the view of
-/// journal.proto. Stateless.</summary>
+/// <summary>
+/// Encodes and decodes the <see cref="LogBase"/> of a checkpoint in the Protobuf wire format. The view is encoded as in
+/// journal.proto. Stateless.
+/// </summary>
 internal static class LogBaseCodec
 {
-    /// <summary>Its bytes.</summary>
     public static byte[] Encode(LogBase value)
     {
         var writer = WireTypes.Writer();
@@ -33,13 +34,12 @@ internal static class LogBaseCodec
         writer.Int(9, value.Committed.Value);
         writer.Int(10, value.RightTo.Value);
         writer.Int(11, value.Compacted.Value);
-        // Absent in checkpoints of builds that did not know it.
+        // Older checkpoints lack this field. Adding 1 distinguishes a value of 0 from an absent field.
         writer.Int(12, value.ToldByView.Value + 1);
         return writer.Written.ToArray();
     }
 
-    /// <summary>Reads it.</summary>
-    /// <exception cref="FormatException">It is none.</exception>
+    /// <exception cref="FormatException">The bytes are malformed.</exception>
     public static LogBase Decode(ReadOnlyMemory<byte> bytes)
     {
         long applied = 0, fact = 0, replayFrom = 0, settled = 0, epoch = 0, committed = 0, rightTo = 0, compacted = 0;

@@ -7,15 +7,15 @@ using static RecoverKV.Actors.Serialization.PeerFields;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// The form of messages between replicas (peer.proto): a schema for the data path, where rate and size matter, and
-/// Hyperion for control messages (<see cref="ControlCodec"/>). Stateless.
+/// Encodes and decodes messages between replicas (peer.proto). The data path, where speed and size matter, uses the
+/// Protobuf wire format. Control messages use Hyperion (<see cref="ControlCodec"/>). Stateless.
 /// </summary>
 public static class PeerCodec
 {
     private const string Control = "c";
     private const int MaxSettings = 64;
 
-    /// <summary>Which kind of message it is.</summary>
+    /// <summary>Returns the manifest that identifies the message's type. All control messages share one.</summary>
     public static string Manifest(PeerMessage message) => message switch
     {
         Append => "A",
@@ -36,7 +36,7 @@ public static class PeerCodec
         _ => Control,
     };
 
-    /// <summary>The bytes of a message with its sender.</summary>
+    /// <summary>Encodes a message with its header.</summary>
     public static byte[] Encode(PeerEnvelope envelope)
     {
         var writer = WireTypes.Writer();
@@ -146,9 +146,11 @@ public static class PeerCodec
         return writer.Written.ToArray();
     }
 
-    /// <summary>Reads a message. Requests in it are slices of <paramref name="bytes"/>. Of a version that is not known
-    /// only the header is read.</summary>
-    /// <exception cref="FormatException">The bytes are no such message.</exception>
+    /// <summary>
+    /// Decodes a message. Its requests are slices of <paramref name="bytes"/>. If its protocol version is not
+    /// supported, only the header is decoded.
+    /// </summary>
+    /// <exception cref="FormatException">The bytes are malformed, or the manifest is unknown.</exception>
     public static PeerEnvelope Decode(string manifest, byte[] bytes)
     {
         var f = new Fields();
@@ -161,7 +163,7 @@ public static class PeerCodec
                     f.Header = WireTypes.ReadHeader(reader.Bytes());
                     if (!f.Header.Value.IsReadable) return new PeerEnvelope(f.Header.Value, new Unreadable());
                     break;
-                // The header comes first: what stands before it is of no version that is known.
+                // The header must come first, because its version determines how the other fields are read.
                 case > HeaderField when f.Header is null:
                     throw new FormatException("A peer message does not begin with its header.");
                 case HelloField.Settings when manifest == "I":

@@ -2,7 +2,7 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Serialization;
 
-/// <summary>How a message travels between replicas.</summary>
-/// <param name="Header">Who speaks to whom (R12).</param>
-/// <param name="Message">What it says.</param>
+/// <summary>A message between replicas, together with its header.</summary>
+/// <param name="Header">R12: identifies the sender, the receiver and the cluster.</param>
+/// <param name="Message">The payload.</param>
 public sealed record PeerEnvelope(Header Header, PeerMessage Message);

@@ -5,13 +5,13 @@ using RecoverKV.Actors.Protocol;
 
 namespace RecoverKV.Actors.Serialization;
 
-/// <summary>Messages between replicas; see <see cref="PeerCodec"/>.</summary>
+/// <summary>The Akka serializer for messages between replicas; see <see cref="PeerCodec"/>.</summary>
 public sealed class PeerSerializer : SerializerWithStringManifest
 {
     /// <summary>Called by Akka.</summary>
     public PeerSerializer(ExtendedActorSystem system) : base(system) { }
 
-    /// <summary>Its number on the wire.</summary>
+    /// <summary>The serializer id, which is part of the wire format.</summary>
     internal const int Id = 4103;
 
     /// <inheritdoc/>

@@ -6,14 +6,15 @@ using Akka.Serialization;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// Stands in the place of serializers of Akka that build whatever type the sender names (JSON, Protobuf by type name,
-/// remote deployment). <c>allow-unregistered-types = false</c> keeps them from being used for sending only: what
-/// arrives names its serializer by number.
+/// Rejects every message. It replaces the Akka serializers that instantiate any type that the sender names (JSON,
+/// Protobuf by type name, remote deployment). <c>allow-unregistered-types = false</c> disables them only for sending,
+/// because an incoming message selects its serializer by id.
 /// </summary>
 public sealed class RefusingSerializer : SerializerWithStringManifest
 {
-    /// <summary>Called by Akka; <c>akka.actor.serialization-settings.NAME.id</c> is the number to stand in
-    /// for.</summary>
+    /// <summary>
+    /// Called by Akka. <c>akka.actor.serialization-settings.NAME.id</c> is the id of the serializer to replace.
+    /// </summary>
     public RefusingSerializer(ExtendedActorSystem system, Config settings) : base(system) =>
         Identifier = settings.GetInt("id");
 

@@ -4,17 +4,21 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Serialization;
 
-/// <summary>The answers of a session in a checkpoint: as a client is sent them. Stateless.</summary>
+/// <summary>
+/// Encodes and decodes a session's cached responses for checkpoints and state transfers, in the format of the client
+/// protocol. Stateless.
+/// </summary>
 internal static class SessionCodec
 {
-    /// <summary>Their bytes.</summary>
     public static byte[] Encode(WriteAnswer[] answers) => WritesCodec.Encode(new WriteReplies(answers)).ToArray();
 
-    /// <summary>Reads them.</summary>
-    /// <exception cref="FormatException">They are none.</exception>
+    /// <exception cref="FormatException">The bytes are malformed.</exception>
     public static WriteAnswer[] Decode(byte[] bytes) => [.. WritesCodec.DecodeReplies(bytes).Answers];
 
-    /// <summary>The checksum of a session. Without an owner, it is that of the formats that have no owners.</summary>
+    /// <summary>
+    /// Computes a session's checksum. An owner of 0 is left out, so that the result matches that of older formats,
+    /// which have no owners.
+    /// </summary>
     public static ulong Checksum(long id, long lowWater, long used, long owner, ReadOnlySpan<byte> answers)
     {
         Span<byte> numbers = stackalloc byte[4 * sizeof(long)];

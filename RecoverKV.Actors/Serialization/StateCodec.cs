@@ -4,10 +4,13 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Serialization;
 
-/// <summary>R10: the form of parts of a state on their way to another replica (peer.proto). Stateless.</summary>
+/// <summary>
+/// R10: encodes and decodes the chunks and cursors of state transfers and backups, and the key ranges of digest checks
+/// (peer.proto). Stateless.
+/// </summary>
 internal static class StateCodec
 {
-    // What a part may have: its bytes bound it anyway.
+    // The maximum number of records of each kind in a chunk. The chunk's size in bytes also bounds it.
     private const int MaxRecords = 1 << 20;
 
     public static void Write(WireWriter writer, int field, StateCursor cursor)
@@ -76,7 +79,7 @@ internal static class StateCodec
         return new StateSlice(from, to);
     }
 
-    /// <summary>A cursor, or a part, on its own: what a client that makes a backup sees.</summary>
+    /// <summary>Encodes a cursor as a standalone message, with which a backup client requests the next chunk.</summary>
     public static byte[] Encode(StateCursor cursor)
     {
         var writer = new WireWriter(64);
@@ -84,7 +87,7 @@ internal static class StateCodec
         return writer.Written.ToArray();
     }
 
-    /// <summary>As above.</summary>
+    /// <summary>Encodes a chunk as a standalone message, for a backup or the archive.</summary>
     public static byte[] Encode(StateChunk chunk)
     {
         var writer = new WireWriter(4096);
@@ -93,15 +96,15 @@ internal static class StateCodec
     }
 
     /// <summary>Reads what <see cref="Encode(StateCursor)"/> wrote.</summary>
-    /// <exception cref="FormatException">The bytes are none.</exception>
+    /// <exception cref="FormatException">The bytes are not a valid cursor.</exception>
     public static StateCursor DecodeCursor(ReadOnlyMemory<byte> bytes) =>
-        // Programs that know no leases and no history give back what they know of such a place: nothing.
+        // A client that predates client leases and key history sends a cursor into them back empty. Reject that.
         ReadCursor(Only(bytes)) is { Answers: >= 0 } cursor && (cursor.Kind != StateKind.Keys || !cursor.Key.IsEmpty)
             ? cursor
             : throw new FormatException("A state cursor is malformed.");
 
     /// <summary>Reads what <see cref="Encode(StateChunk)"/> wrote.</summary>
-    /// <exception cref="FormatException">The bytes are none.</exception>
+    /// <exception cref="FormatException">The bytes are not a valid chunk.</exception>
     public static StateChunk DecodeChunk(ReadOnlyMemory<byte> bytes) => ReadChunk(Only(bytes));
 
     private static ReadOnlyMemory<byte> Only(ReadOnlyMemory<byte> bytes)

@@ -1,10 +1,12 @@
 namespace RecoverKV.Actors.Serialization;
 
-/// <summary>A file, or a part of it, has a form that this build does not know: it is of a newer one.</summary>
+/// <summary>Data has a format that this build does not know, typically because a newer build wrote it.</summary>
 internal sealed class UnknownFormatException(string message) : FormatException(message)
 {
-    /// <summary>Reads what is as it was written, by its checksum: if it cannot be read, its form is not
-    /// known.</summary>
+    /// <summary>
+    /// Runs a decoder, and reports a <see cref="FormatException"/> as an unknown format. Use it where a failure does
+    /// not indicate disk corruption, for example after the checksum has been verified.
+    /// </summary>
     public static T UnlessKnown<T>(Func<T> read)
     {
         try

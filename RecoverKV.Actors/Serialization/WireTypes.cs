@@ -5,16 +5,18 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// The wire form of what journal events and peer messages have in common (the first messages of journal.proto).
-/// Each method writes or reads the content of one message field.
+/// Encodes and decodes the types that are nested in journal events and peer messages (the first messages of
+/// journal.proto and peer.proto). Each Write or Read method handles one nested message.
 /// </summary>
 internal static class WireTypes
 {
     [ThreadStatic]
     private static WireWriter? _writer;
 
-    /// <summary>This thread's writer, emptied: encoding leaves no garbage but the final array. A buffer that one
-    /// large message has blown up is not kept.</summary>
+    /// <summary>
+    /// Returns this thread's reusable writer, cleared, so that encoding allocates only the final array. The writer is
+    /// replaced after a large message, to release its buffer.
+    /// </summary>
     public static WireWriter Writer()
     {
         var writer = _writer;
@@ -77,7 +79,9 @@ internal static class WireTypes
         return new MemberId(new NodeId(node), incarnation);
     }
 
-    /// <summary>A header begins as a member does: builds that know none read its sender.</summary>
+    /// <summary>
+    /// A header starts with the fields of a member, so builds that predate headers can still read the sender.
+    /// </summary>
     public static void Write(WireWriter writer, int field, in Header header)
     {
         var mark = writer.Begin(field);
@@ -190,7 +194,8 @@ internal static class WireTypes
         var sequencer = "";
         var members = new List<MemberId>();
         var inSync = new List<NodeId>();
-        // Room for exactly so many: a list that grows takes several times as much, of two bytes each.
+        // Allocate the exact capacity. An item may be only two bytes of input, and a growing list would allocate
+        // several times as much memory.
         var history = new List<Tenure>(Count(encoded, 6));
         var cluster = Guid.Empty;
         ReadOnlyMemory<byte>? roster = null;

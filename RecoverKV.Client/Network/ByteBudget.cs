@@ -1,11 +1,13 @@
 namespace RecoverKV.Client.Network;
 
-/// <summary>Memory that many holders share. Those who wait for it are served in order. Small amounts have a queue of
-/// their own, and an eighth of the budget that large ones cannot take. Thread-safe.</summary>
-/// <param name="limit">How many bytes there are.</param>
+/// <summary>
+/// A shared memory budget. Small and large reservations wait in separate FIFO queues, and waiting large ones cannot
+/// take the last eighth of the budget. Thread-safe.
+/// </summary>
+/// <param name="limit">The size of the budget, in bytes.</param>
 internal sealed class ByteBudget(long limit)
 {
-    /// <summary>The largest amount that is small.</summary>
+    /// <summary>The maximum size of a small reservation, in bytes.</summary>
     internal const int Small = 128 * 1024;
 
     private readonly Lock _gate = new();
@@ -18,22 +20,21 @@ internal sealed class ByteBudget(long limit)
         public long Bytes => bytes;
     }
 
-    /// <summary>How many bytes there are.</summary>
     internal long MaxBytes => limit;
 
-    /// <summary>How many bytes large amounts may take together.</summary>
+    /// <summary>The total usage up to which large reservations are granted.</summary>
     internal long MaxLarge => limit - limit / 8;
 
-    /// <summary>How many bytes are taken.</summary>
+    /// <summary>The number of bytes currently reserved.</summary>
     internal long Taken => Interlocked.Read(ref _taken);
 
-    /// <summary>How many holders wait.</summary>
+    /// <summary>The number of queued reservations.</summary>
     internal int Waiting => Volatile.Read(ref _waiting);
 
-    /// <summary>Takes this many bytes, ahead of those who wait; or none, and returns false.</summary>
+    /// <summary>Reserves the bytes at once, ahead of any waiters. Returns false if they do not all fit.</summary>
     internal bool TryTake(long bytes) => TryTake(bytes, limit);
 
-    /// <summary>The same, but only while the total stays within a ceiling.</summary>
+    /// <summary>Reserves the bytes at once, unless the total usage would exceed the ceiling.</summary>
     internal bool TryTake(long bytes, long ceiling)
     {
         for (var taken = Taken; taken + bytes <= ceiling; taken = Taken)
@@ -41,9 +42,11 @@ internal sealed class ByteBudget(long limit)
         return false;
     }
 
-    /// <summary>Takes this many bytes once they are free. The caller must hold none of this budget meanwhile, or two
-    /// callers could wait for each other.</summary>
-    /// <returns>False if the time has run out.</returns>
+    /// <summary>
+    /// Waits until the bytes are available, and reserves them. The caller must not hold another reservation from this
+    /// budget, or two callers could deadlock.
+    /// </summary>
+    /// <returns>False on a timeout, or if the reservation is too large ever to be granted.</returns>
     internal async ValueTask<bool> TakeAsync(long bytes, TimeSpan timeout, CancellationToken cancellation)
     {
         if (Waiting == 0 && TryTake(bytes, CeilingFor(bytes))) return true;
@@ -69,7 +72,7 @@ internal sealed class ByteBudget(long limit)
         return false;
     }
 
-    /// <summary>Gives bytes back.</summary>
+    /// <summary>Releases reserved bytes, and grants the queued reservations that now fit.</summary>
     internal void Return(long bytes)
     {
         Interlocked.Add(ref _taken, -bytes);
@@ -77,7 +80,7 @@ internal sealed class ByteBudget(long limit)
         lock (_gate) Serve();
     }
 
-    /// <summary>The total up to which a holder of this many bytes is served.</summary>
+    /// <summary>The total usage up to which a reservation of this size is granted.</summary>
     internal long CeilingFor(long bytes) => bytes <= Small ? limit : MaxLarge;
 
     private void Serve()

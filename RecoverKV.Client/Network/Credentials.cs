@@ -10,7 +10,7 @@ namespace RecoverKV.Client.Network;
 /// <summary>A file that credentials are read from.</summary>
 internal enum CredentialsFile
 {
-    /// <summary>Certificates of authorities.</summary>
+    /// <summary>The certificates of the trusted CAs.</summary>
     Authority,
 
     /// <summary>This side's certificate.</summary>
@@ -20,24 +20,25 @@ internal enum CredentialsFile
     Key,
 }
 
-/// <summary>A file of credentials is not what it should be; the message says why, and names no file.</summary>
+/// <summary>A credentials file cannot be used. The message gives the reason, but not that file's path.</summary>
 internal sealed class BadCredentialsException(
     CredentialsFile file, string path, string message, Exception? inner = null)
     : Exception(message, inner)
 {
-    /// <summary>Which one.</summary>
     internal CredentialsFile File => file;
 
-    /// <summary>Where it is.</summary>
     internal string Path => path;
 }
 
-/// <summary>What one side of a TLS connection shows, and whom it believes. Immutable.</summary>
-/// <remarks>A certificate that is not believed does not end the handshake: what is wrong with it is said afterwards, in
-/// words, to both sides, before anything else is taken from the connection.</remarks>
+/// <summary>The certificate and the trusted CAs of one side of a TLS connection. Immutable.</summary>
+/// <remarks>
+/// In <see cref="ConnectAsync"/> and <see cref="AcceptAsync"/>, an untrusted certificate does not fail the TLS
+/// handshake, so that the reason can be reported to both sides. The caller must check <see cref="Secured.Objection"/>
+/// before it trusts anything from the connection.
+/// </remarks>
 internal sealed class Credentials
 {
-    /// <summary>The versions of TLS that are spoken.</summary>
+    /// <summary>The enabled TLS versions.</summary>
     internal const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     // Every connection loads the files again, to follow a rotation. Unchanged ones are not parsed again.
@@ -53,10 +54,12 @@ internal sealed class Credentials
         if (certificate is not null) _own = SslStreamCertificateContext.Create(certificate, between, offline: true);
     }
 
-    /// <summary>What this side shows; null if nothing.</summary>
+    /// <summary>The certificate that this side presents; null if it has none.</summary>
     internal X509Certificate2? Certificate { get; }
 
-    /// <summary>Reads them, and checks that they fit each other.</summary>
+    /// <summary>
+    /// Loads the credentials, and checks the certificate's validity period and that the key matches it.
+    /// </summary>
     /// <exception cref="BadCredentialsException">One of the files cannot be used.</exception>
     internal static Credentials Load(string authority, string? certificate, string? key)
     {
@@ -89,9 +92,11 @@ internal sealed class Credentials
         }
     }
 
-    /// <summary>Why others that believe the same authorities would not take this side's certificate; null if they
-    /// would.</summary>
-    /// <param name="asServer">Whether as a server's, too.</param>
+    /// <summary>
+    /// Returns why a peer that trusts the same CAs would reject this side's certificate; null if the peer would accept
+    /// it, or if there is no certificate.
+    /// </summary>
+    /// <param name="asServer">Whether to check it for server authentication as well as client authentication.</param>
     internal string? WhyNotOwn(bool asServer)
     {
         if (Certificate is null) return null;
@@ -101,24 +106,27 @@ internal sealed class Credentials
             ?? (asServer ? WhyNot(Certificate, between, KeyPurpose.Server) : null);
     }
 
-    /// <summary>Secures a connection that this side has made.</summary>
-    /// <param name="stream">Belongs to what is returned.</param>
-    /// <param name="host">Where it goes.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="IOException">TLS cannot be spoken with the other side.</exception>
+    /// <summary>
+    /// Performs the TLS handshake as the client. The caller checks the host name with <see cref="WhyNotHost"/>, if
+    /// required.
+    /// </summary>
+    /// <param name="stream">The connection. The result takes ownership of it.</param>
+    /// <param name="host">The server's host name.</param>
+    /// <param name="cancellation">Cancels the handshake.</param>
+    /// <exception cref="IOException">The TLS handshake failed.</exception>
     internal Task<Secured> ConnectAsync(Stream stream, string host, CancellationToken cancellation) => SecureAsync(
         stream, KeyPurpose.Server, (secure, check) => secure.AuthenticateAsClientAsync(
             ClientOptions(host, check), cancellation));
 
-    /// <summary>Secures a connection that the other side has made, and asks for its certificate.</summary>
-    /// <param name="stream">Belongs to what is returned.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="IOException">TLS cannot be spoken with the other side.</exception>
+    /// <summary>Performs the TLS handshake as the server, and requests the client's certificate.</summary>
+    /// <param name="stream">The connection. The result takes ownership of it.</param>
+    /// <param name="cancellation">Cancels the handshake.</param>
+    /// <exception cref="IOException">The TLS handshake failed.</exception>
     internal Task<Secured> AcceptAsync(Stream stream, CancellationToken cancellation) => SecureAsync(
         stream, KeyPurpose.Client,
         (secure, check) => secure.AuthenticateAsServerAsync(ServerOptions(check), cancellation));
 
-    /// <summary>How a client of this side secures its connections to a server that must have this name.</summary>
+    /// <summary>Returns TLS client options that accept only a trusted certificate for this host.</summary>
     internal SslClientAuthenticationOptions ClientOptions(string host) =>
         ClientOptions(host, (_, certificate, chain, _) =>
             certificate is X509Certificate2 shown && WhyNotServer(shown, chain, host) is null);
@@ -136,8 +144,8 @@ internal sealed class Credentials
             AllowTlsResume = false,
         };
 
-    /// <summary>How a server of this side secures its connections.</summary>
-    /// <param name="check">Decides about the other side's certificate.</param>
+    /// <summary>Returns TLS server options that request a client certificate.</summary>
+    /// <param name="check">Validates the client's certificate.</param>
     internal SslServerAuthenticationOptions ServerOptions(RemoteCertificateValidationCallback check) => new()
     {
         ServerCertificateContext = _own,
@@ -150,9 +158,9 @@ internal sealed class Credentials
         AllowTlsResume = false,
     };
 
-    /// <summary>Why a client's certificate is not believed; null if it is.</summary>
-    /// <param name="certificate">Its certificate.</param>
-    /// <param name="chain">With what it sent beside.</param>
+    /// <summary>Why a client's certificate is not trusted; null if it is.</summary>
+    /// <param name="certificate">The client's certificate.</param>
+    /// <param name="chain">Holds the intermediate certificates that the client sent.</param>
     internal string? WhyNotClient(X509Certificate2 certificate, X509Chain? chain) =>
         WhyNot(certificate, chain?.ChainPolicy.ExtraStore, KeyPurpose.Client);
 
@@ -160,7 +168,7 @@ internal sealed class Credentials
     internal string? WhyNotServer(X509Certificate2 certificate, X509Chain? chain, string host) =>
         WhyNot(certificate, chain?.ChainPolicy.ExtraStore, KeyPurpose.Server) ?? WhyNotHost(certificate, host);
 
-    /// <summary>Why a server's certificate is not that of this host; null if it is.</summary>
+    /// <summary>Why a server's certificate is not valid for this host; null if it is.</summary>
     internal static string? WhyNotHost(X509Certificate2 certificate, string host)
     {
         try
@@ -169,7 +177,7 @@ internal sealed class Credentials
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
-            // Its names are damaged, or the host is none that a certificate could have.
+            // The certificate's names are malformed, or the host is not a valid DNS name or IP address.
         }
 
         return $"its certificate ({Name(certificate)}) is not valid for the host {host}";
@@ -196,7 +204,7 @@ internal sealed class Credentials
         catch (Exception e)
         {
             await secure.DisposeAsync().ConfigureAwait(false);
-            // A connection that breaks says nothing about TLS.
+            // Cancellation and socket errors are not TLS failures.
             if (e is OperationCanceledException or IOException { InnerException: SocketException }) throw;
             var cause = e;
             while (cause.InnerException is { } inner) cause = inner;
@@ -215,14 +223,14 @@ internal sealed class Credentials
             }
             catch (CryptographicException)
             {
-                // Whatever it has in it.
+                // The certificate is malformed, so the objection set above stands.
             }
 
             return true;
         }
     }
 
-    /// <summary>How a certificate is called in messages; others chose the text.</summary>
+    /// <summary>The certificate's name for use in messages. It is untrusted text, so it is sanitized.</summary>
     internal static string Name(X509Certificate2 certificate)
     {
         const int limit = 64;
@@ -242,10 +250,10 @@ internal sealed class Credentials
 
     private sealed record Loaded(Texts Texts, Credentials Credentials);
 
-    /// <summary>What the files have. Equal if nothing has changed.</summary>
+    /// <summary>The paths and contents of the files. Two instances are equal if no file has changed.</summary>
     internal sealed record Texts(PemFile Authority, PemFile? Certificate, PemFile? Key)
     {
-        /// <exception cref="BadCredentialsException">One of them cannot be read, or is missing.</exception>
+        /// <exception cref="BadCredentialsException">A file is missing or cannot be read.</exception>
         internal static Texts Read(string authority, string? certificate, string? key)
         {
             if (string.IsNullOrEmpty(certificate) != string.IsNullOrEmpty(key))
@@ -264,8 +272,8 @@ internal sealed class Credentials
     }
 }
 
-/// <summary>A connection in TLS, and who is at its other end.</summary>
-/// <param name="Stream">What is said over it.</param>
-/// <param name="Certificate">What the other side shows; null if nothing.</param>
-/// <param name="Objection">Why that is not believed; null if it is.</param>
+/// <summary>A TLS connection, and the result of validating the peer's certificate.</summary>
+/// <param name="Stream">The encrypted stream.</param>
+/// <param name="Certificate">The peer's certificate; null if it presented none, or it could not be loaded.</param>
+/// <param name="Objection">Why the peer is not trusted; null if it is.</param>
 internal sealed record Secured(SslStream Stream, X509Certificate2? Certificate, string? Objection);

@@ -2,18 +2,27 @@ using System.Net.Sockets;
 
 namespace RecoverKV.Client.Network;
 
-/// <summary>What a <see cref="FrameLink"/> tells, on its strand.</summary>
+/// <summary>
+/// Receives the events of a <see cref="FrameLink"/>. Frames and progress are reported on the link's strand;
+/// <see cref="Refused"/> and <see cref="Ended"/> may be called outside it.
+/// </summary>
 internal interface ILinkListener
 {
-    /// <summary>A frame came, in order.</summary>
+    /// <summary>
+    /// Called for each frame, in order, except that frames of a priority connection may overtake others.
+    /// </summary>
     void Received(byte[] frame);
 
-    /// <summary>Bytes of a frame have been coming for a while that is not there completely: a large frame over a thin
-    /// line is no silence.</summary>
+    /// <summary>
+    /// Called periodically while the bytes of an incomplete frame keep arriving, so that a large frame on a slow
+    /// network is not mistaken for a silent peer.
+    /// </summary>
     void StillComing();
 
-    /// <summary>Nothing more is read until then: who takes no answers is not asked for more to answer. Null: goes
-    /// on.</summary>
+    /// <summary>
+    /// If not null, reading pauses until this task completes. This applies backpressure to a client that does not read
+    /// its responses.
+    /// </summary>
     Task? Pause => null;
 
     /// <summary>A frame cannot be received, so the connection ends.</summary>
@@ -21,19 +30,22 @@ internal interface ILinkListener
     {
     }
 
-    /// <summary>The connection has ended, here or there; nothing follows.</summary>
+    /// <summary>Called once, after the main connection has failed or either side has closed it.</summary>
     void Ended();
 }
 
 /// <summary>
-/// One connection. Incoming frames are delivered on the <see cref="Strand"/>; outgoing ones are sent there, together
-/// those that were written in one turn. Between nodes small frames go by a <see cref="PriorityConnection"/> while
-/// others wait. Writing and closing are thread-safe and never block.
+/// A connection that carries frames. Incoming frames are delivered on the <see cref="Strand"/>. Outgoing frames are
+/// sent from it, and those written in the same turn are batched. Between nodes, small frames use a
+/// <see cref="PriorityConnection"/> (the lane) while the socket's send buffer is full. Writing and closing are
+/// thread-safe and never block.
 /// </summary>
 internal sealed class FrameLink
 {
-    /// <summary>More does not wait for a peer that takes nothing: the connection is given up, as losing messages is
-    /// expected, while keeping them takes memory without end.</summary>
+    /// <summary>
+    /// The default limit of the send queue, in bytes. Exceeding it closes the connection: the protocols tolerate lost
+    /// messages, whereas queuing for a peer that does not read would take unbounded memory.
+    /// </summary>
     internal const int Waiting = 64 * 1024 * 1024;
 
     private const long ProgressInterval = 500;
@@ -57,23 +69,25 @@ internal sealed class FrameLink
 
     private enum Sending
     {
-        /// <summary>Nothing waits.</summary>
+        /// <summary>The send queue is empty.</summary>
         Nothing,
 
-        /// <summary>On the strand, soon or now.</summary>
+        /// <summary>A flush is scheduled or running.</summary>
         Soon,
 
-        /// <summary>The system's buffer is full.</summary>
+        /// <summary>A write is waiting because the socket's send buffer is full.</summary>
         Stuck,
     }
 
-    /// <param name="socket">Connected; belongs to this link from now on.</param>
-    /// <param name="stream">What is sent and received by it.</param>
-    /// <param name="strand">Where frames are delivered and sent.</param>
-    /// <param name="incoming">What came already.</param>
-    /// <param name="lane">Where small frames may go while others wait.</param>
-    /// <param name="budget">What waits to be sent takes of it; without any left the connection is given up.</param>
-    /// <param name="waiting">The most bytes that wait to be sent.</param>
+    /// <param name="socket">A connected socket. The link takes ownership of it.</param>
+    /// <param name="stream">The stream over that socket.</param>
+    /// <param name="strand">The executor on which frames are delivered and sent.</param>
+    /// <param name="incoming">The frame reader, which may already hold received bytes.</param>
+    /// <param name="lane">The connection for small frames while the send buffer is full.</param>
+    /// <param name="budget">The budget for unsent bytes. If a frame does not fit in it, the connection is
+    /// closed.</param>
+    /// <param name="waiting">The limit of the send queue, in bytes. It is raised to fit two maximum-size
+    /// frames.</param>
     internal FrameLink(
         Socket socket, Stream stream, Strand strand, FrameReader incoming, PriorityConnection? lane = null,
         ByteBudget? budget = null, long waiting = Waiting)
@@ -88,7 +102,7 @@ internal sealed class FrameLink
     /// <summary>Runs the work that sends written frames. If null, it runs on the strand.</summary>
     internal Action<IThreadPoolWorkItem>? RunFlush { get; init; }
 
-    /// <summary>Delivers what comes from now on; once.</summary>
+    /// <summary>Starts delivering incoming frames. Call it only once.</summary>
     internal void Start(ILinkListener listener)
     {
         (Stream, FrameReader)? lane;
@@ -97,8 +111,10 @@ internal sealed class FrameLink
         if (lane is var (stream, incoming)) _ = ReceiveLaneAsync(stream, incoming, listener);
     }
 
-    /// <summary>Sends a frame, which is both parts; false if the connection ends, or is given up by this. The body
-    /// belongs to the link from now on.</summary>
+    /// <summary>
+    /// Queues the head and the body as one frame, and takes ownership of the body. Returns false if the connection is
+    /// closing, or if the frame exceeds the queue's limit or the budget, which closes the connection.
+    /// </summary>
     internal bool Write(ReadOnlySpan<byte> head, ReadOnlyMemory<byte> body = default)
     {
         bool added, begins;
@@ -140,7 +156,7 @@ internal sealed class FrameLink
         _budget?.Return(bytes);
     }
 
-    /// <summary>Closes the connection, after what can be sent without waiting was sent.</summary>
+    /// <summary>Sends as much as the socket accepts without waiting, and then closes the connection.</summary>
     internal void End()
     {
         lock (_gate)
@@ -153,7 +169,7 @@ internal sealed class FrameLink
         Close();
     }
 
-    /// <summary>Whether the system takes no more bytes now; for specs.</summary>
+    /// <summary>Whether the socket's send buffer is full. Used by specs.</summary>
     internal bool IsStuck
     {
         get
@@ -162,7 +178,9 @@ internal sealed class FrameLink
         }
     }
 
-    /// <summary>Delivers what comes by the other side's lane, too, which belongs to this link from now on.</summary>
+    /// <summary>
+    /// Takes ownership of the peer's priority connection and delivers its frames too. Any previous one is closed.
+    /// </summary>
     internal void Take(Stream lane, FrameReader incoming)
     {
         Stream? old;
@@ -197,7 +215,7 @@ internal sealed class FrameLink
 
         try
         {
-            // Without it the system drops what the other side has not received yet.
+            // Without a shutdown, the operating system discards data that the peer has not yet received.
             if (!stuck) _socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -207,15 +225,15 @@ internal sealed class FrameLink
 
         _stream.Dispose();
         _socket.Dispose();
-        // Who knows this link may do so for a while yet.
+        // Release the buffers now, because the closed link may stay referenced for a while.
         lock (_gate) _outgoing.Clear();
         Return(long.MaxValue);
     }
 
-    /// <summary>Since when a frame has been coming that is not there completely, in milliseconds; 0: none is.</summary>
+    /// <inheritdoc cref="FrameReader.MidFrameSince"/>
     internal long MidFrameSince => _incoming.MidFrameSince;
 
-    /// <summary>How many bytes wait to be sent.</summary>
+    /// <summary>The number of bytes waiting to be sent.</summary>
     internal long Pending
     {
         get
@@ -227,7 +245,7 @@ internal sealed class FrameLink
     private async Task ReceiveAsync(ILinkListener listener)
     {
         var strand = new Strand.Entry(_strand);
-        // Not in the midst of what the caller does.
+        // Switch to the strand, so that a caller that is running on it finishes before any frame is delivered.
         await strand;
         try
         {
@@ -236,7 +254,7 @@ internal sealed class FrameLink
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException
             or InvalidDataException)
         {
-            // The connection broke, or was closed here, or the other side does not send frames.
+            // The connection failed or was closed locally, or a frame was invalid or did not fit in the budget.
             if (e is InvalidDataException) listener.Refused(e.Message);
         }
         finally
@@ -258,7 +276,7 @@ internal sealed class FrameLink
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException
             or InvalidDataException)
         {
-            // As above; the link itself goes on.
+            // Only the priority connection has ended. The main connection is not affected.
         }
         finally
         {
@@ -267,7 +285,7 @@ internal sealed class FrameLink
         }
     }
 
-    /// <summary>Delivers all frames until the connection ends; begun on the strand.</summary>
+    /// <summary>Delivers frames until the connection ends. Must be called on the strand.</summary>
     private static async Task ReceiveAsync(
         Stream stream, FrameReader incoming, ILinkListener listener, Strand.Entry strand)
     {
@@ -324,7 +342,7 @@ internal sealed class FrameLink
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
         {
-            // It broke, or was closed here.
+            // The connection failed or was closed locally.
         }
         finally
         {
@@ -332,7 +350,10 @@ internal sealed class FrameLink
         }
     }
 
-    /// <summary>What is to be sent next; if nothing, whether the connection ends now.</summary>
+    /// <summary>
+    /// Dequeues the next bytes to send. <paramref name="ends"/> says whether the connection must be closed if sending
+    /// stops here: either these bytes would be lost, or the link is closing.
+    /// </summary>
     private bool TryTake(out ReadOnlyMemory<byte> bytes, out bool ends)
     {
         lock (_gate)
@@ -344,7 +365,7 @@ internal sealed class FrameLink
         }
     }
 
-    /// <summary>Whether what the system does not take at once is waited for.</summary>
+    /// <summary>Records that the send buffer is full. Returns false if the link is closing and must not wait.</summary>
     private bool MayWait()
     {
         lock (_gate)

@@ -2,29 +2,35 @@ using System.Buffers.Binary;
 
 namespace RecoverKV.Client.Network;
 
-/// <summary>A frame is a length of four bytes, little-endian, and so many bytes: what Akka's own TCP transport sends.
+/// <summary>
+/// A frame is a four-byte little-endian length followed by that many bytes, as in Akka's own TCP transport.
 /// </summary>
 internal static class Frame
 {
     internal const int Header = 4;
 }
 
-/// <summary>Finds the frames in a stream of bytes that come in pieces. Its memory follows what has come, not what a
-/// header announces, unless a budget covers the frame. Not thread-safe.</summary>
-/// <param name="longest">How many bytes a frame may have.</param>
-/// <param name="budget">What large frames that are not there completely may take of it together; null: no bound but the
-/// longest frame.</param>
+/// <summary>
+/// Splits a byte stream into frames. The buffer grows with the bytes received, not with the length that a header
+/// declares, unless the whole frame is reserved from a budget. Not thread-safe.
+/// </summary>
+/// <param name="longest">The maximum frame length, in bytes.</param>
+/// <param name="budget">The shared budget for large, partially received frames. If null, only the maximum frame length
+/// limits the buffer.</param>
 internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDisposable
 {
     private ByteBudget? _budget = budget;
 
-    /// <summary>How many bytes a frame may have; may be changed between two frames.</summary>
+    /// <summary>The maximum frame length, in bytes. It may be changed between frames.</summary>
     internal int MaxLength { get; set; } = longest;
 
-    /// <summary>Whether a frame has begun to come and is not there completely.</summary>
+    /// <summary>Whether a frame has been partially received.</summary>
     internal bool IsMidFrame => MidFrameSince > 0;
 
-    /// <summary>Since when one has, in milliseconds; 0: none has. May be read by any thread.</summary>
+    /// <summary>
+    /// The <see cref="Environment.TickCount64"/> at which the partially received frame began to arrive; 0 if there is
+    /// none. Any thread may read it.
+    /// </summary>
     internal long MidFrameSince => Volatile.Read(ref _since);
 
     private const int MinSize = 4 * 1024;
@@ -42,24 +48,28 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     /// <summary>The largest buffer that stays with the connection, and does not count toward the budget.</summary>
     internal int Kept => _budget is null ? MaxKept : (int)Math.Clamp(_budget.MaxBytes / 512, MaxKept / 4, MaxKept);
 
-    /// <summary>Whether <see cref="ReserveAsync"/> should precede <see cref="GetMemory"/>: a frame has filled the
-    /// buffer,
-    /// and the rest of it counts toward the budget.</summary>
+    /// <summary>
+    /// Whether <see cref="ReserveAsync"/> should precede <see cref="GetMemory"/>: a frame has filled the buffer, and
+    /// the larger buffer that it needs counts toward the budget.
+    /// </summary>
     internal bool NeedsMemory => _budget is not null && _end - _start == _buffer.Length && _buffer.Length >= Kept;
 
-    /// <summary>The bytes that have come and are not part of a frame that was read.</summary>
+    /// <summary>The bytes that have been received but not yet consumed.</summary>
     internal ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
 
     private int Announced => Frame.Header + BinaryPrimitives.ReadInt32LittleEndian(_buffer.AsSpan(_start));
 
-    /// <summary>Waits until the budget has memory for the whole frame, or the time has run out.</summary>
+    /// <summary>
+    /// Waits to reserve the whole frame from the budget. After a timeout, <see cref="GetMemory"/> tries once more and
+    /// throws if that fails.
+    /// </summary>
     internal async Task ReserveAsync(TimeSpan timeout)
     {
         var bytes = Announced;
         if (await _budget!.TakeAsync(bytes, timeout, default).ConfigureAwait(false)) _taken += bytes;
     }
 
-    /// <summary>Lets go of its memory, and gives back what it takes of the budget.</summary>
+    /// <summary>Releases the buffer and its reservation.</summary>
     public void Dispose()
     {
         Settle(0);
@@ -68,7 +78,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         Volatile.Write(ref _since, 0);
     }
 
-    /// <summary>Where the next bytes go; never empty.</summary>
+    /// <summary>Returns the buffer space for the next read, which is never empty.</summary>
     /// <exception cref="InvalidDataException">Too much memory is held by partially received frames.</exception>
     internal Memory<byte> GetMemory()
     {
@@ -76,7 +86,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         var old = _buffer;
         var size = old.Length;
         if (NeedsMemory) size = Announced;
-        // What has filled the room is probably not all that waits; but no frame needs more than the longest.
+        // A full buffer suggests that more data is waiting, so grow it, within a bound set by the maximum frame length.
         else if (_end == size && size < Kept) size = Math.Min(2 * size, Kept);
         else if (length == size) size = (int)Math.Max(size + 1, Math.Min(2L * size, MaxLength + Kept));
         else if (length == 0 && size > Kept) size = MinSize;
@@ -91,7 +101,9 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         return _buffer.AsMemory(_end);
     }
 
-    /// <summary>From now on it reads what another node sends, which is nobody's to bound but by the frame.</summary>
+    /// <summary>
+    /// Marks the sender as another node. The budget no longer applies, only the given maximum frame length.
+    /// </summary>
     internal void Trust(int frame)
     {
         Settle(0);
@@ -107,15 +119,15 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         _taken = bytes;
     }
 
-    /// <summary>So many bytes came there.</summary>
+    /// <summary>Records that this many bytes were read into the space from <see cref="GetMemory"/>.</summary>
     internal void Received(int bytes)
     {
         _end += bytes;
         if (_since == 0) Volatile.Write(ref _since, Environment.TickCount64);
     }
 
-    /// <summary>The next frame that is there completely, as an array of its own.</summary>
-    /// <exception cref="InvalidDataException">No frame is as long as its header says.</exception>
+    /// <summary>Copies the next frame into a new array. Returns false if no complete frame is buffered.</summary>
+    /// <exception cref="InvalidDataException">The declared length is negative or exceeds the maximum.</exception>
     internal bool TryRead(out byte[] frame)
     {
         frame = [];
@@ -137,7 +149,7 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
         if (came.Length - Frame.Header < length) return false;
         frame = came.Slice(Frame.Header, length).ToArray();
         _start += Frame.Header + length;
-        // What follows is the next one.
+        // Any remaining bytes begin the next frame.
         Volatile.Write(ref _since, _end > _start ? Environment.TickCount64 : 0);
         return true;
     }
@@ -150,9 +162,9 @@ internal sealed class FrameReader(int longest, ByteBudget? budget = null) : IDis
     }
 }
 
-/// <summary>Gathers frames until they are sent, all at once. Not thread-safe.</summary>
-/// <param name="limit">More bytes than that do not wait.</param>
-/// <param name="kept">The largest buffer that is used again.</param>
+/// <summary>Buffers outgoing frames so that they can be sent in batches. Not thread-safe.</summary>
+/// <param name="limit">The maximum number of queued bytes.</param>
+/// <param name="kept">The size of the largest buffer that is reused.</param>
 internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
 {
     internal const int Kept = 1024 * 1024;
@@ -161,15 +173,17 @@ internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
     private byte[] _leaving = [];
     private int _length;
 
-    // What goes before the rest: large frames are not copied.
+    // Large bodies, which are not copied, and the bytes that precede each. They are sent before _waiting.
     private readonly Queue<ReadOnlyMemory<byte>> _parts = new();
     private long _partBytes;
 
-    /// <summary>How many bytes wait.</summary>
+    /// <summary>The number of queued bytes.</summary>
     internal long Length => _partBytes + _length;
 
-    /// <summary>Adds a frame, which is both parts, unless too much waits already. The body belongs to the writer from
-    /// now on: a large one is not copied.</summary>
+    /// <summary>
+    /// Queues the head and the body as one frame, or returns false if that would exceed the limit. The writer takes
+    /// ownership of the body, because a large one is not copied.
+    /// </summary>
     internal bool TryAdd(ReadOnlySpan<byte> head, ReadOnlyMemory<byte> body = default)
     {
         var length = head.Length + body.Length;
@@ -199,7 +213,7 @@ internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
         _length = (int)needed;
     }
 
-    /// <summary>Lets go of what waits, and of its memory.</summary>
+    /// <summary>Discards the queued frames and releases the buffers.</summary>
     internal void Clear()
     {
         _parts.Clear();
@@ -208,7 +222,7 @@ internal sealed class FrameWriter(int limit, int kept = FrameWriter.Kept)
         _length = 0;
     }
 
-    /// <summary>Takes what is to be sent next; it stays as it is until the next call.</summary>
+    /// <summary>Dequeues the next bytes to send. They remain valid until the next call.</summary>
     internal bool TryTake(out ReadOnlyMemory<byte> bytes)
     {
         if (_parts.TryDequeue(out bytes))

@@ -2,7 +2,7 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Client.Network;
 
-/// <summary>Who makes a connection.</summary>
+/// <summary>The role of the side that opens a connection.</summary>
 internal enum Role
 {
     /// <summary>A client: its frames are client messages, and nothing else.</summary>
@@ -11,7 +11,7 @@ internal enum Role
     /// <summary>A node of the cluster: its frames are those of Akka.Remote.</summary>
     Node = 2,
 
-    /// <summary>The same, for a <see cref="PriorityConnection"/> of a connection that is there.</summary>
+    /// <summary>A node that opens the <see cref="PriorityConnection"/> of an existing connection.</summary>
     Lane = 3,
 
     /// <summary>A node that requests its peer's identity. The connection ends after the handshake.</summary>
@@ -44,10 +44,10 @@ internal sealed record HandshakeRequest(
     Role Role, int Oldest = HandshakeRequest.Version, int Newest = HandshakeRequest.Version, string From = "",
     string To = "", ReadOnlyMemory<byte> Nonce = default, int Port = 0, bool IsFront = false, string Space = "")
 {
-    /// <summary>The version that this program speaks.</summary>
+    /// <summary>The protocol version of this build.</summary>
     internal const int Version = 3;
 
-    /// <summary>No frame of a greeting is longer.</summary>
+    /// <summary>The maximum length of a handshake frame, in bytes.</summary>
     internal const int MaxLength = 1024;
 
     private const string Protocol = "recoverkv";
@@ -59,7 +59,7 @@ internal sealed record HandshakeRequest(
     {
         var writer = new WireWriter();
         writer.String(1, Protocol);
-        // Older releases warn of a role that they do not know, but not of a client that leaves at once.
+        // Older releases log a warning for an unknown role, but not for a client that disconnects at once.
         writer.Int(2, (int)(AsksIdentity ? Role.Client : Role));
         writer.Int(3, Oldest);
         writer.Int(4, Newest);
@@ -75,7 +75,7 @@ internal sealed record HandshakeRequest(
         return (byte)frame.Length == 0x16 ? [.. frame, 15 << 3, 0] : frame;
     }
 
-    /// <summary>Null if the frame is none.</summary>
+    /// <summary>Returns null if the frame is not a valid handshake request.</summary>
     internal static HandshakeRequest? Decode(byte[] frame)
     {
         string protocol = "", from = "", to = "", space = "";
@@ -124,7 +124,7 @@ internal sealed record HandshakeRequest(
 /// <param name="Nonce">Random bytes that the other side's proof must cover. A node that sends them to a client
 /// supports logins.</param>
 /// <param name="Proof">Between nodes: proof that the sender knows the cluster's secret.</param>
-/// <param name="Identity">Who the sender is, if the request asks for that. The proof covers it.</param>
+/// <param name="Identity">The sender's identity, if the request asks for it. The proof covers it.</param>
 /// <param name="Space">The key space of the request. An older node ignores that, and would serve the default
 /// space.</param>
 /// <param name="Redirect">From a node without that space: the addresses of nodes with it, separated by commas.</param>
@@ -132,7 +132,7 @@ internal sealed record HandshakeResponse(
     int Version, string Refusal = "", ReadOnlyMemory<byte> Nonce = default, ReadOnlyMemory<byte> Proof = default,
     ReadOnlyMemory<byte> Identity = default, string Space = "", string Redirect = "")
 {
-    /// <summary>The refusal that a node of a release without this handshake is taken to have given.</summary>
+    /// <summary>The refusal that is reported for a node whose release predates this handshake.</summary>
     internal const string OlderRelease =
         "the node speaks the protocol of an older release; upgrade the nodes (see docs/operate/upgrading.md)";
 
@@ -143,7 +143,7 @@ internal sealed record HandshakeResponse(
     {
         var writer = new WireWriter();
         writer.Int(1, Version);
-        // A frame of a greeting is short.
+        // Truncate the reason, because the length of a handshake frame is limited.
         writer.String(2, LogSanitizer.Clean(Refusal, 300));
         writer.Bytes(3, Nonce.Span);
         writer.Bytes(4, Proof.Span);
@@ -153,7 +153,7 @@ internal sealed record HandshakeResponse(
         return writer.ToArray();
     }
 
-    /// <summary>Null if the frame is none.</summary>
+    /// <summary>Returns null if the frame is not a valid handshake response.</summary>
     internal static HandshakeResponse? Decode(byte[] frame)
     {
         if (Disassociate.SequenceEqual(frame)) return new HandshakeResponse(0, OlderRelease);
@@ -201,8 +201,9 @@ internal static class Handshake
         await stream.WriteAsync(bytes, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The next frame; null if the connection ends before.</summary>
-    /// <exception cref="InvalidDataException">It sends no frames.</exception>
+    /// <summary>Returns the next frame, or null if the connection ends first.</summary>
+    /// <exception cref="InvalidDataException">The frame's length is invalid, or exceeds the reader's
+    /// limits.</exception>
     internal static async Task<byte[]?> ReceiveAsync(
         Stream stream, FrameReader incoming, CancellationToken cancellation)
     {

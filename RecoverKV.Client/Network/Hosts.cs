@@ -4,14 +4,16 @@ using System.Net.Sockets;
 
 namespace RecoverKV.Client.Network;
 
-/// <summary>Hosts as they stand in addresses: a name, an IPv4 address, or an IPv6 address in brackets.</summary>
+/// <summary>Handles the host part of an address: a name, an IPv4 address, or an IPv6 address in brackets.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Hosts
 {
-    /// <summary>The one way to write this host, as Akka takes a message only under the very address of the node; null
-    /// if it is none. IPv6 addresses may come without brackets where no port follows.</summary>
-    /// <param name="text">As a person wrote it.</param>
-    /// <param name="bare">Whether an IPv6 address may stand without brackets.</param>
+    /// <summary>
+    /// Validates a host, and returns null if it is invalid. An IPv6 address is returned in canonical notation, because
+    /// Akka accepts a message only if its address matches the node's exactly. Other hosts are returned unchanged.
+    /// </summary>
+    /// <param name="text">The host as the user entered it.</param>
+    /// <param name="bare">Whether to accept an IPv6 address without brackets. Use it where no port follows.</param>
     public static string? Normalize(string text, bool bare = false)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -19,7 +21,7 @@ public static class Hosts
         if (text.Contains(':', StringComparison.Ordinal))
         {
             var bracketed = text[0] == '[' && text[^1] == ']';
-            // Scopes (fe80::1%eth0) are of one machine: no other could use the address.
+            // A zone id (fe80::1%eth0) is local to one machine, so no other machine could use the address.
             return (bracketed || bare) && !text.Contains('%', StringComparison.Ordinal)
                 && IPAddress.TryParse(Bare(text), out var address)
                 && address.AddressFamily == AddressFamily.InterNetworkV6
@@ -27,18 +29,17 @@ public static class Hosts
                 : null;
         }
 
-        // Each label has a character; a name may end with the root's dot.
+        // Labels must not be empty, but a name may have a trailing dot.
         if (text[0] == '.' || text.Contains("..", StringComparison.Ordinal)) return null;
         return text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') ? text : null;
     }
 
-    /// <summary>Whether it is this machine, and only from this machine. Names other than localhost are not looked
-    /// up.</summary>
+    /// <summary>Whether the host is <c>localhost</c> or a loopback address. Names are not resolved.</summary>
     public static bool IsLoopback(string host) =>
         string.Equals(host, "localhost", StringComparison.OrdinalIgnoreCase)
         || IPAddress.TryParse(Bare(host), out var address) && IPAddress.IsLoopback(address);
 
-    /// <summary>Without the brackets, as sockets and name services take it.</summary>
+    /// <summary>Removes the brackets of an IPv6 address, for use with sockets and name resolution.</summary>
     public static string Bare(string host)
     {
         ArgumentNullException.ThrowIfNull(host);

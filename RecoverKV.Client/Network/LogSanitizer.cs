@@ -6,7 +6,7 @@ namespace RecoverKV.Client.Network;
 /// <summary>Makes untrusted text safe for a log or a terminal.</summary>
 internal static class LogSanitizer
 {
-    /// <summary>At most so many characters, and none that a terminal does not just show.</summary>
+    /// <summary>Replaces unprintable characters with "?", and any text beyond the length limit with "...".</summary>
     internal static string Clean(string text, int limit)
     {
         var clean = new StringBuilder();

@@ -13,11 +13,11 @@ namespace RecoverKV.Client.Network;
 internal sealed record PemBlock(string Label, int Line, string? Body);
 
 /// <summary>
-/// A PEM file as people save and concatenate them. .NET's own reader silently skips a block that it cannot parse, which
-/// would drop a CA from a bundle. Here every certificate is either read or reported.
+/// A PEM file, parsed leniently to allow for editors and concatenation. .NET's own reader silently skips a block that
+/// it cannot parse, which would drop a CA from a bundle. Here every certificate is either read or reported.
 /// </summary>
 /// <param name="Kind">What the file is for.</param>
-/// <param name="Path">Where it is.</param>
+/// <param name="Path">The file's path.</param>
 /// <param name="Text">Its ASCII characters.</param>
 internal sealed partial record PemFile(CredentialsFile Kind, string Path, string Text)
 {
@@ -134,8 +134,8 @@ internal sealed partial record PemFile(CredentialsFile Kind, string Path, string
         return new(Kind, Path, $"expected {expected} in PEM format, but the file {found}");
     }
 
-    // PEM is ASCII. Dropping zero bytes and blanking all others above ASCII reads UTF-8, UTF-16 and UTF-32, with byte
-    // order marks and no-break spaces, even where files of different encodings were concatenated.
+    // PEM is ASCII. Dropping zero bytes and replacing non-ASCII bytes with spaces handles UTF-8, UTF-16 and UTF-32,
+    // byte order marks and no-break spaces, even where files of different encodings were concatenated.
     private static string Ascii(ReadOnlySpan<byte> bytes)
     {
         var text = new StringBuilder(bytes.Length);
@@ -150,7 +150,7 @@ internal sealed partial record PemFile(CredentialsFile Kind, string Path, string
     [GeneratedRegex(@"^[ \t]*#.*", RegexOptions.Multiline)]
     private static partial Regex Comment();
 
-    // Without the dashes, which a word processor may have replaced.
+    // The pattern omits the dashes, which a word processor may have replaced.
     [GeneratedRegex(
         @"\b(?:(?<begin>BEGIN)|(?<end>END)) +"
         + @"(?<label>(?:[A-Z0-9]+ ){0,2}(?:CERTIFICATE REQUEST|CERTIFICATE|KEY|PKCS7))\b")]

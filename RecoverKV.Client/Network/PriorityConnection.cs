@@ -11,10 +11,10 @@ namespace RecoverKV.Client.Network;
 /// <param name="strand">The executor on which frames are sent.</param>
 internal sealed class PriorityConnection(Func<Task<Stream>> connect, Strand strand) : IThreadPoolWorkItem
 {
-    /// <summary>How many bytes a small frame has at most.</summary>
+    /// <summary>The maximum length of a frame on this connection, in bytes.</summary>
     internal const int Small = 4 * 1024;
 
-    // A firewall may have forgotten a connection that was not used for longer.
+    // After this many idle milliseconds the connection is reopened, because a firewall may have dropped its state.
     private const long Idle = 10_000;
     private const int Waiting = 256 * 1024;
 
@@ -26,7 +26,10 @@ internal sealed class PriorityConnection(Func<Task<Stream>> connect, Strand stra
     private bool _sends;
     private bool _closed;
 
-    /// <summary>Adds a frame, if the lane is there and free.</summary>
+    /// <summary>
+    /// Queues a frame, or returns false if the connection is not open or its queue is full. Starts connecting in the
+    /// background if necessary.
+    /// </summary>
     internal bool TryWrite(ReadOnlySpan<byte> head, ReadOnlyMemory<byte> body)
     {
         Stream? old = null;
@@ -55,7 +58,7 @@ internal sealed class PriorityConnection(Func<Task<Stream>> connect, Strand stra
         return added;
     }
 
-    /// <summary>Closes it for good.</summary>
+    /// <summary>Closes the connection permanently.</summary>
     internal void Close()
     {
         lock (_gate)
@@ -77,14 +80,14 @@ internal sealed class PriorityConnection(Func<Task<Stream>> connect, Strand stra
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or IOException)
         {
-            // Then there is no lane.
+            // The main connection carries all frames instead.
         }
 
         lock (_gate)
         {
             _connects = false;
             _stream = made;
-            // A peer that takes no lane is not asked again and again.
+            // Do not retry, because the peer may not accept priority connections.
             if (made is null) _closed = true;
             if (_closed) made?.Dispose();
         }

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RecoverKV.Client.Network;
 
-/// <summary>Joins a certificate with its private key, or says what is wrong with the two.</summary>
+/// <summary>Combines a certificate with its private key, or reports why that is not possible.</summary>
 internal static class PrivateKeys
 {
     private const string Rsa = "RSA", Ecdsa = "ECDSA";

@@ -5,18 +5,18 @@ using System.Runtime.CompilerServices;
 namespace RecoverKV.Client.Network;
 
 /// <summary>
-/// Runs what it is given one after the other, on whatever thread of the pool is free: what reads a socket, decodes,
-/// decides, encodes and writes. So a message changes threads where it enters the process and nowhere else; between
-/// threads a hop costs more than most of these steps. A node has one. Thread-safe.
+/// A serial executor: it runs work items one at a time, in order, on the thread pool. A node reads, decodes, handles,
+/// encodes and sends messages on one strand. A message therefore changes threads only when it enters the process, which
+/// matters because a thread switch costs more than most of these steps. Thread-safe.
 /// </summary>
-/// <remarks>Nothing on it may block, and nothing may throw: as on the pool itself, that ends the process.</remarks>
+/// <remarks>Work items must not block or throw. As on the thread pool, an exception ends the process.</remarks>
 /// <param name="schedule">Runs the strand in place of the thread pool. A client passes its event loop.</param>
 internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : IThreadPoolWorkItem
 {
-    /// <summary>How much it does before other work of the pool gets its turn.</summary>
+    /// <summary>The maximum number of work items in one turn, after which the strand yields its thread.</summary>
     internal const int Turn = 64;
 
-    // A quarter of a millisecond. A request of a quiet space waits for several slices on its way.
+    // A quarter of a millisecond. It is short because a request to a quiet key space waits for several slices.
     private static readonly long TimeSlice = Stopwatch.Frequency / 4000;
 
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _queue = new();
@@ -30,17 +30,20 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     /// its turn after a time slice.</summary>
     internal bool IsTimeSliced { get; set; }
 
-    /// <summary>Runs it after what was given before.</summary>
+    /// <summary>Queues a work item to run after all earlier ones.</summary>
     internal void Execute(IThreadPoolWorkItem run)
     {
         _queue.Enqueue(run);
         if (Take()) Schedule();
     }
 
-    /// <summary>As <see cref="Execute(IThreadPoolWorkItem)"/>, but if the strand is idle, then before this returns and
-    /// on this thread. For threads that hold no lock.</summary>
-    /// <param name="run">What is to be run.</param>
-    /// <param name="isWanted">Whether this thread has other work by now, and hands the strand on. Null: never.</param>
+    /// <summary>
+    /// Like <see cref="Execute(IThreadPoolWorkItem)"/>, but runs a turn on the calling thread if the strand is idle and
+    /// may borrow threads. The caller must hold no lock.
+    /// </summary>
+    /// <param name="run">The work item.</param>
+    /// <param name="isWanted">If given, it is called after each item. It returns true if the calling thread has other
+    /// work, which ends the turn early.</param>
     internal void ExecuteHere(IThreadPoolWorkItem run, Func<bool>? isWanted = null)
     {
         _queue.Enqueue(run);
@@ -68,13 +71,13 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
             if (isWanted?.Invoke() is true || end != 0 && Stopwatch.GetTimestamp() >= end) break;
         }
 
-        // Whoever adds something from here on takes the strand himself; what was added before is seen below.
+        // After this release, a producer acquires the strand itself. The check below finds items queued before it.
         Interlocked.Exchange(ref _taken, 0);
         if (!_queue.IsEmpty && Take()) Schedule();
     }
 
-    /// <summary>Lets one asynchronous method after the other go on on the strand, by awaiting it; used by one at a
-    /// time.
+    /// <summary>
+    /// A reusable awaitable that resumes an async method on the strand. Only one method may await it at a time.
     /// </summary>
     internal sealed class Entry(Strand strand) : IThreadPoolWorkItem, ICriticalNotifyCompletion
     {

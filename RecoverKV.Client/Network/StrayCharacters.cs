@@ -32,7 +32,7 @@ internal static class StrayCharacters
         return rest.ToString();
     }
 
-    /// <summary>A character as a message names it, such as "a no-break space (U+00A0)".</summary>
+    /// <summary>Describes a character for an error message, such as "a no-break space (U+00A0)".</summary>
     internal static string Name(char c) => c switch
     {
         ' ' => "a space",
@@ -49,8 +49,10 @@ internal static class StrayCharacters
         _ => "a character that is not ASCII",
     } + $" (U+{(int)c:X4})";
 
-    /// <summary>What a file or a paste has probably added to a name or a password, such as "ends with a space
-    /// (U+0020)"; null if nothing.</summary>
+    /// <summary>
+    /// Describes a character that was probably added to a name or a password by accident, such as "ends with a space
+    /// (U+0020)". Returns null if there is none.
+    /// </summary>
     internal static string? Find(string text)
     {
         if (text is [var first, ..] && IsBlank(first)) return $"starts with {Name(first)}";

@@ -35,7 +35,7 @@ internal sealed class TrustAnchors(X509Certificate2Collection authorities)
         using var chain = new X509Chain { ChainPolicy = NewPolicy() };
         chain.ChainPolicy.ApplicationPolicy.Add(use.Oid);
         chain.ChainPolicy.ExtraStore.AddRange(authorities);
-        // The configured certificate of a CA counts, with its constraints, and not another one for the same key.
+        // Use a CA's configured certificate, with its constraints, instead of a presented one for the same key.
         foreach (var presented in intermediates ?? [])
         {
             if (!authorities.Any(a => IsSameCa(a, presented))) chain.ChainPolicy.ExtraStore.Add(presented);

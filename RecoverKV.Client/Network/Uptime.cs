@@ -2,12 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace RecoverKV.Client.Network;
 
-/// <summary>How long this machine has been on.</summary>
+/// <summary>A monotonic clock that measures the time since boot.</summary>
 internal static class Uptime
 {
     private const int SinceBoot = 7;
 
-    /// <summary>In milliseconds, those included in which it slept: leases end meanwhile.</summary>
+    /// <summary>
+    /// The uptime in milliseconds. On 64-bit Linux it uses CLOCK_BOOTTIME to include time spent suspended, because
+    /// leases expire during that time too.
+    /// </summary>
     internal static long Now =>
         OperatingSystem.IsLinux() && Environment.Is64BitProcess && Read(SinceBoot, out var time) == 0
             ? time.Seconds * 1000 + time.Nanoseconds / 1_000_000
