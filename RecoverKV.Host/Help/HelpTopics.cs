@@ -44,7 +44,7 @@ internal static class HelpTopics
         "recoverkv status",
     ];
 
-    /// <summary>The environment variables that the program reads.</summary>
+    /// <summary>The program's own environment variables. docs/use/cli.md also lists the standard ones.</summary>
     public static IReadOnlyList<(string Name, string Meaning)> Variables =>
     [
         ("RECOVERKV_PROFILE", "The default for --profile."),
@@ -86,6 +86,15 @@ internal static class HelpTopics
 
             Each node logs to node.log in its data directory. To deploy on several machines, use `init`. For tests,
             `--port 0 --json` starts a temporary cluster on free ports and prints its addresses (docs/use/embedding.md).
+
+            SIGTERM and SIGHUP also stop the cluster gracefully, but under nohup SIGHUP is ignored. A node that has not
+            responded for 60 s is killed and restarted. If the default port of an API is in use, that node runs without
+            the API; a port that you chose must be free. A spare starts in every later run until its directory is
+            deleted.
+
+            `member add` and `member remove` start and stop the nodes named node1 to node99 on 127.0.0.1 or localhost.
+            After the first change, DIR/up.members records the nodes, so later runs ignore --nodes and refuse another
+            --port.
             """,
             "recoverkv up",
             "recoverkv up --nodes 5 --data /tmp/demo --fresh",
@@ -126,6 +135,9 @@ internal static class HelpTopics
             """
             Prints the uid of the write (its position in the cluster's log) and, on a line that starts with "old", the
             previous value if there was one.
+
+            A put without --ttl, --lease or --keep-lease makes the key permanent. A user who may write the key but not
+            read it sees no previous value.
             """,
             "recoverkv put greeting hello",
             "recoverkv put service/web1 10.0.0.7:80 --ttl 30s",
@@ -144,7 +156,7 @@ internal static class HelpTopics
         "delete" => new(
             """
             Prints the uid of the write and the previous value; with --prefix, the number of deleted keys. Exits with
-            code 1 if there was nothing to delete. `del` is an alias.
+            code 1 if there was nothing to delete. An empty prefix is refused. `del` is an alias.
             """,
             "recoverkv delete greeting",
             "recoverkv delete --prefix sessions/"),
@@ -166,6 +178,8 @@ internal static class HelpTopics
         "incr" => new(
             """
             Prints the new value. A key that does not exist counts as 0.
+
+            The exit code is 3 if the value is not a decimal 64-bit integer, or if the sum overflows.
             """,
             "recoverkv incr visits",
             "recoverkv incr stock/apples --by -3"),
@@ -179,12 +193,28 @@ internal static class HelpTopics
 
             The requests are put KEY VALUE, get KEY and del KEY, and accept options such as --prefix. The transaction is
             atomic. The command prints SUCCESS or FAILURE and then the responses; FAILURE means exit code 1.
+
+            The operators are =, !=, < and >. A line that starts with # is a comment. The full syntax of the requests
+            is:
+
+              put KEY (VALUE | --ignore-value) [--prev-kv]
+                  [--lease ID | --ttl DURATION | --ignore-lease]
+              get KEY [RANGE_END | --prefix | --from-key] [--limit N] [--rev N]
+                  [--keys-only] [--count-only] [--order ASCEND|DESCEND]
+                  [--sort-by KEY|VERSION|CREATE|MODIFY|VALUE]
+              del KEY [RANGE_END | --prefix | --from-key] [--prev-kv]
+
+            Nothing is applied if the input ends before the third empty line, or if anything but comments follows it. If
+            a pipe is still open 1 s after the transaction, the command warns, stops reading and runs it.
             """,
             "printf 'ver(\"k\") = \"0\"\\n\\nput k first\\n\\nget k\\n\\n' | recoverkv txn"),
         "shell" => new(
             """
             Opens a prompt with line editing and history. Type "help" for the available commands. If standard input is
             not a terminal, runs one command per line. The exit code is that of the last command that failed, or 0.
+
+            Quote arguments as 'literal' or "with \n escapes". The history is kept in ~/.local/share/recoverkv/history,
+            without the lines that may contain a password.
             """,
             "recoverkv shell",
             "printf 'put a 1\\nget a\\n' | recoverkv shell"),
@@ -192,6 +222,9 @@ internal static class HelpTopics
             """
             Prints one line per change until you press Ctrl-C. Each change is reported once, in revision order. If a
             node fails, the watch resumes on another one.
+
+            A program runs for one event at a time. If it fails, the command exits with code 3 and reports the revision
+            to resume from.
             """,
             "recoverkv watch config/",
             "recoverkv watch --only config/app --revision 18 --format ndjson",
@@ -241,6 +274,10 @@ internal static class HelpTopics
             receive SIGTERM, then SIGKILL after a tenth of --ttl. A paused process can outlast its lease, so protect
             external resources with the fencing token. A signal that ends this command stops the program first; on
             Linux, even kill -9 does not leave it running.
+
+            After such a signal, or one that ends the program, the lock is released when all children have exited. A
+            second signal other than SIGHUP kills them. Ctrl-C reaches the program from the terminal, and the program
+            decides whether to exit. If it exits by itself, its background processes keep running.
             """,
             "recoverkv lock nightly -- ./job.sh",
             "recoverkv lock nightly --wait 0 --ttl 30s -- ./job.sh"),
@@ -264,6 +301,10 @@ internal static class HelpTopics
             The format, gzip, UTF-16, line endings, the delimiter and a header or title are detected from the first MiB
             and reported on standard error. An ambiguous or foreign input stores nothing, and the message names the
             option that decides it.
+
+            A header names a key column (key, name, id, ...) and a value column (value, val, ...); other columns are
+            ignored. Text that is not Unicode is stored unchanged, but needs --encoding if its lines end with CRLF or
+            CR. Damage after the first MiB, such as truncated gzip, stops the load; the records before it stay stored.
             """,
             "recoverkv load data.tsv",
             "etcdctl get --prefix / -w json | recoverkv load - --dry-run",
@@ -312,6 +353,8 @@ internal static class HelpTopics
             A new node is a learner at first: it copies the data and does not vote. The cluster promotes it to a member
             when it has caught up. The cluster keeps serving requests during a change, and refuses one that could cost
             the quorum. Every change is safe to repeat. The procedures are in docs/operate/members.md.
+
+            --wait has no time limit, and interrupting it does not undo the change.
             """,
             "recoverkv member list",
             "recoverkv member add node4 10.0.0.4:4051 --wait",
@@ -475,8 +518,8 @@ internal static class HelpTopics
             "recoverkv role revoke-permission shop shop/ --prefix"),
         "auth" => new(
             """
-            Authentication is off in a new cluster: whoever can connect may do everything. To turn it on, add the user
-            root and then run `auth enable`. See docs/operate/security.md.
+            Authentication is off in a new cluster, unless `init` has set it up. Whoever can connect may then do
+            everything. To turn it on, add the user root and then run `auth enable`. See docs/operate/security.md.
             """,
             "recoverkv user add root",
             "recoverkv auth enable",
@@ -587,6 +630,9 @@ internal static class HelpTopics
 
             With --into-space, the copy becomes a new key space of a running pool. --contact, --profile and the options
             that begin with --pool- apply to that pool.
+
+            A failure leaves no data directory behind. If the process is killed, import.partial stays in DIR until the
+            next import.
             """,
             "recoverkv import --etcd 10.0.0.1:2379",
             "recoverkv import --etcd 10.0.0.1:2379 imported --nodes a,b,c",
