@@ -17,7 +17,8 @@ internal sealed partial class CommandsPage
         details and examples. [Command line](../use/cli.md) describes exit codes, formats and environment variables.
 
         Options that several commands have are described once, under [Connection options](#connection-options) and
-        [Shared options](#shared-options). A command's entry names them after "Shared".
+        [Shared options](#shared-options). A command's entry names them after "Shared". The options of an entry such as
+        `recoverkv lease COMMAND` apply to all its subcommands.
         """;
 
     private readonly Command _root;
@@ -28,13 +29,14 @@ internal sealed partial class CommandsPage
     {
         _root = root;
         _connection = RowsOf(Named("get"), "Connection options");
+        var rows = LeavesOf(root).SelectMany(OptionsOf).ToList();
         // If a name has several meanings, only the most frequent one is shared.
         _shared =
         [
-            .. LeavesOf(root).SelectMany(OptionsOf).CountBy(row => row).Where(uses => uses.Value > 1)
+            .. rows.CountBy(row => row).Where(uses => uses.Value > 1)
                 .OrderByDescending(uses => uses.Value).Select(uses => uses.Key)
                 .ExceptBy(_connection.Select(row => row.Name), row => row.Name)
-                .OrderBy(row => row.Name, StringComparer.Ordinal),
+                .OrderBy(row => rows.IndexOf(row)),
         ];
     }
 
@@ -56,24 +58,35 @@ internal sealed partial class CommandsPage
 
     private Command Named(string name) => _root.Subcommands.Single(command => command.Name == name);
 
-    private IEnumerable<string> SectionOf(string name) =>
-        LeavesOf(Named(name)).SelectMany(EntryOf).Prepend($"### {name}");
-
-    private IEnumerable<string> EntryOf(Command command)
+    private IEnumerable<string> SectionOf(string name)
     {
-        var options = OptionsOf(command);
+        var command = Named(name);
+        var common = CommonOptionsOf(command);
+        yield return $"### {name}";
+        if (command.Subcommands.Count > 0) yield return EntryOf(command, common);
+        foreach (var leaf in LeavesOf(command)) yield return EntryOf(leaf, [.. OptionsOf(leaf).Except(common)]);
+    }
+
+    private string EntryOf(Command command, List<HelpRow> options)
+    {
         var own = options.Except(_connection).Except(_shared).ToList();
-        var shared = options.Intersect(_shared).Select(row => $"`{row.Name}`").ToList();
-        if (_connection.TrueForAll(row => options.Exists(option => option.Name == row.Name)))
-            shared.Insert(0, "connection");
-        else
-            shared.AddRange(options.Intersect(_connection).Select(row => $"`{row.Name}`"));
+        var shared = NamesOf(options.Intersect(_shared));
+        var missing = NamesOf(_connection).Except(NamesOf(options)).ToList();
+        if (missing.Count == 0) shared.Insert(0, "connection");
+        else if (missing.Count <= 2) shared.Insert(0, $"connection (except {string.Join(", ", missing)})");
+        else shared.AddRange(NamesOf(options.Intersect(_connection)));
 
         var note = shared.Count == 0 ? "" : $" Shared: {string.Join(", ", shared)}.";
-        yield return $"**`{BlockOf(command, "Usage").Trim()}`**";
-        yield return Wrap($"{Markdown(command.Description!)}.{note}", "");
-        if (own.Count > 0) yield return ListOf(own);
+        return $"**`{BlockOf(command, "Usage").Trim()}`**\n\n"
+            + Wrap($"{Markdown(command.Description!)}.{note}", "")
+            + (own.Count == 0 ? "" : $"\n\n{ListOf(own)}");
     }
+
+    private static List<string> NamesOf(IEnumerable<HelpRow> rows) => [.. rows.Select(row => $"`{row.Name}`")];
+
+    private static List<HelpRow> CommonOptionsOf(Command parent) => parent.Subcommands.Count == 0
+        ? []
+        : LeavesOf(parent).Select(OptionsOf).Aggregate((common, next) => common.FindAll(next.Contains));
 
     private static List<HelpRow> OptionsOf(Command command) =>
         [.. RowsOf(command, "Options"), .. RowsOf(command, "Connection options")];
@@ -103,7 +116,7 @@ internal sealed partial class CommandsPage
     private static partial Regex Row();
 
     // Text that is code already, the name of an option, or a lone dash, which could start a list item.
-    [GeneratedRegex(@"`[^`]+`|--[\w-]+|(?<= )-(?= )")]
+    [GeneratedRegex(@"`[^`]+`|--[\w=-]+|(?<= )-(?= )")]
     private static partial Regex Code();
 
     [GeneratedRegex(@"\S.{0,117}(?= |$)")]
