@@ -48,7 +48,14 @@ internal sealed class GrpcTransport(HttpMessageHandler connections) : IEtcdTrans
 
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
         "http://localhost",
-        new() { HttpHandler = connections, DisposeHttpClient = true, ThrowOperationCanceledOnCancellation = true });
+        new()
+        {
+            HttpHandler = connections,
+            DisposeHttpClient = true,
+            ThrowOperationCanceledOnCancellation = true,
+            // As in etcd's own client: one response to a watch of past revisions can exceed the default of 4 MiB.
+            MaxReceiveMessageSize = null,
+        });
 
     public async Task<JsonObject> CallAsync(string path, JsonObject request, string? token)
     {
