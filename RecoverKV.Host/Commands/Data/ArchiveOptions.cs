@@ -22,7 +22,7 @@ internal sealed class ArchiveOptions
         "The URL of an S3-compatible store. Default: $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, or else AWS.");
 
     private readonly Option<string?> _region =
-        Text("--s3-region", "NAME", "The bucket's region. Default: $AWS_REGION, or else us-east-1.");
+        Text("--s3-region", "NAME", "The bucket's region. Default: $AWS_REGION, $AWS_DEFAULT_REGION, or else us-east-1.");
 
     private readonly Option<string?> _credentials = Text(
         "--s3-credentials-file", "FILE", "A file in the format of ~/.aws/credentials. Default: the environment.");

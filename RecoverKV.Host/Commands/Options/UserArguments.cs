@@ -47,7 +47,7 @@ internal sealed class UserArguments
         (_terminal, _passwordVariable) = (terminal, otherVariable ?? PasswordInput.Variable);
         _user.Description = "Log in as this user." + (otherVariable is null ? $" Default: ${UserVariable}." : "");
         _file.Description = "Read the user's password from the first line of this file, or of standard input. "
-            + $"Default: ${_passwordVariable}, or else a prompt.";
+            + $"Default: ${_passwordVariable}, {(otherVariable is null ? $"${FileVariable}, " : "")}or else a prompt.";
         command.Add(_user);
         command.Add(_file);
         if (otherVariable is null) command.Add(_withoutTls = Arguments.Flag(WithoutTls, WithoutTlsDescription));

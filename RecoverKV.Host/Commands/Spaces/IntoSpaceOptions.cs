@@ -10,7 +10,7 @@ internal sealed class IntoSpaceOptions
         "--into-space", "NAME", "Create this key space in a running pool, instead of data directories.");
 
     private readonly Option<string> _contact = Contacts.NewOption(
-        $"The nodes of that pool. Default: ${Contacts.Variable}, those of the profile, or else {Contacts.Default}.");
+        $"The target pool. Default: ${Contacts.Variable}, those of the profile, or else {Contacts.Default}.");
 
     private readonly Option<double> _timeout;
     private readonly SpaceSettingsOptions _settings;
