@@ -81,7 +81,11 @@ public sealed class EtcdMembersSpec
 
         await admin.RemoveMemberAsync("a");
 
-        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(watch.NextAsync)).StatusCode);
+        // The node also closes the connection with HTTP/2's NO_ERROR, which .NET's client may report instead.
+        var end = (await Assert.ThrowsAsync<RpcException>(watch.NextAsync)).Status;
+        Assert.True(
+            end.StatusCode == StatusCode.Unavailable || end.DebugException is HttpProtocolException { ErrorCode: 0 },
+            $"{end}");
         await Assert.ThrowsAsync<RpcException>(() => first.Client.RangeAsync(new() { Key = B("k") }));
         await second.Client.PutAsync("k", large);
         Assert.Equal(2, (await second.Client.RangeAsync(new() { Key = B("k"), KeysOnly = true })).Kvs[0].Version);
