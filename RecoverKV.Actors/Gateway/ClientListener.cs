@@ -16,8 +16,8 @@ namespace RecoverKV.Actors.Gateway;
 /// </summary>
 internal sealed class ClientListener
 {
-    /// <summary>Who has said nothing for so long makes place for another, in milliseconds: a client connects anew when
-    /// it has something to say.</summary>
+    /// <summary>The idle time after which a connection may be evicted, in milliseconds. Its client reconnects for the
+    /// next request.</summary>
     private const long Idle = 5_000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -26,15 +26,11 @@ internal sealed class ClientListener
     private readonly Strand _strand;
     private readonly ConcurrentDictionary<ClientConnection, byte> _connections = [];
 
-    // Large messages that are half there, and answers that are not taken.
+    // The memory for partly received large requests, and for responses that clients have not read.
     private readonly ByteBudget _incoming;
     private readonly ByteBudget _outgoing;
     private volatile bool _closed;
 
-    /// <param name="system">Of the node.</param>
-    /// <param name="context">Of the node.</param>
-    /// <param name="strand">Of the node.</param>
-    /// <param name="warn">Told of who is closed, and why.</param>
     internal ClientListener(ExtendedActorSystem system, ListenerContext context, Strand strand, Action<string> warn)
     {
         (_system, _context, _strand, Warn) = (system, context, strand, warn);
@@ -44,6 +40,7 @@ internal sealed class ClientListener
         _ = SweepAsync();
     }
 
+    /// <summary>Logs which connection was closed, and why.</summary>
     internal Action<string> Warn { get; }
 
     /// <summary>Whether the memory limit allows no more connections.</summary>
@@ -52,7 +49,7 @@ internal sealed class ClientListener
     /// <summary>Reads the frames of a connection that is new.</summary>
     internal FrameReader NewReader() => new(HandshakeRequest.MaxLength, _incoming);
 
-    /// <summary>A connection that has greeted as a client. That of a node's front does not count in the
+    /// <summary>Serves a client's connection after its handshake. That of a node's front does not count in the
     /// metrics.</summary>
     internal void Enter(
         Socket socket, Stream stream, FrameReader incoming, bool isFront = false, ClientCredentials? credentials = null)
@@ -73,10 +70,10 @@ internal sealed class ClientListener
 
     internal void Leave(ClientConnection connection) => _connections.TryRemove(connection, out _);
 
-    /// <summary>Whether answers to reads may take so much more: the rest is for what must be said.</summary>
+    /// <summary>Whether responses to reads may use this many more bytes. A quarter is kept for others.</summary>
     internal bool HasRoom(long bytes) => _outgoing.Taken + bytes <= _outgoing.MaxBytes / 4 * 3;
 
-    /// <summary>Before so many bytes are added: if there is no room left, those who hold most of it must go.</summary>
+    /// <summary>Closes the connections with the most unsent data until this many more bytes fit.</summary>
     internal void MakeRoom(long bytes)
     {
         while (_outgoing.Taken + bytes > _outgoing.MaxBytes)
@@ -98,7 +95,7 @@ internal sealed class ClientListener
         return true;
     }
 
-    /// <summary>Closes those that do not come to the end of a message.</summary>
+    /// <summary>Closes the connections that have stalled in the middle of a message.</summary>
     internal void Sweep(long now)
     {
         foreach (var connection in _connections.Keys) connection.Sweep(now);
@@ -124,7 +121,7 @@ internal sealed class ClientListener
         foreach (var connection in _connections.Keys) connection.Close();
     }
 
-    // Who comes while the node starts is heard when it has.
+    // A client that connects while the node is starting waits for the gateway.
     private async Task BeginAsync(ClientConnection connection) =>
         connection.Begin(await _context.Gateway.ConfigureAwait(false));
 }

@@ -8,7 +8,7 @@ using RecoverKV.Simulation.Linearizability;
 
 namespace RecoverKV.Chaos;
 
-/// <summary>The results of a run as a section of the results page.</summary>
+/// <summary>The report of a run, in Markdown.</summary>
 internal static class ChaosReport
 {
     public static string Text(ChaosOptions options, ChaosResult result)

@@ -32,7 +32,7 @@ internal sealed class ConnectionFloodRun(int idle, int noisy, int files, bool tl
     private string? _failure;
 
     /// <summary>Runs it.</summary>
-    /// <returns>The section of the results page, and whether all went as it should.</returns>
+    /// <returns>The report, and whether the run has passed.</returns>
     public async Task<(string Text, bool Holds)> RunAsync()
     {
         string[] command =

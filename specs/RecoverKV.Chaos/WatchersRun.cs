@@ -53,7 +53,7 @@ internal sealed class WatchersRun(TimeSpan stop, TextWriter output)
     private readonly List<string> _violations = [];
 
     /// <summary>Runs it.</summary>
-    /// <returns>The section of the results page, and what must not be.</returns>
+    /// <returns>The report and the violations.</returns>
     public async Task<(string Text, IReadOnlyList<string> Violations)> RunAsync(CancellationToken cancellation)
     {
         string text;

@@ -4,7 +4,7 @@ using RecoverKV.Simulation;
 
 namespace RecoverKV.Chaos.CrashPoints;
 
-/// <summary>The results of a run as a section of the results page.</summary>
+/// <summary>The report of a run, in Markdown.</summary>
 internal static class CrashPointsReport
 {
     public static string Text(CrashPointsOptions options, CrashPointsResult result)
