@@ -49,8 +49,8 @@ internal sealed record BenchSettings
 internal sealed class BenchOptions
 {
     private readonly Option<string> _contact = Contacts.NewOption(
-        "Measure the running cluster with these nodes. Default: $RECOVERKV_CONTACT, or else a temporary three-node "
-        + "cluster.");
+        "Measure the running cluster with these nodes; not for `bench recovery` or --kill. Default: "
+        + "$RECOVERKV_CONTACT, or else a temporary three-node cluster.");
 
     private readonly Option<double> _timeout = Arguments.Seconds(
         "--timeout", 10, "The time limit for each request.");

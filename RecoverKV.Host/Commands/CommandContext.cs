@@ -79,12 +79,16 @@ internal sealed class CommandContext
 
     /// <summary>A command that injects a fault into a node. Only the default space accepts those.</summary>
     public Command NewFaultCommand(
-        string name, string description, Func<ParseResult, RecoverKvClient, CancellationToken, Task<int>> run) =>
-        NewCommand(name, description, parsed =>
+        string name, string description, Func<ParseResult, RecoverKvClient, CancellationToken, Task<int>> run)
+    {
+        var command = NewCommand(name, description, parsed =>
         {
             SpaceOption.Refuse(parsed, $"{name} does not apply to a single key space");
             return (client, cancellation) => run(parsed, client, cancellation);
         });
+        if (command.Options.FirstOrDefault(option => option.Name == SpaceOption.Name) is { } space) space.Hidden = true;
+        return command;
+    }
 
     /// <summary>A command that manages the pool, and so always uses the default space.</summary>
     public Command NewPoolCommand(string name, string description, Func<ParseResult, StoreCall> read)

@@ -61,6 +61,7 @@ internal sealed class ShowHelpAction(bool isShell) : SynchronousCommandLineActio
                     + $"matches `up`: {Contacts.Default}."),
                 ($"{Profile.Option} PATH", "Take the nodes and certificates from this profile, or from `none`."),
                 ("--timeout DURATION", "The time limit for each request."),
+                ($"{SpaceOption.Name} NAME", "Use this key space instead of the default space."),
                 ("--zone NAME", "Prefer the nodes of this zone for reads and watches."),
                 ("--cacert FILE", "Use TLS, with this CA certificate."),
                 ("--cert FILE", "The client certificate."),

@@ -23,8 +23,8 @@ internal static class UpCommand
     public static Command Create(Terminal terminal)
     {
         var nodes = Arguments.Number("--nodes", 3, 1, 9,
-            "The number of nodes of a new cluster. While `up` runs, `member add node4 127.0.0.1:4054` starts another "
-            + "node, and `member remove node4` stops it.");
+            "The number of nodes. Later runs need the same number, unless the membership has changed. While `up` runs, "
+            + "`member add node4 127.0.0.1:4054` starts another node, and `member remove node4` stops it.");
         var spares = Arguments.Number("--spares", 0, 0, Run - 1,
             "The number of further nodes, which host key spaces but are not members of the default space.");
         var data = Arguments.NeverEmpty(new Option<string>("--data")
@@ -50,23 +50,23 @@ internal static class UpCommand
         var grpcPort = Arguments.Number(
             "--grpc-port", GrpcOptions.DefaultPort, 0, 65_535,
             "The localhost port of the gRPC endpoint for clients of the original RecoverKV; 0 disables it. With a "
-            + "non-default --port, the endpoint is disabled unless you set this option.");
+            + "custom nonzero --port, the endpoint is disabled unless you set this option.");
         var noGrpc = new Option<bool>("--no-grpc") { Description = "Disable the gRPC endpoint." };
         var actorPort = Arguments.Number(
             "--actor-port", ActorApiSettings.DefaultPort, 0, 65_000,
             "The loopback port of node1's remote actor API for Akka.NET programs; 0 disables it. The other nodes use "
-            + "the following ports. With a non-default --port, the API is disabled unless you set this option.");
+            + "the following ports. With a custom nonzero --port, the API is disabled unless you set this option.");
         var noActors = new Option<bool>("--no-actors") { Description = "Disable the remote actor API." };
         var etcdPort = Arguments.Number(
             "--etcd-port", EtcdSettings.DefaultPort, 0, 65_000,
             "The loopback port of node1's etcd API; 0 disables it. The other nodes use the following ports. By "
-            + "default, the nodes use 2379, 22379, 32379, 32380 and so on. With a non-default --port, the API is "
+            + "default, the nodes use 2379, 22379, 32379, 32380 and so on. With a custom nonzero --port, the API is "
             + "disabled unless you set this option.");
         var noEtcd = new Option<bool>("--no-etcd") { Description = "Disable the etcd API." };
         var httpPort = Arguments.Number(
             "--http-port", HttpSettings.DefaultPort, 0, 65_000,
             "The loopback port of node1's console, metrics and probes; 0 disables it. The other nodes use the "
-            + "following ports. With a non-default --port, it is disabled unless you set this option.");
+            + "following ports. With a custom nonzero --port, it is disabled unless you set this option.");
         var noHttp = new Option<bool>("--no-http") { Description = "Disable the console, metrics and probes." };
         var json = Arguments.Flag(
             "--json",

@@ -13,7 +13,8 @@ internal sealed class BumpRevisionOption
     public Option<string?> Option { get; } = new("--bump-revision")
     {
         Description = "Add N to the revision and the uid, and mark all earlier revisions as compacted. Choose more "
-            + "than the number of writes that may have been lost, such as 1000000000.",
+            + "than the number of writes that may have been lost, such as 1000000000. For an archive, that is the "
+            + "default, and the number of archived writes after the restored point is added.",
         HelpName = "N",
     };
 

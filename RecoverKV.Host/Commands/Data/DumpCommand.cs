@@ -41,7 +41,8 @@ internal static class DumpCommand
         var includeLeased = Arguments.Flag(
             "--include-leased", "Also export keys that have a lease or TTL. Loading them makes them permanent.");
         var json = Arguments.Flag(
-            "--json", "Print the result as JSON. Without FILE, it goes to standard error, and the format is ndjson.");
+            "--json",
+            "Print the result as JSON. Without FILE, it goes to standard error, and the default format is ndjson.");
         var prefix = ArchiveOptions.Text("--prefix", "PREFIX", "Export only the keys that start with this text.");
         var from = ArchiveOptions.Text(
             "--from", "URL", "Read an archive instead of a running cluster: s3://BUCKET/PREFIX or a directory.");

@@ -21,8 +21,8 @@ internal sealed class RestoreCommand
 
     private readonly Argument<string> _directory = Arguments.NeverEmpty(new Argument<string>("DIR")
     {
-        Description = "The directory in which to create one data directory per node, named after the node. Default for "
-            + "an archive: data.",
+        Description = "The directory in which to create one data directory per node, named after the node. Only an "
+            + "archive has a default: data.",
         Arity = ArgumentArity.ZeroOrOne,
     });
 

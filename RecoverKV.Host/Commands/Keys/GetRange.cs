@@ -14,11 +14,11 @@ internal sealed class GetRange
         "--prefix", "Print all keys that start with KEY, each followed by its value on the next line.");
 
     private readonly Option<bool> _fromKey = Arguments.Flag("--from-key", "Like --prefix, for all keys from KEY on.");
-    private readonly Option<long> _limit = Arguments.Limit("With --prefix, print at most N keys; 0 means no limit.");
-    private readonly Option<bool> _keysOnly = Arguments.Flag("--keys-only", "With --prefix, print only the keys.");
+    private readonly Option<long> _limit = Arguments.Limit("For a range, print at most N keys; 0 means no limit.");
+    private readonly Option<bool> _keysOnly = Arguments.Flag("--keys-only", "For a range, print only the keys.");
 
     private readonly Option<bool> _valuesOnly = Arguments.Flag(
-        "--print-value-only", "With --prefix, print only the values.");
+        "--print-value-only", "For a range, print only the values.");
 
     /// <summary>Adds the options to the command.</summary>
     public GetRange(Command command)

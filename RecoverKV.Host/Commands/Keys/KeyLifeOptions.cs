@@ -9,7 +9,8 @@ namespace RecoverKV.Host.Commands;
 internal sealed class KeyLifeOptions
 {
     private readonly Option<long> _lease = Arguments.Lease("--lease",
-        "Attach the key to this lease. The key is deleted when the lease expires or is revoked.");
+        "Attach the key to this lease. The key is deleted when the lease expires or is revoked. An unknown lease "
+        + "gives exit code 3.");
 
     private readonly Option<double> _timeToLive = Arguments.TimeToLive(
         "Delete the key after this time, unless it is written again.");

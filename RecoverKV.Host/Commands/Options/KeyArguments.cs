@@ -31,7 +31,7 @@ internal sealed class KeyArguments
             };
             _file = Arguments.NeverEmpty(new Option<string>("--file")
             {
-                Description = "Read the value from this file, or from standard input.",
+                Description = "Read the value from this file, or from standard input. It is not decoded.",
                 HelpName = DashArguments.FileOrStream,
             });
             command.Add(_value);

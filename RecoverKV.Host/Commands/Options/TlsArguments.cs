@@ -35,7 +35,8 @@ internal sealed class TlsArguments
             {
                 Description = "Take the nodes and certificates from this profile, such as the one that `init` writes, "
                     + $"or from `{Profile.None}`. Default: ${Profile.Variable}, or else "
-                    + $"~/.config/recoverkv/{Profile.FileName} if it exists.",
+                    + $"~/.config/recoverkv/{Profile.FileName} if it exists. `bench` and `check` take a profile's "
+                    + "nodes only with this option.",
                 HelpName = "PATH",
             }));
         }

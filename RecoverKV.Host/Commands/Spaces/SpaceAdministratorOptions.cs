@@ -8,11 +8,12 @@ internal sealed class SpaceAdministratorOptions
 {
     private readonly Option<string?> _name = ArchiveOptions.Text(
         "--admin", "USER",
-        "Enable authentication in the space, with this user as its root. Default: the name in your certificate if the "
-        + "pool has authentication enabled.");
+        "Enable authentication in the space, with this user as its root. If the pool has authentication enabled and "
+        + "the space does not, the default is the name in your certificate; a password login has no default.");
 
     private readonly Option<string?> _password = ArchiveOptions.Text(
-        "--admin-password-file", "FILE|-", "That user's password. Without one, it logs in with a client certificate.");
+        "--admin-password-file", "FILE|-",
+        "That user's password, required without TLS. Without one, it logs in with a client certificate.");
 
     public SpaceAdministratorOptions(Command command)
     {

@@ -109,7 +109,7 @@ internal static class SpaceCommands
 
     private static Command Delete(CommandContext context)
     {
-        var (name, confirm) = (Name(), ArchiveOptions.Text("--confirm", "NAME", "The name again."));
+        var (name, confirm) = (Name(), ArchiveOptions.Text("--confirm", "NAME", "The name again. Required."));
         var command = context.NewPoolCommand("delete", "Delete a key space with all its data", parsed =>
         {
             var space = parsed.GetRequiredValue(name);

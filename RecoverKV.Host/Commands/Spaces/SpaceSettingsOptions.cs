@@ -15,7 +15,9 @@ internal sealed class SpaceSettingsOptions
         "--quota", "SIZE", "The memory for its keys and values, at least 16MiB. A new space has 1GiB.");
 
     private readonly Option<string?> _port = ArchiveOptions.Text(
-        "--etcd-port", "PORT", "The port on which every node serves the space to etcd's clients; 0 for none.");
+        "--etcd-port", "PORT",
+        "The port on which the nodes serve the space to etcd's clients; 0 for none. The nodes of `up` use consecutive "
+        + "ports.");
 
     private readonly Option<string?> _rate = ArchiveOptions.Text(
         "--rate-limit", "N", "The request units per second that each node serves for the space; 0 for no limit.");
