@@ -14,6 +14,9 @@ internal sealed class AccessRequests(Prng random, Func<KeyRange> anyRange)
     private const int Cycle = 2100;
     private const string Root = Request.Root;
 
+    // One more could lock the user out: see KnownDifferences.
+    private const int WrongPasswords = 4;
+
     // Hashing a password is slow, so most changes of users concern the one without a password.
     private const string NoPassword = "dave";
 
@@ -85,7 +88,7 @@ internal sealed class AccessRequests(Prng random, Func<KeyRange> anyRange)
             Login(Root, Root), Call("enable"), AddUser(Root), Call("enable"), Grant(Root, Root), Call("enable"),
             .. Roles.Select(role => Call("role/add", ("name", role))),
             .. Users.SelectMany(user => new[] { AddUser(user), Login(user, user), Grant(user, random.Pick(Roles)) }),
-            Login(Users[0], "wrong"), Login("nobody", "wrong"),
+            Login(_drawn / Cycle < WrongPasswords ? Users[0] : "nobody", "wrong"), Login("nobody", "wrong"),
         ];
         foreach (var step in steps) _planned.Enqueue(step);
     }

@@ -26,6 +26,8 @@ namespace RecoverKV.Differential;
 /// <item>Two permissions of a role that begin with the same key. etcd then may add a permission that it should replace.
 /// </item>
 /// <item>A second login while a user's token is valid. etcd ends only one token when the password changes.</item>
+/// <item>A fifth wrong password for a user. After five in a minute, RecoverKV refuses further logins. A repeated one
+/// counts again once the user's password has changed.</item>
 /// <item>A token from before authentication was disabled and enabled again. RecoverKV still accepts it.</item>
 /// <item>A login or a new password for a user without a password. RecoverKV answers the first as it does a wrong
 /// password, and makes the change.</item>
