@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RecoverKV.Client;
 using RecoverKV.Specs.Etcd;
 using Xunit.Abstractions;
@@ -11,6 +12,9 @@ namespace RecoverKV.Specs.Memory;
 public sealed class MemoryLimitSpec(ITestOutputHelper output)
 {
     private const int ValueBytes = 100_000;
+
+    // The eight lists end together, after 6 GB on nodes of 2 GiB, and share the CPUs with all other loads.
+    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(4);
 
     [LinuxFact]
     [Trait(Tier.Name, Tier.Slow)]
@@ -96,6 +100,7 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         using var etcd = new EtcdClient(port + 1);
         var greedy = new GreedyClient(port, await etcd.LoginAsync("root", "root"));
         using var end = new CancellationTokenSource();
+        var elapsed = Stopwatch.StartNew();
         var running = Task.WhenAll(loads.Select(load => greedy.Loads[load](end.Token)));
         bool HasBegun(string load) => greedy.Outcomes.Keys.Any(
             outcome => outcome.StartsWith(loads.Length > 2 ? $"{load}:" : $"{load}: ok", StringComparison.Ordinal));
@@ -103,7 +108,8 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         {
             await Monitoring.Poll.UntilAsync(
                 () => Task.FromResult(loads.FirstOrDefault(load => !HasBegun(load))),
-                unserved => unserved is null);
+                unserved => unserved is null, StallLimit);
+            output.WriteLine($"every load had a response after {elapsed.Elapsed.TotalSeconds:F0} s");
             await Task.Delay(TimeSpan.FromSeconds(seconds));
         }
         finally

@@ -6,9 +6,9 @@ internal static class Poll
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     /// <summary>Reads until the value meets a condition, and returns it. A port may be closed meanwhile.</summary>
-    public static async Task<T> UntilAsync<T>(Func<Task<T>> read, Func<T, bool> condition)
+    public static async Task<T> UntilAsync<T>(Func<Task<T>> read, Func<T, bool> condition, TimeSpan? within = null)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(within ?? Limit);
         while (true)
         {
             object? last;
