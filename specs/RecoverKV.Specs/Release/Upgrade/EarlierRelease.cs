@@ -10,7 +10,8 @@ namespace RecoverKV.Specs.Release;
 /// <param name="Application">The path of <c>specs/released-client</c>, built against its client library.</param>
 internal sealed record EarlierRelease(string Version, string Program, string Application)
 {
-    private static readonly Dictionary<string, string> Commits = new() { ["0.1.1"] = "334899b", ["0.2.0"] = "ea9dd90" };
+    private static readonly Dictionary<string, string> Commits =
+        new() { ["0.1.1"] = "334899b", ["0.2.0"] = "ea9dd90", ["0.3.0"] = "dceeb757" };
 
     public bool HasEtcdApi => Version != "0.1.1";
 
