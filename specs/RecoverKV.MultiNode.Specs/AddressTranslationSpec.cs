@@ -46,8 +46,7 @@ public sealed class AddressTranslationSpec
                 [string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{nodes[0].Seen}")], options);
             for (var i = 0; i < 100; i++) await client.PutAsync($"key{i}", $"{i}");
             for (var i = 0; i < 100; i++) Assert.Equal($"{i}", (await client.GetAsync($"key{i}")).Text);
-            for (var timeout = new Deadline(); ; Assert.False(timeout.IsOver, "not all nodes are ALIVE"))
-                if ((await client.GetStatusAsync()).Nodes.All(n => n.Mode == NodeMode.Alive)) break;
+            await Poll.UntilAsync(async () => (await client.GetStatusAsync()).Nodes.All(n => n.Mode == NodeMode.Alive));
         }
         finally
         {

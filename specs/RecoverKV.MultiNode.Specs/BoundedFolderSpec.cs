@@ -48,7 +48,7 @@ public sealed class BoundedFolderSpec : IDisposable
         Assert.True(written > 4 * Bound);
         Assert.All(Folders(), f => Assert.InRange(new FileInfo(Path.Combine(f, Log)).Length, 1, LogBound));
         // What is forgotten is given back in small steps.
-        while (Folders().Max(Size) > Bound) await Task.Delay(100, up.Timeout);
+        await Poll.UntilAsync(() => Folders().Max(Size) <= Bound, TimeSpan.FromMinutes(5));
     }
 
     private IEnumerable<string> Folders() => Enumerable.Range(1, 3).Select(i => _folder.File($"node{i}"));

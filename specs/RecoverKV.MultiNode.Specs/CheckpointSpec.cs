@@ -79,8 +79,7 @@ public sealed class CheckpointSpec : MultiNodeSpec
 
         Task<BackupPart?> ReadAsync() => client.BackupPartAsync(node.Name, -1, default, CancellationToken.None);
         Assert.Equal(-1, (await ReadAsync())!.At);
-        var timeout = new Deadline();
-        while (await ReadAsync() is not { At: > 0 }) Assert.False(timeout.IsOver, "it is not made anew");
+        await Poll.UntilAsync(ReadAsync, part => part is { At: > 0 });
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class FullStoreSpec : IDisposable
 
         foreach (var key in keys) await client.DeleteAsync(key);
         // Where it is the disk, the next checkpoint makes the room.
-        while (await IsFullAsync(client)) await Task.Delay(50);
+        await Poll.UntilAsync(async () => !await IsFullAsync(client));
         Assert.Equal("again", (await client.GetAsync("more")).Text);
     }
 

@@ -10,15 +10,12 @@ public sealed class IdleSpec : MultiNodeSpec
 {
     private static async Task IdleAsync(TestCluster cluster)
     {
-        var deadline = new Deadline();
         foreach (var node in cluster.Nodes)
         {
             var replica = node.System.ActorSelection(ReplicaActor.Path);
-            while (!(await replica.Ask<ReplicaActor.Inspection>(ReplicaActor.Inspect.Instance)).IsIdle)
-            {
-                if (deadline.IsOver) throw await cluster.FailureAsync($"{node.Name} becomes idle");
-                await Task.Delay(50);
-            }
+            await cluster.ExpectAsync(
+                $"{node.Name} becomes idle",
+                async () => (await replica.Ask<ReplicaActor.Inspection>(ReplicaActor.Inspect.Instance)).IsIdle);
         }
     }
 

@@ -49,9 +49,7 @@ public sealed class OldFolderSpec : MultiNodeSpec
     {
         await cluster.StartAsync(cluster.Nodes[0]);
         await cluster.WaitUntilHealedAsync();
-        Dictionary<Key, Client.Contracts.Version>? found = null;
-        for (var timeout = new Deadline(); found is null; found = await cluster.DumpAsync(cluster.Nodes[0]))
-            Assert.False(timeout.IsOver, "no scan is answered");
+        var found = await cluster.DumpWhenServingAsync(cluster.Nodes[0]);
         Assert.Equal(
             expected,
             found.Select(k => Line(k.Key.ToString(), k.Value.Uid, Encoding.UTF8.GetString(k.Value.Value.Span)))

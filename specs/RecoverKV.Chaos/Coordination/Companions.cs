@@ -194,15 +194,13 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
 
     private async Task<bool> UntilAsync(Func<bool> isSo, Func<string> otherwise, TimeSpan? timeout = null)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(20))
+        if (await Testing.Poll.TryUntilAsync(IsSo, timeout ?? Timeout)) return true;
+        lock (_gate) _wrong.Add(otherwise());
+        return false;
+
+        bool IsSo()
         {
-            lock (_gate)
-            {
-                if (isSo()) return true;
-                if (clock.Elapsed < (timeout ?? Timeout)) continue;
-                _wrong.Add(otherwise());
-                return false;
-            }
+            lock (_gate) return isSo();
         }
     }
 }

@@ -61,8 +61,7 @@ public sealed class CacheSpec : IClassFixture<OneNode>, IDisposable
         await _cache.SetAsync("stays", Data, new() { AbsoluteExpiration = DateTimeOffset.MaxValue });
         await _cache.SetAsync("stays too", Data, new() { SlidingExpiration = TimeSpan.MaxValue });
 
-        await Eventually.TrueAsync(
-            "three keys have expired",
+        await Poll.UntilAsync(
             async () => (await _node.Client.RangeAsync(KeyRange.Prefix(_prefix))).Count == 2);
 
         Assert.Equal(Data, await _cache.GetAsync("stays"));
@@ -84,7 +83,7 @@ public sealed class CacheSpec : IClassFixture<OneNode>, IDisposable
         Assert.Distinct([first!.Lease, refreshed!.Lease, (await StoredAsync("k"))!.Lease, 0]);
         _clock.Now += 3 * Hour - TimeSpan.FromMilliseconds(100);
         Assert.Equal(Data, await _cache.GetAsync("k"));
-        await Eventually.TrueAsync("the key has expired", async () => await StoredAsync("k") is null);
+        await Poll.UntilAsync(async () => await StoredAsync("k") is null);
     }
 
     [Fact]

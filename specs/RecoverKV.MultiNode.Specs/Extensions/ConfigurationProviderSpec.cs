@@ -31,7 +31,7 @@ public sealed class ConfigurationProviderSpec(OneNode node) : IClassFixture<OneN
         await node.Client.PutAsync("app/Mail:Port", "25");
         await node.Client.DeleteAsync("app/name");
 
-        await Eventually.TrueAsync("both changes have arrived", () => seen.Count >= 2);
+        await Poll.UntilAsync(() => seen.Count >= 2);
         Assert.Equal(["from a file 25 app/name", "from a file 25 app/Name"], seen);
     }
 
@@ -46,7 +46,7 @@ public sealed class ConfigurationProviderSpec(OneNode node) : IClassFixture<OneN
         await _log.ExpectAsync("Error ReloadCallbackFailed", "throws/");
         await node.Client.PutAsync("throws/k", "good");
 
-        await Eventually.TrueAsync("the next change has arrived", () => configuration["k"] == "good");
+        await Poll.UntilAsync(() => configuration["k"] == "good");
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ConfigurationProviderSpec(OneNode node) : IClassFixture<OneN
         compacted.SetResult();
 
         await _log.ExpectAsync("Warning ConfigurationInterrupted", "compacted");
-        await Eventually.TrueAsync("the keys were read again", () => configuration["new"] == "2");
+        await Poll.UntilAsync(() => configuration["new"] == "2");
         Assert.Null(configuration["gone"]);
     }
 
@@ -81,14 +81,14 @@ public sealed class ConfigurationProviderSpec(OneNode node) : IClassFixture<OneN
         await using var client = await RecoverKvClient.ConnectAsync(
             only.Endpoint, new() { Deadline = TestCluster.Timeout });
         await client.PutAsync("c/k", "1");
-        await Eventually.TrueAsync("the setting has arrived", () => configuration["k"] == "1");
+        await Poll.UntilAsync(() => configuration["k"] == "1");
 
         await only.CrashAsync();
         await _log.ExpectAsync("Warning ConnectionLost");
         Assert.Equal("1", configuration["k"]);
         await cluster.StartAsync(only);
         await client.PutAsync("c/k", "2");
-        await Eventually.TrueAsync("the change has arrived", () => configuration["k"] == "2");
+        await Poll.UntilAsync(() => configuration["k"] == "2");
     }
 
     [Fact]

@@ -10,9 +10,9 @@ internal sealed class RecordedLog : ILoggerFactory, ILogger
 
     /// <summary>Waits for a line that starts with <paramref name="start"/> and contains <paramref name="text"/>.
     /// </summary>
-    public Task ExpectAsync(string start, string text = "") => Eventually.TrueAsync(
-        $"the log has \"{start} ... {text}\"",
-        () => _lines.Any(line => line.StartsWith(start, StringComparison.Ordinal) && line.Contains(text)));
+    public Task ExpectAsync(string start, string text = "") => Poll.UntilAsync(
+        () => _lines.Any(line => line.StartsWith(start, StringComparison.Ordinal) && line.Contains(text)),
+        what: $"the log has \"{start} ... {text}\"");
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,

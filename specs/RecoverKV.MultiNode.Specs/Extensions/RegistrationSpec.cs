@@ -121,9 +121,9 @@ public sealed class RegistrationSpec
     {
         var checks = host.Services.GetRequiredService<HealthCheckService>();
         HealthReportEntry entry = default;
-        await Eventually.TrueAsync(
-            $"the client is {expected}",
-            async () => (entry = (await checks.CheckHealthAsync()).Entries["recoverkv"]).Status == expected);
+        await Poll.UntilAsync(
+            async () => (entry = (await checks.CheckHealthAsync()).Entries["recoverkv"]).Status == expected,
+            what: $"the client is {expected}");
         return entry;
     }
 

@@ -23,11 +23,11 @@ public sealed class WebAppSpec
         await using var app = await WebApp.StartAsync(up.Contact);
         var (http, tea) = (app.Http, new Product("Tea", 3.5m));
 
-        await Eventually.TrueAsync("the greeting is loaded", async () => await http.GetStringAsync("/") == "before");
+        await Poll.UntilAsync(async () => await http.GetStringAsync("/") == "before");
         Assert.Equal(HttpStatusCode.NoContent, (await http.PutAsJsonAsync("/products/tea", tea)).StatusCode);
         Assert.Equal(tea, await http.GetFromJsonAsync<Product>("/products/tea"));
-        await Eventually.TrueAsync(
-            "HybridCache has stored the product", async () => (await client.GetAsync("cache/product/tea")).Exists);
+        await Poll.UntilAsync(
+            async () => (await client.GetAsync("cache/product/tea")).Exists);
 
         using var enough = new CancellationTokenSource();
         var orders = new ConcurrentQueue<long>();
@@ -39,17 +39,17 @@ public sealed class WebAppSpec
                 orders.Enqueue(await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<long>());
             }
         }));
-        await Eventually.TrueAsync("orders arrive", () => orders.Count > 20 || customers.IsCompleted);
+        await Poll.UntilAsync(() => orders.Count > 20 || customers.IsCompleted);
         var sequencer = (await client.LedStatusAsync(up.Timeout)).Nodes.First(node => node.IsSequencer);
         using (var process = Process.GetProcessById(sequencer.ProcessId)) process.Kill();
         await client.PutAsync("config/shop/Shop/Greeting", "after");
         var before = orders.Count;
-        await Eventually.TrueAsync("orders arrive again", () => orders.Count > before + 20 || customers.IsCompleted);
+        await Poll.UntilAsync(() => orders.Count > before + 20 || customers.IsCompleted);
         await enough.CancelAsync();
         await customers;
 
         Assert.Equal(Enumerable.Range(1, orders.Count).Select(i => (long)i), orders.Order());
-        await Eventually.TrueAsync("the greeting is reloaded", async () => await http.GetStringAsync("/") == "after");
+        await Poll.UntilAsync(async () => await http.GetStringAsync("/") == "after");
         Assert.Equal("Healthy", await http.GetStringAsync("/health"));
         await app.LoggedAsync($"Client default has no connection to {sequencer.Node} at");
         await app.LoggedAsync("Client default follows the new sequencer");
@@ -105,11 +105,8 @@ public sealed class WebAppSpec
         /// <summary>Waits for a line of the log that contains the text.</summary>
         public async Task<string> LoggedAsync(string text)
         {
-            for (var deadline = new Deadline(); !deadline.IsOver && !process.HasExited; await Task.Delay(20))
-            {
-                if (_output.FirstOrDefault(line => line.Contains(text)) is { } found) return found;
-            }
-
+            await Poll.TryUntilAsync(() => process.HasExited || _output.Any(line => line.Contains(text)));
+            if (_output.FirstOrDefault(line => line.Contains(text)) is { } found) return found;
             throw new Xunit.Sdk.XunitException($"The sample did not log \"{text}\":\n{string.Join('\n', _output)}");
         }
 

@@ -15,9 +15,8 @@ internal sealed class TestCluster : IAsyncDisposable
 {
     /// <summary>How long any wait may take: longer than a member is doubted that was left out again and again
     /// (R8).</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan Timeout = Poll.Limit;
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(30);
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("recoverkv-spec-");
     private readonly HashSet<(TestNode From, TestNode To)> _cut = [];
     private readonly string _members;
@@ -156,18 +155,21 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Waits for a state; fails with what every node says if it does not come.</summary>
     public async Task<Statuses> WaitUntilAsync(string what, Func<Statuses, bool> condition)
     {
-        var timeout = new Deadline();
-        while (!timeout.IsOver)
+        Statuses statuses = null!;
+        await ExpectAsync(what, async () =>
         {
-            var statuses = await StatusesAsync();
-            if (condition(statuses)) return statuses;
-            if (Nodes.FirstOrDefault(n => n.EndedBy is not null) is { } ended)
-                throw await FailureAsync(
-                    $"{ended.Name} ended of its own accord ({ended.EndedBy}), while {what} was waited for");
-            await Task.Delay(PollInterval);
-        }
+            if (condition(statuses = await StatusesAsync())) return true;
+            if (Nodes.FirstOrDefault(n => n.EndedBy is not null) is not { } ended) return false;
+            throw await FailureAsync(
+                $"{ended.Name} ended of its own accord ({ended.EndedBy}), while {what} was waited for");
+        });
+        return statuses;
+    }
 
-        throw await FailureAsync($"{what}: did not come about");
+    /// <summary>Polls a condition. A timeout reports the status and the log of every node.</summary>
+    public async Task ExpectAsync(string what, Func<Task<bool>> condition)
+    {
+        if (!await Poll.TryUntilAsync(condition)) throw await FailureAsync($"{what}: did not come about");
     }
 
     /// <summary>Waits until all running nodes are ALIVE in one view and have the same committed writes, with none
@@ -178,28 +180,24 @@ internal sealed class TestCluster : IAsyncDisposable
         && s.Values.Select(n => n.Uid).Distinct().Count() == 1);
 
     /// <summary>Waits until all are ALIVE; then all have the same writes, those that the ledger knows.</summary>
-    public async Task AssertAllEqualAsync()
-    {
-        var timeout = new Deadline();
-        while (!timeout.IsOver)
+    public Task AssertAllEqualAsync() =>
+        ExpectAsync("all nodes have the same writes", async () =>
         {
             var before = await WaitUntilHealedAsync();
             var dumps = new List<(string Node, Dictionary<Key, Version>? State)>();
             foreach (var node in Nodes.Where(n => n.IsRunning)) dumps.Add((node.Name, await DumpAsync(node)));
             var after = await WaitUntilHealedAsync();
             // A late copy of a write may still have come to the sequencer.
-            if (dumps.Exists(d => d.State is null) || before.Values.First().Uid != after.Values.First().Uid) continue;
+            if (dumps.Exists(d => d.State is null) || before.Values.First().Uid != after.Values.First().Uid)
+                return false;
             foreach (var (node, state) in dumps)
             {
                 Ledger.AssertIs(state!, node);
                 Assert.Equal(Versions(dumps[0].State!), Versions(state!));
             }
 
-            return;
-        }
-
-        throw await FailureAsync("all nodes have the same writes: did not come about");
-    }
+            return true;
+        });
 
     private static List<(string, long)> Versions(Dictionary<Key, Version> state) =>
         [.. state.Select(v => (v.Key.ToString(), v.Value.Uid)).Order()];
@@ -225,9 +223,10 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The same; waits while the node may not answer, as during a change of the view.</summary>
     public async Task<Dictionary<Key, Version>> DumpWhenServingAsync(TestNode node, int pageSize = 4096)
     {
-        for (var timeout = new Deadline(); !timeout.IsOver; await Task.Delay(PollInterval))
-            if (await DumpAsync(node, pageSize) is { } state) return state;
-        throw await FailureAsync($"{node.Name} answers a scan: did not come about");
+        Dictionary<Key, Version>? state = null;
+        await ExpectAsync(
+            $"{node.Name} answers a scan", async () => (state = await DumpAsync(node, pageSize)) is not null);
+        return state!;
     }
 
     /// <summary>A linearizable read; waits while the node may not answer.</summary>
@@ -237,15 +236,11 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>A read of any consistency; waits while the node may not answer.</summary>
     public async Task<ReadAnswer> ReadAsync(TestNode node, ReadConsistency consistency, params Key[] keys)
     {
-        var timeout = new Deadline();
-        while (!timeout.IsOver)
-        {
-            var answer = await Client.ReadAsync(node, consistency, keys);
-            if (answer?.Status == ReadStatus.Done) return answer;
-            await Task.Delay(PollInterval);
-        }
-
-        throw await FailureAsync($"{node.Name} answers a read: did not come about");
+        ReadAnswer? answer = null;
+        await ExpectAsync(
+            $"{node.Name} answers a read",
+            async () => (answer = await Client.ReadAsync(node, consistency, keys))?.Status == ReadStatus.Done);
+        return answer!;
     }
 
     /// <summary>The exception of a spec that cannot go on: what every node says, and its log.</summary>

@@ -7,7 +7,6 @@ namespace RecoverKV.MultiNode.Specs.Harness;
 /// Thread-safe.</summary>
 internal sealed class TestSession
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private readonly TestCluster _cluster;
     private long _lastNumber;
     private volatile string? _answered;
@@ -53,25 +52,20 @@ internal sealed class TestSession
         // Who had the last answer; a node that is down would be waited for.
         var hint = _answered;
         WriteAnswer? last = null;
-        var timeout = new Deadline();
-        for (var i = 0; !timeout.IsOver; i++)
+        var attempts = 0;
+        var isFinal = await Poll.TryUntilAsync(async () =>
         {
-            var node = nodes.FirstOrDefault(n => n.Name == hint) ?? nodes[i % nodes.Count];
+            var turn = attempts++ % nodes.Count;
+            var node = nodes.FirstOrDefault(n => n.Name == hint) ?? nodes[turn];
             var reply = node.IsRunning ? await _cluster.Client.WriteAsync(node, request) : null;
-            if (reply is { } answered)
-            {
-                last = answered.Answer;
-                if (last.Status is not (WriteStatus.NotSequencer or WriteStatus.Busy))
-                {
-                    _answered = node.Name;
-                    return last;
-                }
-            }
-
             // Without an answer the hint may be the reason.
             hint = reply?.View?.Sequencer;
-            if (hint is null || hint == node.Name || last?.Status == WriteStatus.Busy) await Task.Delay(Pause);
-        }
+            last = reply?.Answer ?? last;
+            if (last?.Status is null or WriteStatus.NotSequencer or WriteStatus.Busy) return false;
+            _answered = node.Name;
+            return true;
+        });
+        if (isFinal) return last!;
 
         throw await _cluster.FailureAsync(
             $"the write {request.Session}/{request.Number} through "

@@ -3,7 +3,6 @@ using System.Text;
 using RecoverKV.Actors.Access;
 using RecoverKV.Client;
 using RecoverKV.Host;
-using RecoverKV.MultiNode.Specs.Extensions;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Specs;
 using RecoverKV.Specs.Host;
@@ -161,11 +160,11 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
         await node.CrashAsync();
         foreach (var each in _cluster.Nodes) await each.StartAsync();
 
-        await Eventually.TrueAsync("the node has carried it out", () => !File.Exists(file));
+        await Poll.UntilAsync(() => !File.Exists(file));
         await using var client = await ConnectAsync(_cluster, "root", "s3cret anew");
         Assert.Equal("v", (await client.GetAsync("k")).Text);
         await Assert.ThrowsAsync<AuthenticationFailedException>(() => ConnectAsync(_cluster, "root"));
-        await Eventually.TrueAsync("it is logged", () =>
+        await Poll.UntilAsync(() =>
             MemoryLogger.Lines(node.Log).Any(line => line.Contains("'root' was reset", StringComparison.Ordinal)));
     }
 
@@ -180,7 +179,7 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
         Assert.Equal(0, (await RunAsync(["auth", "reset-root", "--data", node.Data], "s3cret")).Code);
         await node.StartAsync();
 
-        await Eventually.TrueAsync("it is done", () => !File.Exists(Path.Combine(node.Data, RootReset.FileName)));
+        await Poll.UntilAsync(() => !File.Exists(Path.Combine(node.Data, RootReset.FileName)));
         await using var client = await ConnectAsync(_cluster, null);
         Assert.True(await client.GetUserAsync("root") is { Roles: ["root"], HasPassword: true });
     }

@@ -4,7 +4,6 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Extensions;
 using RecoverKV.Host;
-using RecoverKV.MultiNode.Specs.Extensions;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Specs;
 using RecoverKV.Specs.Host;
@@ -87,7 +86,7 @@ public sealed class AuditSpec : MultiNodeSpec
     {
         List<string> With(string part) =>
             [.. MemoryLogger.Lines(_cluster.Nodes[0].Log).Where(line => line.Contains(part, StringComparison.Ordinal))];
-        await Eventually.TrueAsync($"\"{last ?? text}\" is logged", () => With(last ?? text).Count > 0);
+        await Poll.UntilAsync(() => With(last ?? text).Count > 0, what: $"\"{last ?? text}\" is logged");
         return With(text);
     }
 }

@@ -1,6 +1,5 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.MultiNode.Specs.Extensions;
 using RecoverKV.MultiNode.Specs.Harness;
 using static RecoverKV.MultiNode.Specs.Logins.SecuredCluster;
 
@@ -83,7 +82,7 @@ public sealed class ClientRefusalSpec(SecuredCluster secured) : IClassFixture<Se
         await using var lent = await client.GrantLeaseAsync(TestCluster.Timeout);
         await client.PutAsync("team/k", "v", new PutOptions { Lease = own.Id });
         await client.PutAsync("lent/k", "v", new PutOptions { Lease = lent.Id });
-        await Eventually.TrueAsync("the client waits for the lock", async () =>
+        await Poll.UntilAsync(async () =>
             (await Root.RangeAsync(KeyRange.Prefix("lent/lock/"))).Items.Count == 2);
 
         await Root.RevokePermissionAsync("team", KeyRange.Prefix("lent/"));
@@ -92,7 +91,7 @@ public sealed class ClientRefusalSpec(SecuredCluster secured) : IClassFixture<Se
 
         await Assert.ThrowsAsync<PermissionDeniedException>(() => NextAsync(watch));
         await Assert.ThrowsAsync<PermissionDeniedException>(() => waiting);
-        await Eventually.TrueAsync("the lease is lost", () => lent.Lost.IsCancellationRequested);
+        await Poll.UntilAsync(() => lent.Lost.IsCancellationRequested);
         Assert.IsType<PermissionDeniedException>(lent.Refusal);
         Assert.False(own.Lost.IsCancellationRequested);
     }

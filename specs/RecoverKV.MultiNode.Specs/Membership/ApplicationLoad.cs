@@ -62,12 +62,11 @@ internal sealed class ApplicationLoad : IAsyncDisposable
 
     private async Task UntilWatchedAsync(long writes)
     {
-        for (var deadline = new Deadline(); Interlocked.Read(ref _watched) < writes; await Task.Delay(10))
-        {
-            if (_writing.IsFaulted) await _writing;
-            if (_watching.IsFaulted) await _watching;
-            Assert.False(deadline.IsOver, $"{_watched} of {writes} writes were watched");
-        }
+        await Poll.TryUntilAsync(
+            () => Interlocked.Read(ref _watched) >= writes || _writing.IsFaulted || _watching.IsFaulted);
+        if (_writing.IsFaulted) await _writing;
+        if (_watching.IsFaulted) await _watching;
+        Assert.True(Interlocked.Read(ref _watched) >= writes, $"{_watched} of {writes} writes were watched");
     }
 
     private async Task WriteAsync()

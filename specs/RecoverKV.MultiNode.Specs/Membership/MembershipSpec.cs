@@ -212,13 +212,8 @@ public sealed class MembershipSpec() : MultiNodeSpec(RecoverKvStore.RemoteConfig
         $"the members are {string.Join(", ", names)}",
         members => members.All(m => m.IsInSync) && members.Select(m => m.Name).Order().SequenceEqual(names));
 
-    private async Task UntilAsync(string what, Func<IReadOnlyList<ClusterMember>, bool> condition)
-    {
-        for (var deadline = new Deadline(); !condition((await _admin.ListMembersAsync()).Members); await Task.Delay(20))
-        {
-            if (deadline.IsOver) throw await _cluster.FailureAsync($"{what}: did not come about");
-        }
-    }
+    private Task UntilAsync(string what, Func<IReadOnlyList<ClusterMember>, bool> condition) =>
+        _cluster.ExpectAsync(what, async () => condition((await _admin.ListMembersAsync()).Members));
 
     private async Task AssertIsOutAsync(TestNode node)
     {

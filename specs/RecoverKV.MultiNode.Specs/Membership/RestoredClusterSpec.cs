@@ -1,7 +1,6 @@
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.MultiNode.Specs.Extensions;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Server;
 
@@ -60,7 +59,7 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
         await using var old = await ConnectAsync(cluster["n2"]);
         var joiner = await ReplaceFirstAsync(cluster, old);
         var observer = await cluster.StartJoinerAsync("observer", "recoverkv.observer = on");
-        await Eventually.TrueAsync("the observer has joined", () => joiner.Run!.View!.Learners.Count == 1);
+        await Poll.UntilAsync(() => joiner.Run!.View!.Learners.Count == 1);
         await old.RaiseLimitsAsync(RaisedKey, RaisedValue);
         var (key, value) = (new string('k', RaisedKey), new string('v', RaisedValue));
         await old.PutAsync(key, value);
@@ -108,7 +107,7 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
         await target["other"].CrashAsync();
 
         await target["n1"].StartAsync();
-        await Eventually.TrueAsync("n1 has started", () => target["n1"].Run!.View is { Epoch: 1 });
+        await Poll.UntilAsync(() => target["n1"].Run!.View is { Epoch: 1 });
         Assert.Equal(target.Endpoints, target["n1"].Run!.View!.Nodes.Select(node => node.Endpoint));
 
         await target["other"].StartAsync();
@@ -187,7 +186,7 @@ public sealed class RestoredClusterSpec : MultiNodeSpec
         Backup.Restore(backup, Root(cluster), ["joiner"]);
         await joiner.StartAsync();
 
-        await Eventually.TrueAsync("both have seen the new cluster", () => old.All(client => client.IsReplaced));
+        await Poll.UntilAsync(() => old.All(client => client.IsReplaced));
         Assert.Equal("v", (await (await source.GetAsync(default)).GetAsync("k")).Text);
         Assert.Equal("v", (await (await coordination.GetAsync(default)).GetAsync("k")).Text);
         coordination.Close();

@@ -7,7 +7,6 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Access;

@@ -120,7 +120,7 @@ public sealed class EndpointRobustnessSpec : ActorApiKit, IAsyncLifetime
             To(store + string.Concat(Enumerable.Repeat("/a", 100_000)), Payload(Misc, "K", [])),
             To(Root + "/remote", Payload(3, "", [1])),
             To(store, Payload(StoreSerializer.Id, "Q", Encode(new Put("last", "frame")))));
-        await AwaitConditionAsync(
+        await Poll.UntilAsync(
             async () => (await AskAsync<ValueRead>(_store, new Get("last"))).Text == "frame", ServingNode.Limit);
         Assert.InRange(GC.GetTotalAllocatedBytes() - allocated, 0, 200 << 20);
 
@@ -215,7 +215,7 @@ public sealed class EndpointRobustnessSpec : ActorApiKit, IAsyncLifetime
         // Without a word to the node, as if its process had been killed.
         (await node.Endpoint.SystemAsync()).Connections.Close(((ExtendedActorSystem)other).Provider.DefaultAddress);
         await other.Terminate();
-        await AwaitConditionAsync(
+        await Poll.UntilAsync(
             async () => await AskAsync<StoreReply>(store, new Watch("k")) is WatchStarted, ServingNode.Limit);
     }
 

@@ -87,11 +87,11 @@ public sealed class AdministrationSpec
         };
 
         var checkpoint = client.CheckpointAsync("n1");
-        await FakeCluster.Until(() => !asked.IsEmpty);
+        await Poll.UntilAsync(() => !asked.IsEmpty);
         if (breaks) cluster.Nodes[0].Disconnect();
-        await FakeCluster.Until(() => asked.Count >= (breaks ? 2 : 1));
+        await Poll.UntilAsync(() => asked.Count >= (breaks ? 2 : 1));
         // Without such questions a connection that waits for an answer is taken for cut.
-        await FakeCluster.Until(() => cluster.Log.Count(l => l.Message is NodeStatusRequest) > 2);
+        await Poll.UntilAsync(() => cluster.Log.Count(l => l.Message is NodeStatusRequest) > 2);
 
         Assert.Equal(breaks ? 2 : 1, asked.Count);
         asked.First()();
@@ -114,7 +114,7 @@ public sealed class AdministrationSpec
 
         var checkpoint = client.CheckpointAsync("n1");
 
-        await FakeCluster.Until(() => checkpoint.IsCompleted);
+        await Poll.UntilAsync(() => checkpoint.IsCompleted, TimeSpan.FromSeconds(20));
         Assert.Equal("written", await checkpoint);
     }
 

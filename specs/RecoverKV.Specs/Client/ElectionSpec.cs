@@ -12,7 +12,7 @@ public sealed class ElectionSpec
         await using var client = await cluster.ConnectAsync();
         var first = await client.CampaignAsync("e", "one");
         var next = client.CampaignAsync("e", "two");
-        await FakeCluster.Until(() => cluster.Log.Any(l => l.Message is WatchRequest));
+        await Poll.UntilAsync(() => cluster.Log.Any(l => l.Message is WatchRequest));
         await using var leaders = client.ObserveAsync("e").GetAsyncEnumerator();
 
         Assert.Equal(("one", first.Token), await NextAsync(leaders));
@@ -41,7 +41,7 @@ public sealed class ElectionSpec
         };
         await using var leaders = client.ObserveAsync("e").GetAsyncEnumerator();
         var next = NextAsync(leaders);
-        await FakeCluster.Until(() => compacted >= 2);
+        await Poll.UntilAsync(() => compacted >= 2);
         Assert.False(next.IsCompleted);
 
         await using var leader = await client.CampaignAsync("e", "one");
@@ -61,7 +61,7 @@ public sealed class ElectionSpec
         await client.PutAsync(leader.Key, "other");
         Assert.Equal(("other", leader.Token), await NextAsync(leaders));
         var range = new RangeQuery { Range = KeyRange.Only(leader.Key) };
-        while ((await client.RangeAsync(range)).Items.Single().Lease == 0) await Task.Yield();
+        await Poll.UntilAsync(async () => (await client.RangeAsync(range)).Items.Single().Lease != 0);
         await leader.ProclaimAsync("uno");
 
         Assert.Equal(("uno", leader.Token), await NextAsync(leaders));

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using RecoverKV.Actors.Replica;
@@ -72,17 +71,6 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     internal Task<RecoverKvClient> ConnectAsync(double deadlineSeconds = 10) => RecoverKvClient.ConnectAsync(
         ContactPoints, new RecoverKvClientOptions { Deadline = TimeSpan.FromSeconds(deadlineSeconds) });
-
-    /// <summary>Waits for a state that is sure to come.</summary>
-    internal static async Task Until(Func<bool> state)
-    {
-        var watch = Stopwatch.StartNew();
-        while (!state())
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), "The awaited state did not come.");
-            await Task.Delay(5);
-        }
-    }
 
     internal void ForgetSessions()
     {

@@ -73,7 +73,7 @@ public sealed class FollowingSpec
 
         (cluster.Members, cluster.Sequencer, cluster.Epoch) = (["n2"], "n2", 2);
         await client.PutAsync("k", "w");
-        await FakeCluster.Until(() => cluster.Nodes[0].OpenConnections == 0);
+        await Poll.UntilAsync(() => cluster.Nodes[0].OpenConnections == 0);
 
         Assert.Equal("n2", Assert.Single((await client.GetStatusAsync()).Nodes).Node);
         Assert.Equal(0, cluster.Nodes[0].OpenConnections);
@@ -115,7 +115,7 @@ public sealed class FollowingSpec
         await Assert.ThrowsAsync<InvalidRequestException>(() => client.PutAsync("k", new byte[20]));
 
         (cluster.MaxValueBytes, cluster.Epoch) = (20, 2);
-        await FakeCluster.Until(() => client.MaxKeyAndValueBytes == 1024 + 20);
+        await Poll.UntilAsync(() => client.MaxKeyAndValueBytes == 1024 + 20);
 
         Assert.True((await client.PutAsync("k", new byte[20])).Applied);
     }

@@ -105,7 +105,7 @@ public sealed class LockSpec
         cluster.EndLease((await client.ListLeasesAsync())[1].Lease);
         await client.DeleteAsync(leader.Key);
 
-        await FakeCluster.Until(() => deleted.Lost.IsCancellationRequested
+        await Poll.UntilAsync(() => deleted.Lost.IsCancellationRequested
             && revoked.Lost.IsCancellationRequested && leader.Lost.IsCancellationRequested);
         Assert.False(kept.Lost.IsCancellationRequested);
     }
@@ -126,7 +126,7 @@ public sealed class LockSpec
         Assert.False(held.Lost.IsCancellationRequested);
 
         await client.DeleteAsync(held.Key);
-        await FakeCluster.Until(() => held.Lost.IsCancellationRequested);
+        await Poll.UntilAsync(() => held.Lost.IsCancellationRequested);
     }
 
     [Fact]
@@ -147,12 +147,12 @@ public sealed class LockSpec
         Assert.Equal(next.Key, Assert.Single((await client.RangeAsync(new RangeQuery())).Items).Key.ToString());
         // Its key ends with its lease all the same, if this client dies.
         await client.PutAsync(next.Key, "host=b");
-        await FakeCluster.Until(() => cluster.Requests.Any(r => r.Request.Command is Transaction
+        await Poll.UntilAsync(() => cluster.Requests.Any(r => r.Request.Command is Transaction
         {
             Then: [TransactionOperation.Put { KeepValue: true }]
         }));
         cluster.EndLease((await client.ListLeasesAsync())[0].Lease);
-        await FakeCluster.Until(() => next.Lost.IsCancellationRequested);
+        await Poll.UntilAsync(() => next.Lost.IsCancellationRequested);
         Assert.Empty((await client.RangeAsync(new RangeQuery())).Items);
     }
 
@@ -172,7 +172,7 @@ public sealed class LockSpec
         cluster.Intercept = (_, _, _) => false;
         cluster.Nodes[0].Disconnect();
 
-        await FakeCluster.Until(() => held.Lost.IsCancellationRequested);
+        await Poll.UntilAsync(() => held.Lost.IsCancellationRequested);
     }
 
     [Fact]
@@ -268,5 +268,5 @@ public sealed class LockSpec
         cluster.Log.Select(l => l.Message).OfType<WatchRequest>().Select(w => w.Range.Single);
 
     private static Task WatchesAsync(FakeCluster cluster, int count) =>
-        FakeCluster.Until(() => Watches(cluster).Count() == count);
+        Poll.UntilAsync(() => Watches(cluster).Count() == count);
 }

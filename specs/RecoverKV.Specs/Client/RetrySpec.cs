@@ -76,7 +76,7 @@ public sealed class RetrySpec
         var second = AskAsync(attempts);
         _h.Now += 1_500;
         node.Answered(_h.Now, _h.Now);
-        await FakeCluster.Until(() => requests.Count == 3);
+        await Poll.UntilAsync(() => requests.Count == 3);
         var ids = requests.Cast<CheckpointNode>().Select(r => r.Id).ToList();
         _h.Receive("a", new AdminReply(ids[1], true));
 

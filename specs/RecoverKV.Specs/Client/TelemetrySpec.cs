@@ -45,8 +45,8 @@ public sealed class TelemetrySpec
             "increment RecoverKV.Client.NotANumberException", "lock", "lock RecoverKV.Client.TakenException", "put",
             "put", "range", "scan", "scan RecoverKV.Client.RevisionUnknownException", "transaction",
         ];
-        await FakeCluster.Until(() => seen.Of(Duration).Count() >= expected.Length);
-        await FakeCluster.Until(() => !traces || seen.Spans.Count >= expected.Length);
+        await Poll.UntilAsync(() => seen.Of(Duration).Count() >= expected.Length);
+        await Poll.UntilAsync(() => !traces || seen.Spans.Count >= expected.Length);
         Assert.Equal(expected, seen.Of(Duration).Select(Describe).Order(StringComparer.Ordinal));
         var spanTags = seen.Spans.Select(span => span.TagObjects.ToDictionary()).ToList();
         Assert.Equal(traces ? expected : [], spanTags.Select(Describe).Order(StringComparer.Ordinal));
@@ -90,7 +90,7 @@ public sealed class TelemetrySpec
         cluster.Nodes[0].Stop();
         await client.PutAsync("k", "w");
 
-        await FakeCluster.Until(() => seen.Of("recoverkv.client.sequencer.changes").Any());
+        await Poll.UntilAsync(() => seen.Of("recoverkv.client.sequencer.changes").Any());
         Assert.Single(seen.Of("recoverkv.client.sequencer.changes"));
         Assert.Equal("n1", Assert.Single(seen.Of("recoverkv.client.connections.lost"))["recoverkv.node"]);
     }

@@ -65,7 +65,7 @@ public sealed class UnreachableNodesSpec
             return 0;
         })(client, end.Token);
 
-        await FakeCluster.Until(() => terminal.Error.Contains("cannot resolve n2.invalid", StringComparison.Ordinal));
+        await Poll.UntilAsync(() => terminal.Error.Contains("cannot resolve n2.invalid", StringComparison.Ordinal));
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch);
     }

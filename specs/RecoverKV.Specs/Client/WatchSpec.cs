@@ -91,7 +91,7 @@ public sealed class WatchSpec
         await cancel.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await events.MoveNextAsync());
-        await FakeCluster.Until(() => cluster.Log.Any(l => l.Message is CancelWatch));
+        await Poll.UntilAsync(() => cluster.Log.Any(l => l.Message is CancelWatch));
         Assert.Throws<InvalidRequestException>(
             () => client.WatchAsync(KeyRange.All, new WatchOptions { FromRevision = -1 }));
         Assert.Throws<InvalidRequestException>(() => client.WatchAsync(KeyRange.Only(new Key(new byte[2000]))));

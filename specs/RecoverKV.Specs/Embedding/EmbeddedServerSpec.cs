@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Server;
-using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Embedding;

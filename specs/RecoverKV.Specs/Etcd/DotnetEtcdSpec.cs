@@ -50,7 +50,7 @@ public sealed class DotnetEtcdSpec : IDisposable
         await Task.WhenAll(renewing, writing);
         var stored = (await client.GetRangeAsync("k/", cancellationToken: Timeout)).Kvs;
         Assert.Empty(_acknowledged.Except(stored.Select(Identity)));
-        while (_events.Last() != stored.Select(Identity).Max()) await Task.Delay(20, Timeout);
+        await Poll.UntilAsync(() => _events.Last() == stored.Select(Identity).Max());
         Assert.Equal(_events.Distinct().Order(), _events);
         // The library repeats a put whose connection broke, so a key can have more than one version.
         Assert.Equal(
@@ -60,7 +60,7 @@ public sealed class DotnetEtcdSpec : IDisposable
         async Task CheckProgressAsync()
         {
             var target = _acknowledged.Count + 20;
-            while (_acknowledged.Count < target && !writing.IsCompleted) await Task.Delay(20, Timeout);
+            await Poll.UntilAsync(() => _acknowledged.Count >= target || writing.IsCompleted);
             Assert.False(Timeout.IsCancellationRequested, "the spec has timed out");
             foreach (var task in new[] { renewing, writing, waiting })
                 Assert.False(task.IsCompleted, $"a background call has ended: {task.Exception}");

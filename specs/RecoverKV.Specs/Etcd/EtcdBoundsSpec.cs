@@ -12,6 +12,9 @@ namespace RecoverKV.Specs.Etcd;
 /// and must still serve.</summary>
 public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcdNode>, IAsyncLifetime
 {
+    // Shorter than the budget's timeout, which would return leaked memory too.
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+
     private const string Put = "etcdserverpb.KV/Put", Range = "etcdserverpb.KV/Range";
     private const string Watch = "etcdserverpb.Watch/Watch";
 
@@ -26,8 +29,8 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
 
     public async Task DisposeAsync()
     {
-        await UntilAsync(() => _node.Budget is { Calls: 0, Requests.Taken: 0, Responses.Taken: 0 });
-        await UntilAsync(() => _node.Budget is { Backlog.Taken: 0, Events.Taken: 0, Watches.Taken: 0 });
+        await Poll.UntilAsync(() => _node.Budget is { Calls: 0, Requests.Taken: 0, Responses.Taken: 0 }, Limit);
+        await Poll.UntilAsync(() => _node.Budget is { Backlog.Taken: 0, Events.Taken: 0, Watches.Taken: 0 }, Limit);
         await _etcd.PutAsync("still-serving");
     }
 
@@ -97,7 +100,7 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
         using var response = await PostAsync(Range, new ByteArrayContent(Frame(all)));
 
         Assert.InRange(_node.Budget.Responses.Taken, 1, 200_000);
-        await UntilAsync(() => _node.Budget.Responses.Taken == 0);
+        await Poll.UntilAsync(() => _node.Budget.Responses.Taken == 0, Limit);
         await Assert.ThrowsAsync<HttpRequestException>(response.Content.ReadAsByteArrayAsync);
     }
 
@@ -119,7 +122,7 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     {
         var all = await FillAsync("tight/");
         var (requests, responses) = (_node.Budget.Requests, _node.Budget.Responses);
-        await UntilAsync(() => requests.Taken + responses.Taken == 0);
+        await Poll.UntilAsync(() => requests.Taken + responses.Taken == 0, Limit);
         Assert.True(requests.TryTake(requests.MaxBytes) && responses.TryTake(responses.MaxBytes));
         _node.Budget.Timeout = TimeSpan.FromMilliseconds(100);
         var delete = new DeleteRangeRequest { Key = B("tight/0"), PrevKv = true };
@@ -144,13 +147,13 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
     {
         for (var i = 0; i < 100; i++) await _etcd.PutAsync($"many/{i}");
         var (requests, responses) = (_node.Budget.Requests, _node.Budget.Responses);
-        await UntilAsync(() => requests.Taken + responses.Taken == 0);
+        await Poll.UntilAsync(() => requests.Taken + responses.Taken == 0, Limit);
         Assert.True(requests.TryTake(requests.MaxLarge) && responses.TryTake(responses.MaxLarge));
         var value = new string('x', 200_000);
 
         var puts = Enumerable.Range(0, 100).Select(_ => _etcd.PutAsync("waiting", value)).ToList();
         var list = _etcd.RangeAsync(new() { Key = B("many/"), RangeEnd = EndOf("many/") });
-        await UntilAsync(() => requests.Waiting == 100 && responses.Waiting == 1);
+        await Poll.UntilAsync(() => requests.Waiting == 100 && responses.Waiting == 1, Limit);
         for (var i = 0; i < 100; i++) await _etcd.PutAsync("passing", value[..20_000]);
         var few = await _etcd.RangeAsync(new() { Key = B("many/1"), RangeEnd = EndOf("many/1") });
         requests.Return(requests.MaxLarge);
@@ -231,12 +234,6 @@ public sealed class EtcdBoundsSpec(SharedEtcdNode shared) : IClassFixture<Shared
 
     private static byte[] Frame(IMessage message) =>
         [0, .. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(message.CalculateSize())), .. message.ToByteArray()];
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (!condition()) await Task.Delay(20, timeout.Token);
-    }
 
     // 24 MB, which is more than a client's flow control window.
     private async Task<RangeRequest> FillAsync(string prefix)

@@ -46,24 +46,13 @@ internal sealed class EtcdClient(int port) : IDisposable
         (await CallAsync<AuthenticateResponse>(
             "etcdserverpb.Auth/Authenticate", new AuthenticateRequest { Name = name, Password = password })).Token;
 
-    public async Task WaitUntilReadyAsync()
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (true)
+    public Task WaitUntilReadyAsync() => Poll.UntilAsync(
+        async () =>
         {
-            try
-            {
-                using var response = await Http.GetAsync("/readyz", timeout.Token);
-                if (response.IsSuccessStatusCode) return;
-            }
-            catch (HttpRequestException)
-            {
-                // The node does not listen yet.
-            }
-
-            await Task.Delay(50, timeout.Token);
-        }
-    }
+            using var response = await Http.GetAsync("/readyz");
+            return response.IsSuccessStatusCode;
+        },
+        isReady => isReady);
 
     public async Task<TResponse> CallAsync<TResponse>(string name, IMessage request)
         where TResponse : class, IMessage<TResponse>, new() =>

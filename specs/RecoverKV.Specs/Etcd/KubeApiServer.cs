@@ -68,22 +68,10 @@ internal sealed class KubeApiServer : IDisposable
     /// <summary>Waits until a GET has this status.</summary>
     public async Task WaitForAsync(string path, HttpStatusCode expected)
     {
-        var clock = Stopwatch.StartNew();
-        while (clock.Elapsed < TimeSpan.FromSeconds(90) && !_process.HasExited)
-        {
-            try
-            {
-                if ((await SendAsync(HttpMethod.Get, path)).Code == expected) return;
-            }
-            catch (HttpRequestException)
-            {
-                // The server does not listen yet.
-            }
-
-            await Task.Delay(200);
-        }
-
-        Assert.Fail($"{path} did not become {expected}:\n{string.Join('\n', _log.TakeLast(20))}");
+        var failure = await Record.ExceptionAsync(() => Poll.UntilAsync(
+            async () => _process.HasExited || (await SendAsync(HttpMethod.Get, path)).Code == expected, done => done));
+        if (failure is null && !_process.HasExited) return;
+        Assert.Fail($"{path} did not become {expected}: {failure?.Message}\n{string.Join('\n', _log.TakeLast(20))}");
     }
 
     /// <summary>The objects of a watch's events. Like Kubernetes' own clients, it continues after the last event when

@@ -1,6 +1,5 @@
 using System.Net;
 using RecoverKV.Client;
-using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Release;
 using Xunit.Abstractions;
 

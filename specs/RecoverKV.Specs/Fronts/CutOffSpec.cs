@@ -3,7 +3,6 @@ using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Testing;
-using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Etcd;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 using Api = RecoverKV.Server.Etcd.Api;

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using RecoverKV.Server;
-using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Network;
 using RecoverKV.Specs.Storage;
 

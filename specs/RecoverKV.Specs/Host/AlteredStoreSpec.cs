@@ -27,8 +27,7 @@ public sealed class AlteredStoreSpec : IDisposable
         Alter(store, "k2", "other");
         await using (var up = await RunningUp.StartWithSettingsAsync(_folder.Path))
         {
-            while (Directory.GetDirectories(_folder.File("node2"), "retired-*").Length == 0)
-                await Task.Delay(50, up.Timeout);
+            await Poll.UntilAsync(() => Directory.GetDirectories(_folder.File("node2"), "retired-*").Length > 0);
             await AllAliveAsync(up);
             Assert.Equal(0, (await up.RunAsync(["checkpoint"])).Code);
             Assert.Equal("v2\n", (await up.RunAsync(["get", "k2"])).Output);
@@ -37,15 +36,8 @@ public sealed class AlteredStoreSpec : IDisposable
         Assert.Equal("v2"u8.ToArray(), Read(store).State.Find("k2")!.Value.ToArray());
     }
 
-    private static async Task AllAliveAsync(RunningUp up)
-    {
-        while (true)
-        {
-            var (_, output, _) = await up.RunAsync(["status"]);
-            if (output.Split("ALIVE").Length == 4) return;
-            await Task.Delay(50, up.Timeout);
-        }
-    }
+    private static async Task AllAliveAsync(RunningUp up) =>
+        await Poll.UntilAsync(() => up.RunAsync(["status"]), status => status.Output.Split("ALIVE").Length == 4);
 
     private static (CheckpointHead Head, KeyValueState State) Read(string store)
     {

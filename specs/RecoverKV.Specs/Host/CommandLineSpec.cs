@@ -168,7 +168,7 @@ public sealed class CommandLineSpec
         using var terminal = new TestTerminal();
         var put = Cli.RunAsync(
             ["put", "k", "v", "--timeout", "5m", "--contact", $"{reserved.LocalEndPoint}"], terminal.Terminal);
-        await FakeCluster.Until(() => terminal.Error.Contains("run `recoverkv up --port ", StringComparison.Ordinal));
+        await Poll.UntilAsync(() => terminal.Error.Contains("run `recoverkv up --port ", StringComparison.Ordinal));
         Assert.False(put.IsCompleted);
 
         reserved.Listen();

@@ -1,5 +1,4 @@
 using RecoverKV.Specs.Etcd.Migration;
-using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Spaces;
 
 namespace RecoverKV.Specs.Host;

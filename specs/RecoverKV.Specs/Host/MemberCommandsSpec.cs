@@ -44,7 +44,7 @@ public sealed class MemberCommandsSpec
         var at = cluster.ContactPoints;
 
         var adding = CommandRun.OfAsync(cluster, $"member add n3 {at[2]} --wait");
-        await FakeCluster.Until(() => cluster.Log.Any(l => l is ("n3", NodeStatusRequest)));
+        await Poll.UntilAsync(() => cluster.Log.Any(l => l is ("n3", NodeStatusRequest)));
         (cluster.Learners, cluster.Members) = ([], null);
         var run = await adding;
 

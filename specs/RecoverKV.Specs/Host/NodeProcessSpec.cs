@@ -124,7 +124,7 @@ public sealed class NodeProcessSpec : IDisposable
             + "the last time it was killed by signal 6 (Out of memory.)",
             await NoticeAsync(), StringComparison.Ordinal);
         var runs = Path.Combine(_folder, "runs");
-        while (File.ReadAllLines(runs).Length < 5) await Task.Delay(50, _timeout.Token);
+        await Poll.UntilAsync(() => File.ReadAllLines(runs).Length >= 5);
         Assert.False(_notices.Reader.TryRead(out var more), more);
         await stop.CancelAsync();
         await run.WaitAsync(_timeout.Token);

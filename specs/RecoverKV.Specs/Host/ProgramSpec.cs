@@ -77,8 +77,7 @@ public sealed class ProgramSpec : IDisposable
         {
             await load.StandardInput.WriteAsync("loaded\tvalue\n");
             await load.StandardInput.FlushAsync(_timeout.Token);
-            while (await RunAsync("get", "loaded", "--contact", contact) != 0)
-                _timeout.Token.ThrowIfCancellationRequested();
+            await Poll.UntilAsync(() => RunAsync("get", "loaded", "--contact", contact), code => code == 0);
             await SignalAsync("TERM", load.Id);
             Assert.Equal(3, await CodeAsync(load));
         }
@@ -89,20 +88,17 @@ public sealed class ProgramSpec : IDisposable
     }
 
     /// <summary>The process of the node once it serves, and is another one than before.</summary>
-    private async Task<int> PidAsync(string contact, int before)
-    {
-        while (true)
+    private static Task<int> PidAsync(string contact, int before) => Poll.UntilAsync(
+        async () =>
         {
-            _timeout.Token.ThrowIfCancellationRequested();
             using var terminal = new TestTerminal();
             if (await Cli.RunAsync(["status", "--json", "--timeout", "2", "--contact", contact], terminal.Terminal)
-                != 0) continue;
+                != 0) return 0;
             using var json = System.Text.Json.JsonDocument.Parse(terminal.Output);
             var node = json.RootElement.GetProperty("nodes")[0];
-            var pid = node.GetProperty("pid").GetInt32();
-            if (pid != 0 && pid != before && node.GetProperty("mode").GetString() == "ALIVE") return pid;
-        }
-    }
+            return node.GetProperty("mode").GetString() == "ALIVE" ? node.GetProperty("pid").GetInt32() : 0;
+        },
+        pid => pid != 0 && pid != before);
 
     private static async Task<int> RunAsync(params string[] args)
     {

@@ -115,19 +115,15 @@ internal sealed class RunningUp : IAsyncDisposable
 
     /// <summary>The process of each node, once all have told it. A node that is too slow to answer is DEAD to its
     /// client and has the pid 0, and a signal to 0 would end the specs and whoever started them.</summary>
-    public async Task<int[]> PidsAsync()
-    {
-        while (true)
+    public Task<int[]> PidsAsync() => Poll.UntilAsync(
+        async () =>
         {
             var (_, output, _) = await RunAsync(["status", "--json"]);
             using var json = JsonDocument.Parse(output);
-            int[] pids =
-                [.. json.RootElement.GetProperty("nodes").EnumerateArray()
-                    .Select(n => n.GetProperty("pid").GetInt32())];
-            if (pids.All(p => p > 0)) return pids;
-            Timeout.ThrowIfCancellationRequested();
-        }
-    }
+            return json.RootElement.GetProperty("nodes").EnumerateArray()
+                .Select(n => n.GetProperty("pid").GetInt32()).ToArray();
+        },
+        pids => pids.All(p => p > 0));
 
     /// <summary>The index of the sequencer's node, once all nodes are in-sync and follow it. A node that merely serves
     /// may be outside the in-sync set, or not know the sequencer yet.</summary>
@@ -135,14 +131,11 @@ internal sealed class RunningUp : IAsyncDisposable
     {
         await using var client = await RecoverKvClient.ConnectAsync(
             Contact.Split(','), new() { ConnectTimeout = TimeSpan.FromMinutes(1) });
-        while (true)
-        {
-            var nodes = (await client.GetStatusAsync(Timeout)).Nodes;
-            if (nodes.FirstOrDefault(node => node.IsSequencer) is { } sequencer
-                && nodes.All(node => node.Mode == NodeMode.Alive && node.Epoch == sequencer.Epoch))
-                return Enumerable.Range(0, 3).Single(i => sequencer.Node == $"node{i + 1}");
-            await Task.Delay(20, Timeout);
-        }
+        var settled = await Poll.UntilAsync(
+            async () => (await client.GetStatusAsync(Timeout)).Nodes,
+            nodes => nodes.FirstOrDefault(node => node.IsSequencer) is { } sequencer
+                && nodes.All(node => node.Mode == NodeMode.Alive && node.Epoch == sequencer.Epoch));
+        return Enumerable.Range(0, 3).Single(i => settled.First(node => node.IsSequencer).Node == $"node{i + 1}");
     }
 
     /// <summary>Kills it, if it still runs: its nodes then leave by themselves, and until then use their

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Host;
 
@@ -47,7 +46,7 @@ public sealed class UpSpec : IDisposable
             Assert.Equal(records.Order(), await DumpAsync(up));
             var pids = await up.PidsAsync();
             up.Process.Kill();
-            while (pids.Any(Runs)) await Task.Delay(50, up.Timeout);
+            await Poll.UntilAsync(() => !pids.Any(Runs));
         }
     }
 

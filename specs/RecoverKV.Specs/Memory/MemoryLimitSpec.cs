@@ -106,7 +106,7 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
             outcome => outcome.StartsWith(loads.Length > 2 ? $"{load}:" : $"{load}: ok", StringComparison.Ordinal));
         try
         {
-            await Monitoring.Poll.UntilAsync(
+            await Poll.UntilAsync(
                 () => Task.FromResult(loads.FirstOrDefault(load => !HasBegun(load))),
                 unserved => unserved is null, StallLimit);
             output.WriteLine($"every load had a response after {elapsed.Elapsed.TotalSeconds:F0} s");

@@ -24,6 +24,8 @@ internal sealed partial class Scrape(string text)
         select (string.Join(' ', values), double.Parse(sample.Groups["value"].Value, CultureInfo.InvariantCulture)))
         .ToDictionary();
 
+    public override string ToString() => text;
+
     [GeneratedRegex(@"^# TYPE recoverkv_(\w+) ", RegexOptions.Multiline)]
     private static partial Regex Declaration();
 

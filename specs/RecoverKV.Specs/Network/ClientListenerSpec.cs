@@ -55,14 +55,11 @@ public sealed class ClientListenerSpec : IAsyncLifetime
         await halting.SendAsync(half.AsMemory(0, bytes));
 
         // The node may not have read it yet.
-        var complaint = _complaints.Reader.WaitToReadAsync().AsTask();
-        var deadline = DateTime.UtcNow + Limit;
-        while (!complaint.IsCompleted)
+        await Poll.UntilAsync(() =>
         {
-            Assert.True(DateTime.UtcNow < deadline, "it stays open");
             _clients.Sweep(Environment.TickCount64 + ClientConnection.Timeout + 1);
-            await Task.WhenAny(complaint, Task.Delay(10));
-        }
+            return _complaints.Reader.TryPeek(out _);
+        }, Limit);
 
         Assert.Contains("did not finish sending", await _complaints.Reader.ReadAsync(), StringComparison.Ordinal);
         Assert.Equal(0, await EndAsync(halting));

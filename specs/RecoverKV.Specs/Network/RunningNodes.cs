@@ -43,15 +43,8 @@ internal sealed class RunningNodes : IAsyncDisposable
             new RecoverKvClientOptions { Deadline = BarePeer.Limit, ConnectTimeout = BarePeer.Limit, Tls = tls });
 
     /// <summary>Waits until the status of every node meets a condition.</summary>
-    public static async Task UntilAsync(RecoverKvClient client, Func<NodeStatus, bool> condition)
-    {
-        using var limit = new CancellationTokenSource(BarePeer.Limit);
-        while ((await client.GetStatusAsync()).Nodes is var nodes && !nodes.All(condition))
-        {
-            Assert.False(limit.IsCancellationRequested, string.Join('\n', nodes));
-            await Task.Delay(20);
-        }
-    }
+    public static async Task UntilAsync(RecoverKvClient client, Func<NodeStatus, bool> condition) =>
+        await Poll.UntilAsync(async () => (await client.GetStatusAsync()).Nodes, nodes => nodes.All(condition));
 
     public async ValueTask DisposeAsync()
     {

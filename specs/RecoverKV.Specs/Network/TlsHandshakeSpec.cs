@@ -183,15 +183,7 @@ public sealed class TlsHandshakeSpec : IAsyncLifetime
         Assert.NotEqual(first, await ChangedAsync(second));
     }
 
-    private async Task<string> ChangedAsync(string from)
-    {
-        for (var deadline = DateTime.UtcNow + Limit; DateTime.UtcNow < deadline; await Task.Delay(50))
-        {
-            if (await SerialAsync() is var now && now != from) return now;
-        }
-
-        throw new TimeoutException("the certificate of before is shown");
-    }
+    private Task<string> ChangedAsync(string from) => Poll.UntilAsync(SerialAsync, serial => serial != from, Limit);
 
     /// <summary>Of the certificate that the node shows.</summary>
     private async Task<string> SerialAsync()

@@ -1,7 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Control;
 using RecoverKV.Server.Spaces.Planning;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
 

@@ -3,7 +3,6 @@ using Grpc.Core;
 using RecoverKV.Client;
 using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Specs.Etcd;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
 

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Specs.Etcd;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
 

@@ -2,7 +2,6 @@ using Akka.Actor;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Specs.ActorApi;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
 

@@ -1,7 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Network;
 using RecoverKV.Specs.Client;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
 

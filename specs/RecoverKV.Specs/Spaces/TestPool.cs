@@ -1,7 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Server.Testing;
 using RecoverKV.Specs.Host;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
 

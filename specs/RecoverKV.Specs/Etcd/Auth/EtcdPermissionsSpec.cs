@@ -182,8 +182,10 @@ public sealed class EtcdPermissionsSpec(SecuredEtcdNode secured) : IClassFixture
         var (first, second) = (await secured.UserAsync("l1", Both("l/")), await secured.UserAsync("l2", Both("l/")));
         var held = await first.CallAsync<LockResponse>("v3lockpb.Lock/Lock", new LockRequest { Name = B("l") });
         var waiting = second.CallAsync<LockResponse>("v3lockpb.Lock/Lock", new LockRequest { Name = B("l") });
-        while ((await Root.RangeAsync(new() { Key = B("l/"), RangeEnd = EndOf("l/") })).Count < 2)
-            Assert.False(waiting.IsCompleted);
+        await Poll.UntilAsync(
+            () => Root.RangeAsync(new() { Key = B("l/"), RangeEnd = EndOf("l/") }),
+            keys => keys.Count >= 2 || waiting.IsCompleted);
+        Assert.False(waiting.IsCompleted);
 
         await first.CallAsync<UnlockResponse>("v3lockpb.Lock/Unlock", new UnlockRequest { Key = held.Key });
 

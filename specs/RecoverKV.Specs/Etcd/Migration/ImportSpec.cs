@@ -93,8 +93,7 @@ public sealed class ImportSpec : IDisposable
         Assert.Matches("(?s)went on to revision 5.*1 of the leases expired.*cannot use the lease id -5", run.Error);
         await using var node = await DirectoryNode.StartAsync(Target);
         Assert.True(await IsCompactedAsync(node, latest + 1));
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (await GrantedAsync(node, ending) > 0) await Task.Delay(100, limit.Token);
+        await Poll.UntilAsync(() => GrantedAsync(node, ending), ttl => ttl <= 0, TimeSpan.FromSeconds(30));
         var left = Assert.Single((await DirectoryNode.AllAsync(node.Client)).Kvs);
         Assert.Equal((B("negative"), 500), (left.Key, await GrantedAsync(node, left.Lease)));
     }

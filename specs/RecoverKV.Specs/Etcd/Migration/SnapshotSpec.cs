@@ -93,8 +93,7 @@ public sealed class SnapshotSpec : IDisposable
         Assert.Single(Temporary);
         second.Dispose();
 
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (Temporary.Length > 0) await Task.Delay(20, limit.Token);
+        await Poll.UntilAsync(() => Temporary.Length == 0, TimeSpan.FromSeconds(30));
     }
 
     [Fact]

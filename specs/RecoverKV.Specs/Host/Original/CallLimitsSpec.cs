@@ -47,7 +47,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         for (var i = 1; i <= 2; i++)
         {
             halves.Add(strangers.Begin(Large));
-            await WaitForAsync(() => Held >= i * 3 * Large);
+            await Poll.UntilAsync(() => Held >= i * 3 * Large, Limit);
         }
 
         _budget.Timeout = TimeSpan.FromMilliseconds(100);
@@ -58,7 +58,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
 
         Assert.Equal(Answer.Ok(1, "small"), await client.SetAsync("a", "small"));
         foreach (var half in halves) half.End();
-        await WaitForAsync(() => Held == 0);
+        await Poll.UntilAsync(() => Held == 0, Limit);
         Assert.Equal(Answer.Ok(1, new string('v', Large)), await client.SetAsync("b", new string('v', Large)));
     }
 
@@ -82,7 +82,7 @@ public sealed class CallLimitsSpec : IAsyncLifetime
         Assert.Equal(Answer.Ok(1, "x"), await client.SetAsync("b", "x"));
         foreach (var answer in answers) answer.Dispose();
         _budget.Responses.Return(rest);
-        await WaitForAsync(() => Held == 0);
+        await Poll.UntilAsync(() => Held == 0, Limit);
         Assert.Equal(Large, (await client.GetAsync("a")).Value.Length);
     }
 
@@ -136,12 +136,6 @@ public sealed class CallLimitsSpec : IAsyncLifetime
             ? early
             : response.TrailingHeaders.GetValues("grpc-status");
         return (StatusCode)int.Parse(status.Single(), System.Globalization.CultureInfo.InvariantCulture);
-    }
-
-    private static async Task WaitForAsync(Func<bool> state)
-    {
-        for (var deadline = DateTime.UtcNow + Limit; !state(); await Task.Delay(20))
-            Assert.True(DateTime.UtcNow < deadline, "the state did not come");
     }
 
     /// <summary>Who speaks HTTP/2 by himself.</summary>

@@ -74,14 +74,6 @@ public sealed class NodeGrpcSpec : IDisposable
     }
 
     /// <summary>Opens the client once the node listens and is ALIVE.</summary>
-    private static async Task<Answer> OpenAsync(OriginalClient client, string server)
-    {
-        var clock = Stopwatch.StartNew();
-        while (true)
-        {
-            var answer = await client.InitAsync(server);
-            if (answer != Answer.Ok(-1) && answer.Status != StatusCode.Unavailable || clock.Elapsed.TotalSeconds > 60)
-                return answer;
-        }
-    }
+    private static Task<Answer> OpenAsync(OriginalClient client, string server) => Poll.UntilAsync(
+        () => client.InitAsync(server), answer => answer != Answer.Ok(-1) && answer.Status != StatusCode.Unavailable);
 }

@@ -174,15 +174,8 @@ public sealed class UpGrpcSpec : IAsyncLifetime
     }
 
     /// <summary>Until all have said that they are ALIVE.</summary>
-    private async Task<Answer> InitWhenAliveAsync(OriginalClient client)
-    {
-        while (true)
-        {
-            var answer = await client.InitAsync(Servers);
-            if (answer != Answer.Ok(-1)) return answer;
-            _up.Timeout.ThrowIfCancellationRequested();
-        }
-    }
+    private Task<Answer> InitWhenAliveAsync(OriginalClient client) =>
+        Poll.UntilAsync(() => client.InitAsync(Servers), answer => answer != Answer.Ok(-1));
 
     private async Task<(int Code, string Output)> DumpAsync()
     {

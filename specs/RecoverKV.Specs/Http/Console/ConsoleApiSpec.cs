@@ -17,10 +17,8 @@ public sealed class ConsoleApiSpec(ConsoleNode node)
     [Fact]
     public async Task The_cluster_is_sent_whole_at_first_and_then_only_what_is_new()
     {
-        using var limit = new CancellationTokenSource(BarePeer.Limit);
-        JsonNode first;
-        while ((first = await node.CallAsync("cluster", new { }))["nodes"].Each("mode") is not ["ALIVE"])
-            await Task.Delay(20, limit.Token);
+        var first = await Poll.UntilAsync(
+            () => node.CallAsync("cluster", new { }), cluster => cluster["nodes"].Each("mode") is ["ALIVE"]);
         var next = await node.CallAsync("cluster", new { after = first["time"] });
 
         Assert.Equal(("a", true), ((string)first["node"]!, (bool)first["isEditable"]!));

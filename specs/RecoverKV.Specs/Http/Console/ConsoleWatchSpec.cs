@@ -87,12 +87,11 @@ public sealed class ConsoleWatchSpec(ConsoleNode node)
             Assert.Equal(HttpStatusCode.OK, other.StatusCode);
 
         foreach (var watch in open) watch.Dispose();
-        using var limit = new CancellationTokenSource(BarePeer.Limit);
-        for (var isAccepted = false; !isAccepted; await Task.Delay(10, limit.Token))
+        await Poll.UntilAsync(async () =>
         {
             using var watch = await OpenAsync(http, new { });
-            isAccepted = watch.IsSuccessStatusCode;
-        }
+            return watch.IsSuccessStatusCode;
+        }, BarePeer.Limit);
     }
 
     private static async Task<HttpResponseMessage> OpenAsync(HttpClient http, object request)
