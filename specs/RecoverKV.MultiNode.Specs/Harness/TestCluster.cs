@@ -9,7 +9,6 @@ namespace RecoverKV.MultiNode.Specs.Harness;
 
 /// <summary>
 /// Nodes as in production, in one process: own actor systems on loopback, own data folders. Their links can be cut.
-/// Leases are shorter than by default, so that specs are fast; none depends on how long they are.
 /// </summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
@@ -277,15 +276,8 @@ internal sealed class TestCluster : IAsyncDisposable
               data = "{{data}}"
               secret = "by which these nodes know each other"
               log-level = INFO
-              lease = 600ms
-              heartbeat-interval = 60ms
-              silence-limit = 600ms
               # Specs that share a cluster must not inherit a verdict on delays from the faults of the one before.
               tolerated-delay = 1s
-              election-rank-delay = 60ms
-              election-jitter = 60ms
-              campaign-timeout = 600ms
-              resend-interval = 100ms
             }
             # A crash does not wait for messages to go out.
             akka.remote.flush-wait-on-shutdown = 50ms

@@ -9,13 +9,6 @@ namespace RecoverKV.MultiNode.Specs.Partitions;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class NativeClientSpec : MultiNodeSpec
 {
-    private const string DefaultTimes = """
-        recoverkv {
-          lease = 1s, silence-limit = 1s, campaign-timeout = 1s, heartbeat-interval = 100ms, resend-interval = 200ms
-          election-rank-delay = 80ms, election-jitter = 80ms
-        }
-        """;
-
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(8);
 
     [Theory]
@@ -23,7 +16,7 @@ public sealed class NativeClientSpec : MultiNodeSpec
     [InlineData(false)]
     public async Task A_lease_a_lock_and_a_watch_outlive_the_isolation_of_their_node(bool sequencer)
     {
-        var cluster = await StartClusterAsync(3, DefaultTimes);
+        var cluster = await StartClusterAsync(3);
         var leads = await cluster.SequencerAsync();
         var isolated = sequencer ? leads : cluster.Nodes.First(node => node != leads);
         var (client, rival) = (await ConnectAsync(cluster), await ConnectAsync(cluster));
