@@ -1,7 +1,6 @@
 using RecoverKV.Host;
 
 AppDomain.CurrentDomain.UnhandledException += UnhandledExceptionHandler.Handle;
-InlineSockets.Set();
 // .NET aborts when it finds no file for the threads that watch over the pool: it has them before files can be used up.
 ThreadPool.UnsafeQueueUserWorkItem(_ => { }, null);
 try

@@ -38,7 +38,6 @@ internal sealed class ChildProgram
             else start.Environment[name] = value;
         }
 
-        InlineSockets.HideFrom(start);
         PasswordInput.HideFrom(start);
         if (!OperatingSystem.IsWindows()) EndWithPipes();
         try

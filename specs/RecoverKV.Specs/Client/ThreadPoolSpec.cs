@@ -136,7 +136,6 @@ public sealed class ThreadPoolSpec
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment.Remove("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS");
         using var process = Process.Start(start)!;
         using var limit = new CancellationTokenSource(Timeout);
         await using var kill = limit.Token.Register(process.Kill);
