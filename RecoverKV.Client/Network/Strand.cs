@@ -22,10 +22,6 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _queue = new();
     private int _taken;
 
-    /// <summary>Whether <see cref="ExecuteHere"/> may use its caller's thread. Turn it off for work that can take long,
-    /// because that thread may serve other sockets too.</summary>
-    internal bool BorrowsThreads { get; set; } = true;
-
     /// <summary>Whether it shares the threads fairly with the strands of other key spaces: it borrows none, and ends
     /// its turn after a time slice.</summary>
     internal bool IsTimeSliced { get; set; }
@@ -48,7 +44,7 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     {
         _queue.Enqueue(run);
         if (!Take()) return;
-        if (BorrowsThreads && !IsTimeSliced) Work(isWanted);
+        if (!IsTimeSliced) Work(isWanted);
         else Schedule();
     }
 

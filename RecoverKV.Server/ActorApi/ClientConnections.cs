@@ -53,8 +53,6 @@ internal sealed class ClientConnections(
     /// <summary>Starts to serve connections on the strand of the actor system.</summary>
     public void Open(Strand strand)
     {
-        // A burst of requests must not hold up the thread that also reads the replica's sockets.
-        strand.BorrowsThreads = false;
         _strand = strand;
         _ = SweepAsync();
     }
