@@ -75,7 +75,7 @@ internal sealed record NodeFigures
 
 /// <summary>The state of a node's archiver.</summary>
 /// <param name="Age">The age of the newest restorable point: the time since the archive was last known to have every
-/// change. Null unless the node is the sequencer.</param>
+/// change. Null unless the node is the sequencer and knows such a point.</param>
 /// <param name="Revision">The revision of that point; 0 if none is known.</param>
 /// <param name="Holes">How often this process has had to start a new chain because a part of the log was lost.</param>
 /// <param name="Problem">Why uploads or deletions fail; null if they do not.</param>

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Server.Archive.Format;
+using RecoverKV.Server.Archive.Restoring;
 using RecoverKV.Server.Archive.Stores;
 
 namespace RecoverKV.Server.Archive;
@@ -20,6 +21,17 @@ internal sealed class ClusterArchive(IObjectStore store, string space, Guid clus
 
     /// <inheritdoc cref="KeyRing.CurrentId"/>
     public string KeyId => keys().CurrentId;
+
+    /// <summary>The key spaces that have written to a store, by name.</summary>
+    public static async Task<List<string>> SpacesAsync(IObjectStore store, CancellationToken cancellation)
+    {
+        var names = await store.ListAsync("", "", cancellation).Where(entry => entry.Name.EndsWith('/'))
+            .Select(entry => entry.Name[..^1]).Where(Client.SpaceName.IsValid).Order(StringComparer.Ordinal)
+            .ToListAsync(cancellation);
+        return await ReadAhead.Of(names, 8, (name, token) => ClustersAsync(store, name, token).AsTask(), cancellation)
+            .Where(async (found, _) => (await found.Read).Count > 0).Select(found => found.Name)
+            .ToListAsync(cancellation);
+    }
 
     /// <summary>The clusters that have written to a store.</summary>
     public static ValueTask<List<Guid>> ClustersAsync(

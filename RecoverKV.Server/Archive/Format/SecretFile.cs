@@ -1,30 +1,54 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+
 namespace RecoverKV.Server.Archive.Format;
 
-/// <summary>Reads a small text file of secrets. No error repeats its contents.</summary>
+/// <summary>Reads a small text file of secrets. A pipe can be read only once, so its contents are kept for later calls.
+/// No error repeats the contents. Thread-safe.</summary>
 internal static class SecretFile
 {
     private const int MaxChars = 64 * 1024;
 
+    private static readonly ConcurrentDictionary<string, Source> Sources = [];
+
     /// <summary>Its lines with their numbers, trimmed, without empty lines and comments.</summary>
     /// <exception cref="ArchiveException">It cannot be read.</exception>
-    public static List<(int Number, string Text)> Lines(string path, string what)
+    public static List<(int Number, int Indent, string Text)> Lines(string path, string what)
     {
         try
         {
-            using var reader = new StreamReader(path);
-            var buffer = new char[MaxChars + 1];
-            var length = reader.ReadBlock(buffer);
-            if (length > MaxChars) throw new ArchiveException($"the {what} {path} is larger than 64 KiB");
+            var text = Sources.GetOrAdd(path, name => new Source(name)).Read();
+            if (text.Length > MaxChars) throw new ArchiveException($"the {what} {path} is larger than 64 KiB");
             return
             [
-                .. new string(buffer, 0, length).ReplaceLineEndings("\n").Split('\n')
-                    .Select((line, i) => (i + 1, Text: line.Trim('\uFEFF').Trim()))
+                .. text.ReplaceLineEndings("\n").Split('\n').Select(line => line.Trim('\uFEFF'))
+                    .Select((line, i) => (i + 1, line.Length - line.TrimStart().Length, Text: line.Trim()))
                     .Where(line => line.Text is [not ('#' or ';'), ..]),
             ];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new ArchiveException($"cannot read the {what} {path}: {e.Message}");
+        }
+    }
+
+    private sealed class Source(string path)
+    {
+        private readonly Lock _gate = new();
+        private string? _piped;
+
+        public string Read()
+        {
+            lock (_gate)
+            {
+                if (_piped is not null) return _piped;
+                using var reader = new StreamReader(path);
+                var buffer = ArrayPool<char>.Shared.Rent(MaxChars + 1);
+                var text = new string(buffer, 0, reader.ReadBlock(buffer));
+                ArrayPool<char>.Shared.Return(buffer, clearArray: true);
+                if (!reader.BaseStream.CanSeek) _piped = text;
+                return text;
+            }
         }
     }
 }

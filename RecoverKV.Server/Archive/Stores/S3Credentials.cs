@@ -3,6 +3,7 @@ using Amazon.Runtime;
 using Amazon.SecurityToken;
 using Amazon.SecurityToken.Model;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Archive.Format;
 
 namespace RecoverKV.Server.Archive.Stores;
@@ -18,6 +19,7 @@ internal sealed class S3Credentials(S3Options options, Func<string, string?> env
 
     private volatile ImmutableCredentials? _current;
     private volatile string? _webToken;
+    private volatile Task<ImmutableCredentials>? _reading;
     private long _renewAt;
     private AWSCredentials? _metadata;
 
@@ -30,6 +32,7 @@ internal sealed class S3Credentials(S3Options options, Func<string, string?> env
         if (endpoint is not null) (config.ServiceURL, config.AuthenticationRegion) = (endpoint.ToString(), region);
         // One retry lets the SDK correct a wrong clock. S3Store has the others.
         config.MaxErrorRetry = 1;
+        config.HttpClientFactory = new AwsHttp();
         return config;
     }
 
@@ -37,11 +40,11 @@ internal sealed class S3Credentials(S3Options options, Func<string, string?> env
     /// <exception cref="ArchiveException">There are no credentials.</exception>
     public async Task RefreshAsync(CancellationToken cancellation)
     {
-        if (options.CredentialsFile is { } file) _current = FromFile(file);
+        if (options.CredentialsFile is { } file) await ReadFileAsync(file, cancellation);
         else if (Variable("AWS_ACCESS_KEY_ID") is { } id)
             _current = Checked("the environment", id, Required("AWS_SECRET_ACCESS_KEY"), Variable("AWS_SESSION_TOKEN"));
         else if (Variable("AWS_WEB_IDENTITY_TOKEN_FILE") is { } token) await AssumeRoleAsync(token, cancellation);
-        else if (Variable("AWS_SHARED_CREDENTIALS_FILE") is { } shared) _current = FromFile(shared);
+        else if (Variable("AWS_SHARED_CREDENTIALS_FILE") is { } shared) await ReadFileAsync(shared, cancellation);
         else if (options.UsesMetadataService) _current = await Task.Run(FromMetadataAsync).WaitAsync(cancellation);
         else
             throw new ArchiveException(
@@ -67,26 +70,29 @@ internal sealed class S3Credentials(S3Options options, Func<string, string?> env
             ? new ImmutableCredentials(id, secret, token)
             : throw new ArchiveException($"the credentials in {origin} have a character that is not printable ASCII");
 
-    /// <summary>Reads a credentials file. The SDK's own reader would follow a profile to the metadata service, or run a
-    /// program.</summary>
+    /// <summary>Reads the selected profile of a credentials file.</summary>
     public ImmutableCredentials FromFile(string path)
     {
-        var profile = Variable("AWS_PROFILE") ?? "default";
-        var (values, section) = (new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase), profile);
-        foreach (var (_, line) in SecretFile.Lines(path, "credentials file"))
-        {
-            if (line is ['[', .. var name, ']']) section = name.Trim();
-            else if (section == profile && line.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value])
-                values[key] = value.Trim('"', '\'');
-        }
-
+        var profile = new CredentialsProfile(
+            HomePath.Expand(path).Path, Variable("AWS_PROFILE") ?? Variable("AWS_DEFAULT_PROFILE") ?? "default");
         return Checked(
-            path, Value("aws_access_key_id"), Value("aws_secret_access_key"),
-            values.GetValueOrDefault("aws_session_token"));
+            path, profile.Get("aws_access_key_id"), profile.Get("aws_secret_access_key"),
+            profile.Find("aws_session_token") ?? profile.Find("aws_security_token"));
+    }
 
-        string Value(string key) => values.GetValueOrDefault(key) is { Length: > 0 } value
-            ? value
-            : throw new ArchiveException($"the credentials file {path} has no {key} for the profile [{profile}]");
+    // A pipe blocks until it is written, so the requests share one read, outside the thread pool.
+    private async Task ReadFileAsync(string path, CancellationToken cancellation)
+    {
+        if (_reading is not { IsCompleted: false } reading)
+            _reading = reading = OwnThread.Run(() => FromFile(path), CancellationToken.None);
+        try
+        {
+            _current = await reading.WaitAsync(cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new TimeoutException($"reading the credentials file {path} timed out");
+        }
     }
 
     private async Task AssumeRoleAsync(string tokenFile, CancellationToken cancellation)

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Amazon.Runtime;
@@ -14,7 +13,7 @@ namespace RecoverKV.Server.Archive.Stores;
 /// chunked encoding, newer checksums or bulk deletions.</summary>
 internal sealed class S3Store : IObjectStore
 {
-    private const int Attempts = 5;
+    private const int Attempts = 5, ProofBytes = 16;
 
     // A request may take the timeout, plus the time that its body needs at this rate.
     private const double SlowestBytesPerSecond = 50_000;
@@ -27,6 +26,7 @@ internal sealed class S3Store : IObjectStore
 
     public S3Store(ArchiveLocation location, Func<string, string?> environment)
     {
+        SdkProfiles.Prepare();
         (_location, _prefix) = (location, location.Path.Length == 0 ? "" : $"{location.Path}/");
         _credentials = new S3Credentials(location.S3, environment);
         var config = new AmazonS3Config
@@ -41,7 +41,7 @@ internal sealed class S3Store : IObjectStore
     /// <inheritdoc/>
     [SuppressMessage("Security", "CA5351", Justification = "Content-MD5 is S3's check for transmission errors.")]
     public Task PutAsync(string path, ArraySegment<byte> content, CancellationToken cancellation) =>
-        CallAsync("write to", limit =>
+        CallAsync("write to", async limit =>
         {
             limit.CancelAfter(TimeFor(content.Count));
             var request = new PutObjectRequest
@@ -53,28 +53,18 @@ internal sealed class S3Store : IObjectStore
                 MD5Digest = Convert.ToBase64String(MD5.HashData(content)),
                 UseChunkEncoding = false,
             };
-            return _client.PutObjectAsync(request, limit.Token);
+            await _client.PutObjectAsync(request, limit.Token);
+            // Any server can answer 200. The end of an object is its tag, which only a store that has it can return.
+            var from = Math.Max(content.Count - ProofBytes, 0);
+            var end = await ReadAsync(path, new ByteRange(from, content.Count - 1), limit);
+            return end.AsSpan().EndsWith(content.AsSpan(from))
+                ? true
+                : throw new InvalidDataException($"the endpoint accepted {path}, but has not stored it");
         }, cancellation);
 
     /// <inheritdoc/>
-    public Task<byte[]?> GetAsync(string path, CancellationToken cancellation) => CallAsync("read", async limit =>
-    {
-        try
-        {
-            using var response = await _client.GetObjectAsync(_location.Bucket, _prefix + path, limit.Token);
-            var length = response.ContentLength;
-            if (length > ObjectSeal.MaxBytes)
-                throw new BadObjectException(path, $"has been altered: it has {length} bytes");
-            limit.CancelAfter(TimeFor(length));
-            using var content = new MemoryStream((int)Math.Max(length, 0));
-            await response.ResponseStream.CopyToAsync(content, limit.Token);
-            return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
-        }
-        catch (AmazonS3Exception e) when (e.ErrorCode == "NoSuchKey")
-        {
-            return null;
-        }
-    }, cancellation);
+    public Task<byte[]?> GetAsync(string path, CancellationToken cancellation) =>
+        CallAsync("read", limit => ReadAsync(path, null, limit), cancellation);
 
     /// <inheritdoc/>
     public Task DeleteAsync(string path, CancellationToken cancellation) => CallAsync("delete from", async limit =>
@@ -118,11 +108,34 @@ internal sealed class S3Store : IObjectStore
 
     private static TimeSpan TimeFor(long bytes) => Timeout + TimeSpan.FromSeconds(bytes / SlowestBytesPerSecond);
 
-    private static bool IsRefusal(Exception e) => e is AmazonServiceException
+    private static string CauseOf(Exception e) => e switch
     {
-        StatusCode: >= HttpStatusCode.MultipleChoices and < HttpStatusCode.InternalServerError
-            and not (HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests),
+        AmazonServiceException { ErrorCode: { Length: > 0 } code } => $"{code}: {e.Message}",
+        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } =>
+            $"{AwsHttp.NotS3}: its response is not HTTP",
+        _ => e.GetBaseException().Message,
     };
+
+    private async Task<byte[]?> ReadAsync(string path, ByteRange? range, CancellationTokenSource limit)
+    {
+        try
+        {
+            using var response = await _client.GetObjectAsync(
+                new GetObjectRequest { BucketName = _location.Bucket, Key = _prefix + path, ByteRange = range },
+                limit.Token);
+            var length = response.ContentLength;
+            if (length > ObjectSeal.MaxBytes)
+                throw new BadObjectException(path, $"has been altered: it has {length} bytes");
+            limit.CancelAfter(TimeFor(length));
+            using var content = new MemoryStream((int)Math.Max(length, 0));
+            await response.ResponseStream.CopyToAsync(content, limit.Token);
+            return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
+        }
+        catch (AmazonS3Exception e) when (e.ErrorCode is "NoSuchKey" or "InvalidRange")
+        {
+            return null;
+        }
+    }
 
     // The SDK neither times nor retries a response whose body is cut, and throws many kinds of exceptions.
     private async Task<T> CallAsync<T>(
@@ -140,10 +153,9 @@ internal sealed class S3Store : IObjectStore
             catch (Exception e) when (e is not ArchiveException)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var cause = limit.IsCancellationRequested ? "the request timed out"
-                    : e is AmazonServiceException { ErrorCode: { Length: > 0 } code } ? $"{code}: {e.Message}"
-                    : e.GetBaseException().Message;
-                if (attempt == Attempts || IsRefusal(e))
+                var cause =
+                    limit.IsCancellationRequested && e is not TimeoutException ? "the request timed out" : CauseOf(e);
+                if (attempt == Attempts || e is AmazonServiceException answer && AwsHttp.IsRefusal(answer.StatusCode))
                     throw new ArchiveException($"cannot {verb} {_location}: {_credentials.Redact(cause)}");
             }
 

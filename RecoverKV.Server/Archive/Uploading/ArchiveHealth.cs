@@ -37,20 +37,22 @@ internal sealed class ArchiveHealth(Action<LoggedEvent> log)
         }
     }
 
-    /// <summary>Until a new sequencer has read the archive, the age counts from its election.</summary>
+    /// <summary>Only the sequencer reports an age, and only once it has found or made a restorable point.</summary>
     public void SetRole(bool isSequencer)
     {
-        lock (_gate)
-        {
-            _isSequencer = isSequencer;
-            if (isSequencer) _completeAt ??= Now;
-        }
+        lock (_gate) _isSequencer = isSequencer;
     }
 
     /// <summary>The archive can restore this revision, which was the cluster's at that time.</summary>
     public void Restorable(long revision, TimeSpan at)
     {
         lock (_gate) (_revision, _completeAt) = (revision, at);
+    }
+
+    /// <summary>Objects that the last restorable point needs are gone or damaged.</summary>
+    public void NotRestorable()
+    {
+        lock (_gate) (_revision, _completeAt) = (0, null);
     }
 
     /// <summary>This node no longer uploads.</summary>

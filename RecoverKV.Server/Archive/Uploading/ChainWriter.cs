@@ -80,7 +80,12 @@ internal sealed class ChainWriter(
         if (bytes > 0 && _base is not null && now - _lookedAt >= LookInterval)
         {
             _lookedAt = now;
-            if (!(await archive.SnapshotsAsync(cancellation)).Exists(name => name.Id == _base.Name.Id)) _checkAt = now;
+            if (!(await archive.SnapshotsAsync(cancellation)).Exists(name => name.Id == _base.Name.Id))
+            {
+                _checkAt = now;
+                health.NotRestorable();
+                return TimeSpan.Zero;
+            }
         }
 
         if (_base is not null) health.Restorable(head.Applied.Revision, now);
@@ -143,6 +148,7 @@ internal sealed class ChainWriter(
             }
             catch (BadObjectException e) when (head.IsSequencer)
             {
+                health.NotRestorable();
                 health.ChainBroken(e.Message);
                 StartChain(new LogMark(chain.End.Uid, chain.End.Revision, 0, chain.End.Time));
             }
@@ -150,6 +156,7 @@ internal sealed class ChainWriter(
         else
         {
             if (!head.IsSequencer) return false;
+            health.NotRestorable();
             if (_base is not null) health.ChainBroken("its snapshots have been deleted");
             StartChain(head.Applied);
         }
