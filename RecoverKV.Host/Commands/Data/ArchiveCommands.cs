@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
@@ -23,16 +24,19 @@ internal static class ArchiveCommands
         var command = new Command("list", "Show the restorable ranges and the holes") { url, JsonOutput.NewOption() };
         var options = new ArchiveOptions(command);
         command.SetAction((parsed, cancellation) => options.UseAllAsync(
-            parsed, parsed.GetRequiredValue(url), async archives =>
+            parsed, parsed.GetRequiredValue(url), async (archives, coverage) =>
             {
-                foreach (var archive in archives) await PrintAsync(terminal, parsed, archive, cancellation);
+                foreach (var archive in archives) await PrintAsync(terminal, parsed, archive, coverage, cancellation);
+                if (coverage.Note is { } note && !JsonOutput.IsRequested(parsed))
+                    terminal.Out.WriteLine($"note: {Server.FailureText.OneLine(note)}");
                 return ExitCode.Done;
             }, cancellation));
         return command;
     }
 
     private static async Task PrintAsync(
-        Terminal terminal, ParseResult parsed, ClusterArchive archive, CancellationToken cancellation)
+        Terminal terminal, ParseResult parsed, ClusterArchive archive, ArchiveCoverage coverage,
+        CancellationToken cancellation)
     {
         var inventory = await Inventory.ReadAsync(archive, cancellation);
         var sizes = await archive.PartsAsync(cancellation).Select(part => part.Bytes).ToListAsync(cancellation);
@@ -53,6 +57,7 @@ internal static class ArchiveCommands
         JsonOutput.Print(terminal, parsed, string.Join(terminal.Out.NewLine, lines), json =>
         {
             json.WriteString("store", archive.Cluster);
+            coverage.Write(json);
             json.WriteNumber("snapshots", inventory.Snapshots.Count);
             json.WriteNumber("objects", sizes.Count);
             json.WriteNumber("bytes", sizes.Sum());
@@ -80,14 +85,17 @@ internal static class ArchiveCommands
         command.SetAction(async (parsed, cancellation) =>
         {
             using var progress = new StepProgress(terminal);
-            var problems = await options.UseAsync(
-                parsed, parsed.GetRequiredValue(url),
-                archive => ArchiveCheck.RunAsync(archive, parsed.GetValue(all), progress.Show, Print, cancellation),
-                cancellation);
-            problems.ForEach(progress.Report);
-            return problems.Count == 0 ? ExitCode.Done : ExitCode.NotDone;
+            return await options.UseAsync(parsed, parsed.GetRequiredValue(url), async (archive, coverage) =>
+            {
+                var problems = await ArchiveCheck.RunAsync(
+                    archive, parsed.GetValue(all), progress.Show, (start, replay) => Print(coverage, start, replay),
+                    cancellation);
+                problems.ForEach(progress.Report);
+                coverage.Report(progress);
+                return problems.Count == 0 ? ExitCode.Done : ExitCode.NotDone;
+            }, cancellation);
 
-            void Print(Point start, Replay replay)
+            void Print(ArchiveCoverage coverage, Point start, Replay replay)
             {
                 progress.Clear();
                 var (keys, digest) = (replay.State.Count, $"{replay.State.Digest:x16}");
@@ -99,6 +107,7 @@ internal static class ArchiveCommands
                         ArchivePoint.Write(json, "to", replay.Point);
                         json.WriteNumber("keys", keys);
                         json.WriteString("digest", digest);
+                        coverage.Write(json);
                     });
             }
         });

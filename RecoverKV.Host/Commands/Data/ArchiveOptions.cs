@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Stores;
@@ -49,7 +50,8 @@ internal sealed class ArchiveOptions
     /// <summary>Runs work on each cluster that the options select.</summary>
     /// <exception cref="CommandFailedException">There is none, or the archive cannot be read.</exception>
     public async Task<T> UseAllAsync<T>(
-        ParseResult parsed, string url, Func<List<ClusterArchive>, Task<T>> work, CancellationToken cancellation)
+        ParseResult parsed, string url, Func<List<ClusterArchive>, ArchiveCoverage, Task<T>> work,
+        CancellationToken cancellation)
     {
         var location = LocationOf(parsed, url);
         try
@@ -58,6 +60,10 @@ internal sealed class ArchiveOptions
             using var store = IObjectStore.Open(location);
             var space = SpaceOption.Read(parsed) ?? Client.SpaceName.Default;
             var clusters = await ClusterArchive.ClustersAsync(store, space, cancellation);
+            var coverage = await ArchiveCoverage.ReadAsync(store, space, cancellation);
+            if (clusters.Count == 0 && coverage.Others is [_, ..] others)
+                throw new CommandFailedException(
+                    $"there is no archive of the key space {space} at {location}; it has {string.Join(", ", others)}");
             if (clusters.Count == 0)
                 throw new CommandFailedException(
                     location.Bucket is null && space == Client.SpaceName.Default && Directory.Exists(location.Path)
@@ -67,7 +73,7 @@ internal sealed class ArchiveOptions
             var chosen = clusters.FindAll(id => $"{id:D}".StartsWith(wanted, StringComparison.OrdinalIgnoreCase));
             if (chosen.Count == 0)
                 throw new UsageException($"--cluster {wanted}: the archive has only {string.Join(", ", clusters)}");
-            return await work(chosen.ConvertAll(id => new ClusterArchive(store, space, id, () => keys)));
+            return await work(chosen.ConvertAll(id => new ClusterArchive(store, space, id, () => keys)), coverage);
         }
         catch (ArchiveException e)
         {
@@ -78,8 +84,9 @@ internal sealed class ArchiveOptions
     /// <summary>Runs work on the one cluster that the options select.</summary>
     /// <exception cref="UsageException">There are several.</exception>
     public Task<T> UseAsync<T>(
-        ParseResult parsed, string url, Func<ClusterArchive, Task<T>> work, CancellationToken cancellation) =>
-        UseAllAsync(parsed, url, archives => archives is [var only] ? work(only) : throw new UsageException(
+        ParseResult parsed, string url, Func<ClusterArchive, ArchiveCoverage, Task<T>> work,
+        CancellationToken cancellation) => UseAllAsync(parsed, url, (archives, coverage) =>
+        archives is [var only] ? work(only, coverage) : throw new UsageException(
             $"the archive has the clusters {string.Join(", ", archives.Select(archive => archive.Cluster))}; choose "
             + "one with --cluster (see `recoverkv archive list`)"), cancellation);
 

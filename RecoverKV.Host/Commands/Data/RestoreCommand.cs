@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Commands.Data;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Restoring;
 
@@ -48,7 +49,8 @@ internal sealed class RestoreCommand
         _command.SetAction(RunAsync);
     }
 
-    private sealed record Plan(ParseResult Parsed, string Source, string Target, string[] Nodes, long Bump);
+    private sealed record Plan(
+        ParseResult Parsed, string Source, string Target, string[] Nodes, long Bump, ArchiveCoverage? Coverage = null);
 
     public static Command Create(Terminal terminal) => new RestoreCommand(terminal)._command;
 
@@ -112,12 +114,12 @@ internal sealed class RestoreCommand
     private async Task<(Replay Replay, Plan Bumped)> ReplayAsync(
         Plan plan, StepProgress progress, CancellationToken cancellation)
     {
-        var (replay, newest) = await _point.ReadAsync(plan.Parsed, plan.Source, progress, cancellation);
+        var (replay, newest, coverage) = await _point.ReadAsync(plan.Parsed, plan.Source, progress, cancellation);
         if (!plan.Parsed.GetValue(_keepRevision))
             plan = plan with { Bump = newest - replay.Point.Uid + (plan.Bump > 0 ? plan.Bump : Margin) };
         // A bump discards the key history, so it need not be written.
         if (plan.Bump > 0) replay.State.Compact(replay.State.Revision);
-        return (replay, plan);
+        return (replay, plan with { Coverage = coverage });
     }
 
     private async Task<int> FromArchiveAsync(Plan given, CancellationToken cancellation)
@@ -159,6 +161,7 @@ internal sealed class RestoreCommand
             {
                 BackupCommands.WriteNewCluster(json, plan.Target, restored.Backup, restored.Cluster, plan.Nodes);
                 if (point is { } reached) ArchivePoint.Write(json, "point", reached);
+                plan.Coverage?.Write(json);
             });
     }
 }

@@ -156,6 +156,27 @@ public sealed class StoredArchiveSpec : IDisposable
         Assert.Contains("already contains data", (await _archive.RunAsync(restore)).Error);
     }
 
+    [Theory]
+    [InlineData("archive list URL")]
+    [InlineData("archive verify URL --all")]
+    [InlineData("restore URL DIR")]
+    public async Task A_command_names_the_key_spaces_that_it_does_not_cover(string line)
+    {
+        foreach (var directory in new[] { $"team-b/{Guid.NewGuid()}", $"team-a/{Guid.NewGuid()}", "photos/2026" })
+            Directory.CreateDirectory(Path.Combine(_archive.Url, directory));
+
+        var (text, json, absent) = (await RunAsync(""), await RunAsync(" --json"), await RunAsync(" --space team-c"));
+
+        Assert.Equal((0, 0, 3), (text.Code, json.Code, absent.Code));
+        Assert.Contains("only the key space default. The archive also has team-a, team-b;", text.Output + text.Error);
+        Assert.Contains("\"space\":\"default\",\"otherSpaces\":[\"team-a\",\"team-b\"]", json.Output);
+        Assert.Contains("it has default, team-a, team-b", absent.Error);
+
+        Task<CommandRun> RunAsync(string options) => _archive.RunAsync(Array.ConvertAll(
+            (line + options).Split(' '),
+            word => word switch { "URL" => _archive.Url, "DIR" => _archive.Folder.File($"out{options}"), _ => word }));
+    }
+
     private string NameOf(string file) => Path.GetRelativePath(_archive.Url, file).Replace('\\', '/');
 
     private void Damage(string file, string problem)
