@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Measures what an archive costs, and how long a restore takes. Usage: specs/archive-figures.py RECOVERKV [puts|restore]
 
-All processes run on loopback, and the archive is an encrypted one in a directory."""
+All processes run on loopback, and the archive is an encrypted one in SeaweedFS, whose `weed` must be on the PATH."""
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -13,6 +14,9 @@ import time
 PROGRAM, PORT, MILLION = sys.argv[1], 25300, 1_000_000
 work = pathlib.Path(tempfile.mkdtemp(prefix="recoverkv-figures-"))
 processes = []
+S3 = f"127.0.0.1:{PORT + 20}"
+os.environ.update(AWS_ENDPOINT_URL_S3=f"http://{S3}", AWS_SHARED_CREDENTIALS_FILE=f"{work}/credentials",
+                  AWS_ACCESS_KEY_ID="", AWS_WEB_IDENTITY_TOKEN_FILE="", AWS_PROFILE="default")
 
 
 def run(*arguments):
@@ -21,12 +25,12 @@ def run(*arguments):
 
 def start(name, port, count, archived, settings=""):
     members = [f"n{i}@127.0.0.1:{port + i}" for i in range(count)]
-    archive = f'archive {{ url = "{work}/{name}", key-file = "{work}/keys" }}' if archived else ""
+    archive = f'archive {{ url = "s3://backups/{name}", key-file = "{work}/keys", s3.endpoint = "http://{S3}" }}'
     for i in range(count):
         config = work / f"{name}{i}.conf"
         config.write_text(
             f'recoverkv {{ node = n{i}, members = {json.dumps(members)}, data = "{work}/{name}{i}"\n'
-            f"{archive}\n{settings} }}")
+            f"{archive if archived else ''}\n{settings} }}")
         processes.append(subprocess.Popen([PROGRAM, "node", "--config", config], stderr=subprocess.DEVNULL))
     run("put", "ready", "yes", "--contact", f"127.0.0.1:{port}", "--timeout", 60)
 
@@ -52,7 +56,7 @@ def puts():
             run("bench", "mixed", "--callers", 256, "--reads", 0, "--distribution", "uniform", "--keys", 20000,
                 "--warmup", 2, "--duration", 6, "--contact", f"127.0.0.1:{port}", "--json", work / "report.json")
             print(name, turn or "warm-up", rate(json.loads((work / "report.json").read_text())), "puts/s", flush=True)
-    print(run("archive", "list", work / "with"))
+    print(run("archive", "list", "s3://backups/with"))
 
 
 def rate(report):
@@ -71,7 +75,7 @@ def restore():
 
     def restores():
         shutil.rmtree(work / "restored", ignore_errors=True)
-        return timed(lambda: run("restore", work / "one", work / "restored", "--key-file", work / "keys"))
+        return timed(lambda: run("restore", "s3://backups/one", work / "restored", "--key-file", work / "keys"))
 
     # The archive's only snapshot has the keys. The node also starts from that checkpoint, and replays the same writes.
     start("one", PORT, 1, False)
@@ -87,14 +91,19 @@ def restore():
     start("one", PORT, 1, True)
     write(9)
     print(f"10,000,000 writes: restore {restores()} s")
-    print(run("archive", "list", work / "one"))
+    print(run("archive", "list", "s3://backups/one"))
 
 
+s3 = subprocess.Popen(
+    ["dotnet", "run", "--project", pathlib.Path(__file__).parent / "RecoverKV.Chaos", "-c", "Release", "--",
+     "s3", S3, work / "credentials", "--reliable"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 try:
+    assert s3.stdout.readline().startswith(b"{"), "the S3 server did not start"
     run("archive", "keygen", work / "keys")
     for part in sys.argv[2:] or ["puts", "restore"]:
         {"puts": puts, "restore": restore}[part]()
         stop()
 finally:
     stop()
+    s3.communicate()
     shutil.rmtree(work)

@@ -60,6 +60,9 @@ internal sealed record ChaosOptions
     /// <summary>Whether the cluster has an archive, from which random revisions are restored at the end.</summary>
     public bool Archive { get; init; }
 
+    /// <summary>Whether the journals keep only a few seconds of writes.</summary>
+    public bool ShortJournal { get; init; }
+
     /// <summary>The users of etcd's clients, one for each worker of a process.</summary>
     public string[] EtcdUsers => Auth ? [.. Enumerable.Range(1, Workers).Select(n => $"user{n}")] : [];
 

@@ -19,6 +19,7 @@ internal static class ChaosReport
             : ($"Chaos, {options.Nodes} nodes{(options.Auth ? ", TLS and users" : options.Tls ? ", TLS" : "")}",
                 $"--nodes {options.Nodes}{(options.Auth ? " --auth" : options.Tls ? " --tls" : "")}");
         if (options.Archive) (title, command) = ($"{title}, archive", $"{command} --archive");
+        if (options.ShortJournal) (title, command) = ($"{title}, short journal", $"{command} --short-journal");
         text.Append(CultureInfo.InvariantCulture, $"""
             ## {title}
 

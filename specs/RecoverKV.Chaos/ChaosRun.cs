@@ -13,10 +13,13 @@ namespace RecoverKV.Chaos;
 /// <summary>One run: a cluster, clients, faults, and the checks at the end.</summary>
 internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
 {
+    /// <summary>The run counts restarts, checkpoints and state transfers in the nodes' logs.</summary>
+    public const string Logged = "log-level = INFO";
+
     // R10: with what a run writes, journals forget every few seconds, and who was away for longer takes the state;
     // their logs tell of it.
-    public const string ForgetsSoon = """
-        log-level = INFO
+    private const string ForgetsSoon = $"""
+        {Logged}
           checkpoint.writes = 1000
           log.keep = 64KiB
           log-memory = 64KiB
@@ -50,8 +53,9 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             Wanted(FaultKind.ClockJump) ? FakeTime.Library : null,
             Wanted(FaultKind.SlowDisk) ? await SlowDisk.CompileAsync(_folder) : null,
             Wanted(FaultKind.Distance) || Wanted(FaultKind.PacketLoss) ? await BadLink.CompileAsync(_folder) : null);
-        var archive = new ArchiveDrill(_folder);
-        var settings = ForgetsSoon + (options.Archive ? await archive.PrepareAsync() : "");
+        await using var archive = new ArchiveDrill(_folder, network);
+        var settings = (options.ShortJournal ? ForgetsSoon : Logged)
+            + (options.Archive ? await archive.PrepareAsync(options.Time) : "");
         await using var cluster = await ChaosCluster.StartAsync(
             options.Nodes, _folder, network, preloads, options.Tls, settings, etcd: options.EtcdClients > 0, Outside);
         var kinds = Injector.Possible(cluster).Where(Wanted).ToList();

@@ -36,7 +36,7 @@ internal static partial class Program
         var root = new RootCommand("Breaks a cluster of real processes in every way, and checks what its clients saw.")
         {
             Nodes, Minutes, Clients, EtcdClients, Workers, Think, Seed, Network, Tls, Auth, Kinds, Folder, Results,
-            Archive,
+            Archive, ShortJournal,
         };
         root.SetAction(RunAsync);
         var check = new Command("check", "Checks the history of an earlier run again.") { File };
@@ -122,6 +122,7 @@ internal static partial class Program
         var soak = new Command("soak", "The same by four callers, for a time.") { Keys, Minutes, Results };
         soak.SetAction((o, end) => SizeAsync(o, run => run.SoakAsync(o.GetValue(Minutes)), end));
         root.Add(soak);
+        root.Add(S3.S3Command.Create());
         root.Add(check);
         root.Add(client);
         var parsed = root.Parse(arguments);
@@ -144,6 +145,7 @@ internal static partial class Program
             Tls = parsed.GetValue(Tls) || parsed.GetValue(Auth),
             Auth = parsed.GetValue(Auth),
             Archive = parsed.GetValue(Archive),
+            ShortJournal = parsed.GetValue(ShortJournal),
             Kinds = kinds,
         };
         return RunAsync(parsed, options, cancellation);

@@ -77,7 +77,12 @@ internal static partial class Program
 
     private static readonly Option<bool> Archive = new("--archive")
     {
-        Description = "The cluster has an archive. Ten random revisions are restored and compared at the end."
+        Description = "The cluster archives to S3 through a faulty proxy. Ten random revisions are restored at the end."
+    };
+
+    private static readonly Option<bool> ShortJournal = new("--short-journal")
+    {
+        Description = "Journals are truncated every few seconds, so that faults meet checkpoints and state transfers."
     };
 
     private static readonly Option<bool> Auth = new("--auth")

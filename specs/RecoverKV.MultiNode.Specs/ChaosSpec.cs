@@ -13,7 +13,8 @@ public sealed class ChaosSpec(ITestOutputHelper output)
     {
         using var log = new StringWriter();
         var options = new ChaosOptions { Nodes = 3, Time = TimeSpan.FromSeconds(45), Clients = 2, EtcdClients = 1 };
-        var result = await new ChaosRun(options, TextWriter.Synchronized(log)).RunAsync(CancellationToken.None);
+        var result = await new ChaosRun(options with { ShortJournal = true }, TextWriter.Synchronized(log))
+            .RunAsync(CancellationToken.None);
         output.WriteLine(log.ToString());
         Assert.Empty(result.Violations);
         Assert.NotEmpty(result.Faults);

@@ -3,33 +3,8 @@
 set -euo pipefail
 here=$(dirname "$0") work=$1 checkout=$2
 . "$here/machines.sh"
+. "$here/steps.sh"
 
-wait_for() {
-  local end=$((SECONDS + 90))
-  until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.5; done
-}
-
-check() {
-  local code
-  set +e
-  (set -ex; "$2") > "$work/log" 2>&1
-  code=$?
-  set -e
-  if [ $code -eq 0 ]; then echo "ok - $1"; return; fi
-  tail -n 60 "$work/log" "$work"/machines/*/var/log/recoverkv.log || true
-  echo "not ok - $1"
-  exit 1
-}
-
-admin() { on 100 "set -eo pipefail; cd '$checkout'; $*"; }
-
-# The commands under a heading of the page.
-commands() {
-  awk -v heading="## $1" '/^## / {mine = ($0 == heading)} /^```/ {code = ($0 == "```sh"); next} mine && code' \
-    "$checkout/docs/operate/deploy.md" | grep .
-}
-
-alive() { [ "$(admin recoverkv status | grep -cw ALIVE)" -eq "$1" ]; }
 pid_of() { on "$1" cat /run/recoverkv.pid; }
 etcdctl_as() { admin "etcdctl --endpoints https://10.0.0.2:2379 --cacert ~/cluster/authority.pem" \
   "--cert ~/cluster/$1.pem --key ~/cluster/$1.key" "${@:2}"; }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Follows docs/operate/deploy.md, command by command, on machines made of Linux namespaces. Run it as root on Debian.
-# Usage: specs/deploy/run.sh [CHECKOUT]    CHECKOUT has its packages built already (default: a new clone of HEAD).
+# Follows deploy.md and backup.md, command by command, on machines made of Linux namespaces. Run it as root on Debian.
+# Usage: specs/deploy/run.sh [CHECKOUT [check|archive]]
+# CHECKOUT has its packages built already (default: a new clone of HEAD).
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
@@ -11,8 +12,15 @@ if [ $# -eq 0 ]; then
   # The page's first command needs NuGet, so it runs outside the namespaces.
   (cd "$checkout" && packaging/build.sh)
 fi
-prometheus=$(PATH=$PATH:${XDG_CACHE_HOME:-$HOME/.cache}/recoverkv/prometheus/usr/bin type -P prometheus) \
-  || { echo "prometheus is missing; .ci/run installs it" >&2; exit 1; }
-cp "$prometheus" "$work"
-# All processes and mounts end with the first process of the PID namespace.
-timeout 900 unshare --net --mount --pid --fork --kill-child --mount-proc "$here/check.sh" "$work" "$checkout"
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/recoverkv
+PATH=$PATH:$cache/prometheus/usr/bin:$cache/seaweedfs/bin
+for program in prometheus weed; do
+  type -P $program > /dev/null || { echo "$program is missing; .ci/run installs it" >&2; exit 1; }
+done
+cp "$(type -P prometheus)" "$work"
+dotnet build "$checkout/specs/RecoverKV.Chaos" -c Release -v quiet
+for script in ${2:-check archive}; do
+  # All processes and mounts end with the first process of the PID namespace.
+  timeout 900 unshare --net --mount --pid --fork --kill-child --mount-proc "$here/$script.sh" "$work" "$checkout"
+  rm -rf "$work/machines"
+done

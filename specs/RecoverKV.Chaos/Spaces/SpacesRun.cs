@@ -38,7 +38,7 @@ internal sealed class SpacesRun(TimeSpan time, int seed, TextWriter output)
             throw new ChaosException("this run needs network namespaces: root, and the programs ip and tc");
         await using var network = await NamespaceNetwork.CreateAsync(Nodes);
         await using var cluster = await ChaosCluster.StartAsync(
-            Nodes, folder, network, new Preloads(null, null), tls: false, ChaosRun.ForgetsSoon);
+            Nodes, folder, network, new Preloads(null, null), tls: false, ChaosRun.Logged);
         if (await cluster.WaitAsync(cluster.IsWell, Nemesis.Timeout, cancellation) is null)
             throw new ChaosException($"the cluster did not start; see the logs in {folder}");
         await using var tenants = ReportingProcess.Start<SpaceLife>(

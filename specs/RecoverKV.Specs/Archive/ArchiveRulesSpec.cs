@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Replica;
+using RecoverKV.Chaos.S3;
 using RecoverKV.Host.Deployment;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;

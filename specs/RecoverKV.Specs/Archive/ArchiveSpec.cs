@@ -80,6 +80,10 @@ public sealed class ArchiveSpec : IDisposable
             await cluster.WaitUntilReadyAsync();
         }
 
+        // A member can serve from outside the in-sync set, but a removal counts only those within it.
+        await Poll.UntilAsync(
+            () => cluster.Client.GetStatusAsync(),
+            status => status.Nodes.All(node => node.Mode == RecoverKV.Client.Contracts.NodeMode.Alive));
         await cluster.Client.RemoveMemberAsync((await cluster.WaitUntilReadyAsync()).Name);
         await TestArchive.PutAsync(cluster.Client, "last", "v");
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Chaos.S3;
 using RecoverKV.Client;
 using RecoverKV.Server.Archive.Format;
 using RecoverKV.Server.Archive.Stores;
@@ -23,7 +24,7 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
         proxy.Faults = number => number % 97 == 5 ? (Fault)(1 + number / 97 % 4) : Fault.None;
         await using var cluster = await archive.StartAsync(3, "recoverkv.archive.interval = 1ms");
         List<long> revisions = [];
-        for (var clock = Stopwatch.StartNew(); proxy.Requests < 1100 && clock.Elapsed < 2 * Poll.Limit;)
+        for (var clock = Stopwatch.StartNew(); proxy.Uploads < 1050 && clock.Elapsed < 2 * Poll.Limit;)
             revisions.Add((await cluster.Client.PutAsync("k", $"{revisions.Count}")).Revision);
 
         await (await cluster.WaitUntilReadyAsync()).KillAsync();
@@ -89,7 +90,9 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
     [ProgramFact(Program, Remedy)]
     public async Task After_all_processes_and_disks_are_lost_under_load_every_write_older_than_5_s_is_back()
     {
-        using var archive = new TestArchive($"http://127.0.0.1:{await server.Port}");
+        await using var proxy = await FaultyProxy.StartAsync(server);
+        proxy.Faults = FaultyProxy.Unreliable;
+        using var archive = new TestArchive(proxy.Url);
         var ports = Ports.Take(3);
         var members = string.Join(',', ports.Select(port => $"\"n{port}@127.0.0.1:{port}\""));
         var nodes = Array.ConvertAll(ports, port =>
@@ -104,8 +107,7 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
         Task load;
         try
         {
-            client = await RecoverKvClient.ConnectAsync(
-                $"127.0.0.1:{ports[0]}", new RecoverKvClientOptions { ConnectTimeout = Poll.Limit });
+            client = await ConnectAsync(ports[0]);
             await TestArchive.PutAsync(client, "first", "v");
             clock.Start();
             load = Task.WhenAll(Enumerable.Range(0, 4).Select(async writer =>
@@ -125,11 +127,93 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
         await Assert.ThrowsAnyAsync<Exception>(() => load);
         Directory.Delete(archive.Folder.File("disks"), recursive: true);
 
-        await using var restored = await RecoverKvTestCluster.StartAsync(1, await archive.RestoreAsync());
+        await using var restore = new StartedProgram(
+            archive.Folder.Path, ["restore", archive.Url, "restored", "--nodes", "node1", .. archive.Options]);
+        Assert.Contains("the latest point", await restore.ErrorAsync());
+        Assert.Equal(0, await restore.ExitCodeAsync());
+        await using var restored = await RecoverKvTestCluster.StartAsync(
+            1, $"recoverkv.data = \"{archive.Folder.Path}/restored/node1\"");
         var keys = await restored.Client.ScanAsync(new ScanOptions()).Select(item => $"{item.Key}").ToListAsync();
         var promised = acknowledged.Where(write => clock.Elapsed - write.Value > TimeSpan.FromSeconds(5)).ToList();
         Assert.NotEmpty(promised);
         Assert.Empty(promised.Select(write => write.Key).Except(keys));
+    }
+
+    [ProgramFact(Program, Remedy)]
+    public async Task An_endpoint_that_stores_nothing_is_named_and_gives_the_archive_no_age()
+    {
+        await using var proxy = await FaultyProxy.StartAsync(server);
+        using var archive = new TestArchive(proxy.Url);
+        proxy.Faults = _ => Fault.WebPage;
+        await using var cluster = await RecoverKvTestCluster.StartAsync(1, archive.Settings);
+        Assert.Contains("not an S3 API", (await archive.RunAsync("archive", "list", archive.Url)).Error);
+
+        foreach (var (fault, cause) in new[]
+        {
+            (Fault.WebPage, "200 OK and text/html"), (Fault.NoPage, "404 NotFound and text/html"),
+            (Fault.Forget, "has not stored it"),
+        })
+        {
+            proxy.Faults = _ => fault;
+            var figures = await TestArchive.UntilAsync(cluster.Client, f => f.Problem?.Contains(cause) == true);
+            Assert.Equal((null, 0), (figures.Age, figures.Revision));
+        }
+
+        proxy.Faults = _ => Fault.None;
+        var kept = await TestArchive.PutAsync(cluster.Client, "k", "kept");
+        proxy.Faults = _ => Fault.Forget;
+        await cluster.Client.PutAsync("k", "forgotten");
+        Assert.Equal(kept, (await TestArchive.UntilAsync(cluster.Client, f => f.Problem is not null)).Revision);
+    }
+
+    [ProgramFact(Program, Remedy)]
+    public async Task Listings_that_stall_in_their_bodies_hold_no_thread_of_a_node()
+    {
+        await using var proxy = await FaultyProxy.StartAsync(server);
+        using var archive = new TestArchive(proxy.Url);
+        proxy.Faults = _ => Fault.Stall;
+        var port = Ports.Next();
+        await using var node = StartNode(
+            archive, port, "", "DOTNET_ThreadPool_ForceMinWorkerThreads=4", "DOTNET_ThreadPool_ForceMaxWorkerThreads=4");
+        await using var client = await ConnectAsync(port);
+
+        for (var i = 0; i < 4; i++)
+        {
+            var create = await CommandRun.OfAsync(
+                ["space", "create", $"s{i}", "--quota", "16MiB", "--contact", $"127.0.0.1:{port}"]);
+            Assert.True(create.Code == 0, create.Error);
+        }
+
+        await Poll.UntilAsync(() => proxy.Requests >= 5);
+        await client.PutAsync("k", "during");
+        proxy.Faults = _ => Fault.Split;
+        await TestArchive.PutAsync(client, "k", "after");
+    }
+
+    [ProgramFact(Program, Remedy)]
+    public async Task Corrected_shared_files_take_effect_without_a_restart_and_a_command_reads_a_pipe()
+    {
+        using var archive = new TestArchive($"http://127.0.0.1:{await server.Port}");
+        var (port, shared, config) = (Ports.Next(), archive.Folder.File("shared"), archive.Folder.File("config"));
+        File.WriteAllText(shared, "[default\n");
+        File.WriteAllText(config, "hunter2\n");
+        await using var node = StartNode(
+            archive, port, "archive.s3.credentials-file = \"\"", $"AWS_SHARED_CREDENTIALS_FILE={shared}");
+        await using var client = await ConnectAsync(port);
+
+        var figures = await TestArchive.UntilAsync(client, f => f.Problem?.Contains("config file") == true);
+        Assert.DoesNotContain("hunter2", figures.Problem);
+        File.Delete(config);
+        await TestArchive.UntilAsync(client, f => f.Problem?.Contains("line 1 is not") == true);
+        File.WriteAllText(shared, S3Server.Credentials.Replace("]", "] # backups").Replace('=', ':'));
+        await TestArchive.PutAsync(client, "k", "v");
+
+        await using var dump = new StartedProgram(
+            archive.Folder.Path, ["dump", "--from", archive.Url, .. archive.Options[..^2]],
+            "AWS_ACCESS_KEY_ID=", "AWS_SHARED_CREDENTIALS_FILE=/dev/stdin");
+        await dump.Input.WriteAsync(S3Server.Credentials);
+        dump.Input.Close();
+        Assert.Equal("k\tv\n", await dump.OutputAsync());
     }
 
     [ProgramFact(Program, Remedy)]
@@ -164,5 +248,23 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
             await store.DeleteAsync("object", default);
             Assert.Null(await store.GetAsync("object", default));
         }
+    }
+
+    private static StartedProgram StartNode(TestArchive archive, int port, string settings, params string[] variables)
+    {
+        File.WriteAllText(
+            archive.Folder.File("node.conf"),
+            $"{archive.Settings}recoverkv {{ node = a, members = [\"a@127.0.0.1:{port}\"], data = a\n{settings} }}");
+        return new StartedProgram(
+            archive.Folder.Path, ["node", "--config", "node.conf"], ["AWS_ACCESS_KEY_ID=", .. variables]);
+    }
+
+    // A node accepts connections before its cluster has formed.
+    private static async Task<RecoverKvClient> ConnectAsync(int port)
+    {
+        var client = await RecoverKvClient.ConnectAsync(
+            $"127.0.0.1:{port}", new RecoverKvClientOptions { ConnectTimeout = Poll.Limit });
+        await Poll.UntilAsync(() => client.GetStatusAsync(), status => status.Nodes.All(node => node.IsServing));
+        return client;
     }
 }

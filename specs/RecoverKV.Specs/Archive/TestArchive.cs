@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using RecoverKV.Chaos.S3;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Archive.Format;
@@ -63,11 +64,14 @@ internal sealed class TestArchive : IDisposable
     public string[] Files(string kind) =>
         [.. Directory.GetDirectories(Url, kind, SearchOption.AllDirectories).SelectMany(Directory.GetFiles).Order()];
 
-    public Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.OfAsync(
+    /// <summary>The options with which a command reads it. The credentials come last.</summary>
+    public string[] Options =>
     [
-        .. arguments, "--key-file", KeyFile,
+        "--key-file", KeyFile,
         .. _endpoint is null ? [] : new[] { "--s3-endpoint", _endpoint, "--s3-credentials-file", CredentialsFile },
-    ]);
+    ];
+
+    public Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.OfAsync([.. arguments, .. Options]);
 
     public async Task<string> OutputAsync(params string[] arguments)
     {

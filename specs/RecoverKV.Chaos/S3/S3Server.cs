@@ -2,9 +2,9 @@ using System.Diagnostics;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
-using RecoverKV.Specs.Monitoring;
+using RecoverKV.Testing;
 
-namespace RecoverKV.Specs.Archive;
+namespace RecoverKV.Chaos.S3;
 
 /// <summary>SeaweedFS on loopback, with one bucket, or MinIO if RECOVERKV_SPEC_MINIO names its program. Both check
 /// signatures. It starts with its first use.</summary>
@@ -13,7 +13,7 @@ public sealed class S3Server : IDisposable
     public const string Bucket = "backups", AccessKey = "SPECACCESSKEY", SecretKey = "spec-secret-key-0123";
     public const string Credentials = $"[default]\naws_access_key_id={AccessKey}\naws_secret_access_key={SecretKey}\n";
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly string _folder = Directory.CreateTempSubdirectory("recoverkv-s3-").FullName;
     private Process? _process;
 
     public Task<int> Port => field ??= StartAsync();
@@ -23,7 +23,7 @@ public sealed class S3Server : IDisposable
         _process?.Kill(entireProcessTree: true);
         _process?.WaitForExit();
         _process?.Dispose();
-        _folder.Dispose();
+        Directory.Delete(_folder, recursive: true);
     }
 
     private async Task<int> StartAsync()
@@ -33,7 +33,7 @@ public sealed class S3Server : IDisposable
             ? Minio(minio, port)
             : Seaweed(port);
         (start.RedirectStandardOutput, start.RedirectStandardError, start.WorkingDirectory) =
-            (true, true, _folder.Path);
+            (true, true, _folder);
         _process = Process.Start(start)!;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
@@ -50,18 +50,19 @@ public sealed class S3Server : IDisposable
             new PutObjectRequest { BucketName = Bucket, Key = "ready", ContentBody = "x", UseChunkEncoding = false }));
         return port;
 
-        static Task UntilAsync(Func<Task> call) => Poll.UntilAsync(() => Record.ExceptionAsync(call), e => e is null);
+        static Task UntilAsync(Func<Task> call) => Poll.UntilAsync(
+            () => call().ContinueWith(done => done.Exception, TaskScheduler.Default), e => e is null);
     }
 
     private ProcessStartInfo Seaweed(int port)
     {
-        File.WriteAllText(_folder.File("s3.json"), $$"""
+        File.WriteAllText(Path.Combine(_folder, "s3.json"), $$"""
             {"identities": [{"name": "spec", "actions": ["Admin", "Read", "Write", "List"],
               "credentials": [{"accessKey": "{{AccessKey}}", "secretKey": "{{SecretKey}}"}]}]}
             """);
         return new ProcessStartInfo("weed",
         [
-            $"-logdir={_folder.Path}", "server", $"-dir={_folder.Path}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
+            $"-logdir={_folder}", "server", $"-dir={_folder}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
             "-master.telemetry=false", "-master.peers=none", "-master.volumeSizeLimitMB=256", "-volume.max=32",
             "-s3", "-s3.config=s3.json", "-s3.ip.bind=127.0.0.1", "-s3.port.iceberg=0",
             .. new[] { "s3", "master", "volume", "filer" }.SelectMany(
@@ -70,7 +71,7 @@ public sealed class S3Server : IDisposable
     }
 
     private ProcessStartInfo Minio(string program, int port) => new(
-        program, ["server", _folder.File("data"), "--address", $"127.0.0.1:{port}", "--certs-dir", _folder.Path])
+        program, ["server", Path.Combine(_folder, "data"), "--address", $"127.0.0.1:{port}", "--certs-dir", _folder])
     {
         Environment =
         {
