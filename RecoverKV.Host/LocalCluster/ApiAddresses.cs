@@ -6,6 +6,9 @@ namespace RecoverKV.Host.LocalCluster;
 /// <summary>Where a local cluster serves its APIs. The list of an API that no node serves is empty.</summary>
 internal sealed record ApiAddresses(List<string> Etcd, List<string> Actors, List<string> Http, bool HasConsole)
 {
+    /// <summary>The address of the gRPC endpoint, or null if there is none.</summary>
+    public string? Grpc { get; init; }
+
     /// <summary>A line for each API that is served.</summary>
     public IEnumerable<string> Lines()
     {
@@ -22,7 +25,7 @@ internal sealed record ApiAddresses(List<string> Etcd, List<string> Actors, List
         json.WriteStrings("etcd", Etcd);
         json.WriteStrings("actors", Actors);
         json.WriteStrings("http", Http);
-        json.WriteString("grpc", options.GrpcPort > 0 ? $"localhost:{options.GrpcPort}" : null);
+        json.WriteString("grpc", Grpc);
         json.WriteString("data", Path.GetFullPath(options.Data));
         json.WriteObjects("nodes", nodes, node =>
         {

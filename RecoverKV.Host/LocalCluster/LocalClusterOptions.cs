@@ -48,6 +48,9 @@ internal sealed record LocalClusterOptions
     /// <summary>The port of the gRPC endpoint; 0: there is none.</summary>
     public int GrpcPort { get; init; }
 
+    /// <summary>Whether the user chose <see cref="GrpcPort"/>, so that a port in use is an error.</summary>
+    public bool IsGrpcPortRequired { get; init; }
+
     /// <summary>The port of node1's actor API, which the other nodes' ports follow, or 0 for no API.</summary>
     public int ActorPort { get; init; }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using RecoverKV.Actors.Configuration;
@@ -47,12 +46,10 @@ internal sealed class LocalNodes
         var clock = Stopwatch.StartNew();
         foreach (var node in Nodes.Concat(Spares))
         {
-            while (!IsFree(node.Port))
+            while (TryListen(node.Port) is { } error)
             {
-                if (clock.Elapsed >= _options.PortTimeout)
-                    throw new CommandFailedException(
-                        $"{node.Address} is in use: stop the process that listens on it, or choose other ports with "
-                        + "--port");
+                if (!IsInUse(error) || clock.Elapsed >= _options.PortTimeout)
+                    throw Unavailable(node.Port, error, "--port");
                 await Task.Delay(100);
             }
         }
@@ -86,18 +83,13 @@ internal sealed class LocalNodes
         {
             var port = portOf(node);
             // The nodes of an `up` that was just killed close this port a moment after their native one.
-            while (!IsFree(port) && clock.Elapsed < _options.PortTimeout / 4) await Task.Delay(100);
-            if (IsFree(port) && port != _options.GrpcPort && Nodes.All(other => other.Port != port))
-            {
-                free.Add(port);
-                continue;
-            }
-
-            var inUse = string.Create(CultureInfo.InvariantCulture, $"{LocalClusterOptions.Host}:{port} is in use");
-            if (isRequired)
-                throw new CommandFailedException(
-                    $"{inUse}: stop the process that listens on it, or choose other ports with {option}");
-            warn($"{inUse}, so {node.Id} runs without the {api}; choose other ports with {option}");
+            while (TryListen(port) is not null && clock.Elapsed < _options.PortTimeout / 4) await Task.Delay(100);
+            var isOwn = _options.IsGrpcPortRequired && port == _options.GrpcPort || Nodes.Any(n => n.Port == port);
+            var error = isOwn ? new SocketException((int)SocketError.AddressAlreadyInUse) : TryListen(port);
+            if (error is null) free.Add(port);
+            else if (isRequired) throw Unavailable(port, error, option);
+            else
+                warn($"{Describe(port, error)}, so {node.Id} runs without the {api}; choose other ports with {option}");
         }
 
         return free;
@@ -181,29 +173,30 @@ internal sealed class LocalNodes
         return start;
     }
 
-    private static bool IsFree(int port)
+    /// <summary>Why a port cannot be opened, or null if it can. It may be in use, or reserved by the system.</summary>
+    private static SocketException? TryListen(int port)
     {
-        var listener = new TcpListener(IPAddress.Parse(LocalClusterOptions.Host), port);
+        using var listener = new TcpListener(IPAddress.Parse(LocalClusterOptions.Host), port);
         try
         {
             listener.Start();
-            return true;
-        }
-        catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse)
-        {
-            return false;
+            return null;
         }
         catch (SocketException e)
         {
-            throw new CommandFailedException(
-                string.Create(
-                    CultureInfo.InvariantCulture, $"cannot listen on {LocalClusterOptions.Host}:{port}: {e.Message}"));
-        }
-        finally
-        {
-            listener.Stop();
+            return e;
         }
     }
+
+    private static bool IsInUse(SocketException error) => error.SocketErrorCode is SocketError.AddressAlreadyInUse;
+
+    private static string Describe(int port, SocketException error) => IsInUse(error)
+        ? $"{LocalClusterOptions.Host}:{port} is in use"
+        : $"cannot listen on {LocalClusterOptions.Host}:{port}: {error.Message}";
+
+    private static CommandFailedException Unavailable(int port, SocketException error, string option) => new(
+        Describe(port, error)
+        + $"{(IsInUse(error) ? ": stop the process that listens on it, or" : ";")} choose other ports with {option}");
 
     private sealed class Supervised(LocalNode node, NodeProcess process)
     {

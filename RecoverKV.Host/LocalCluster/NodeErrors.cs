@@ -4,8 +4,8 @@ using RecoverKV.Actors.Logs;
 
 namespace RecoverKV.Host.LocalCluster;
 
-/// <summary>Finds the lines of a node's standard error that explain why it is not running, in either log
-/// format.</summary>
+/// <summary>Finds the lines of a node's standard error that explain why it is not running or lacks a port, in
+/// either log format.</summary>
 internal static partial class NodeErrors
 {
     private static readonly string[] Events =
@@ -19,11 +19,18 @@ internal static partial class NodeErrors
     {
         // A stack trace is indented, and its first line says more.
         if (string.IsNullOrWhiteSpace(line) || char.IsWhiteSpace(line[0])) return null;
-        if ((line[0] == '{' ? JsonEvent(line) : TextEvent(line)) is var (name, message))
+        if (Event(line) is var (name, message))
             return Events.Contains(name) ? message : null;
         return (line.StartsWith(Failures.Prefix, StringComparison.Ordinal) ? line[Failures.Prefix.Length..] : line)
             .Trim();
     }
+
+    /// <summary>The warning in a line that reports a port that could not be opened; otherwise null.</summary>
+    public static string? UnavailablePortIn(string? line) =>
+        line is [_, ..] && Event(line) is (nameof(LogEvents.EndpointUnavailable), var message) ? message : null;
+
+    private static (string Name, string Message)? Event(string line) =>
+        line[0] == '{' ? JsonEvent(line) : TextEvent(line);
 
     private static (string Name, string Message)? TextEvent(string line) =>
         TextLine().Match(line) is { Success: true, Groups: var parts }

@@ -156,6 +156,8 @@ internal sealed class NodeProcess(string name, string logFile, Func<ProcessStart
         process.ErrorDataReceived += (_, line) =>
         {
             if (NodeErrors.In(line.Data) is { } error) _lastError = errorOfThisRun = error;
+            if (_told is null && NodeErrors.UnavailablePortIn(line.Data) is { } warning)
+                notice($"{name}: warning: {warning}");
             Log(line.Data);
         };
         process.BeginOutputReadLine();

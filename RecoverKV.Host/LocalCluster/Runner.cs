@@ -1,5 +1,7 @@
 using System.Globalization;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Output;
 using RecoverKV.Actors.Protocol;
@@ -57,7 +59,8 @@ internal sealed class Runner
         using var folder = DataFolder.Open(options);
         await runner._cluster.CheckPortsAsync();
         var apis = await runner.CheckApisAsync(settings, Warn);
-        await using var grpc = options.GrpcPort > 0 ? await runner.ServeGrpcAsync(settings) : null;
+        await using var grpc = options.GrpcPort > 0 ? await runner.TryServeGrpcAsync(settings, Warn) : null;
+        if (grpc is not null) apis = apis with { Grpc = $"localhost:{options.GrpcPort}" };
         using var interrupt = new InterruptSource(runner._cluster.KillAll, hangUp: true);
         await runner.RunAsync(grpc, apis, interrupt.Token);
         return ExitCode.Done;
@@ -78,6 +81,26 @@ internal sealed class Runner
         static string Url(bool tls, int port) => $"{(tls ? "https" : "http")}://{LocalClusterOptions.Host}:{port}";
     }
 
+    /// <summary>Returns null if the default port is taken. It is in the range that outgoing connections use.</summary>
+    private async Task<GrpcEndpoint?> TryServeGrpcAsync(NodeSettings settings, Action<string> warn)
+    {
+        const string without = "the cluster runs without the gRPC endpoint";
+        var others = _cluster.Nodes.SelectMany(
+            node => new[] { _options.ActorPortOf(node), _options.EtcdPortOf(node), _options.HttpPortOf(node) });
+        try
+        {
+            if (_options.IsGrpcPortRequired || !others.Contains(_options.GrpcPort))
+                return await ServeGrpcAsync(settings);
+            warn($"{without}: another API has the port {_options.GrpcPort}; choose another with --grpc-port");
+        }
+        catch (NodeFailedException e) when (!_options.IsGrpcPortRequired)
+        {
+            warn($"{without}: {e.Message}");
+        }
+
+        return null;
+    }
+
     /// <summary>In this process and not in a node's: it stays whichever node dies. The nodes trust it
     /// because it has the secret and the certificate of the node with these settings.</summary>
     private Task<GrpcEndpoint> ServeGrpcAsync(NodeSettings settings) => GrpcEndpoint.StartAsync(new GrpcOptions
@@ -94,7 +117,8 @@ internal sealed class Runner
         LongestWrite = GrpcOptions.LongestWriteOf(settings.FrameSize),
         // As the original did: meanwhile the others go on without it.
         Stopping = node => _cluster.ProcessOf(node)?.PauseOnce(RestartPause),
-        Notice = entry => Notice(entry.Message),
+        Notice = entry => Notice(
+            entry.Exception is null ? entry.Message : LogLines.Text(entry with { Source = "gRPC" })),
     });
 
     private async Task RunAsync(GrpcEndpoint? grpc, ApiAddresses apis, CancellationToken interrupt)
@@ -104,7 +128,7 @@ internal sealed class Runner
         if (_options.ClientTls is { } tls)
             _lines.Add($"TLS, clients with --cacert {tls.Authority} --cert {tls.Certificate} --key {tls.Key}");
         var servers = string.Join(',', _options.GrpcServers.Select(s => s.Server));
-        if (grpc is not null) _lines.Add($"gRPC on localhost:{_options.GrpcPort}, servers {servers}");
+        if (grpc is not null) _lines.Add($"gRPC on {apis.Grpc}, servers {servers}");
         foreach (var line in apis.Lines()) _lines.Add(line);
         _lines.Flush(LastWords);
         // A node that dies before it can be asked was not in service.

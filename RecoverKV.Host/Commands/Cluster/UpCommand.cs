@@ -114,6 +114,7 @@ internal static class UpCommand
                 Json = parsed.GetValue(json),
                 Chaos = parsed.GetValue(chaos),
                 GrpcPort = endpoint,
+                IsGrpcPortRequired = free is not null || IsGiven(parsed, grpcPort),
                 ActorPort = ApiPort(actorPort, noActors, 3),
                 IsActorPortRequired = free is not null || IsGiven(parsed, actorPort),
                 EtcdPort = ApiPort(etcdPort, noEtcd, 1),

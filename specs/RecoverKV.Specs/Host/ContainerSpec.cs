@@ -15,7 +15,7 @@ public sealed class ContainerSpec
     private static readonly string[] NewPidNamespace =
         ["--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
-    [PidNamespaceFact]
+    [NamespaceFact("--pid", "--fork", "--mount-proc")]
     public async Task An_unclean_stop_ends_a_node_that_is_PID_1()
     {
         using var folder = new TemporaryFolder();
@@ -99,20 +99,6 @@ public sealed class ContainerSpec
         {
             Environment.SetEnvironmentVariable("RECOVERKV_HTTP_HOST", null);
             Environment.SetEnvironmentVariable("RECOVERKV_HTTP_TLS", null);
-        }
-    }
-
-    /// <summary>A fact that needs <c>unshare</c>. It is skipped where the kernel refuses the namespaces.</summary>
-    private sealed class PidNamespaceFactAttribute : ProgramFactAttribute
-    {
-        public PidNamespaceFactAttribute() : base("unshare", "apt-get install util-linux") =>
-            Skip ??= CanUnshare() ? null : "needs user namespaces";
-
-        private static bool CanUnshare()
-        {
-            using var probe = Process.Start("unshare", [.. NewPidNamespace, "true"]);
-            probe.WaitForExit();
-            return probe.ExitCode == 0;
         }
     }
 }
