@@ -43,9 +43,9 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     {
         var (endpoint, domain) = (new EtcdEndpoint(node, log, metrics), $".{node.Settings.Etcd.SpaceDomain}");
         await endpoint._server.StartAsync(
-            http => spaces is not null && Select(http, spaces) is { } space
+            HalfClose.ExceptForLocks(http => spaces is not null && Select(http, spaces) is { } space
                 ? spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)
-                : endpoint._api.ServeAsync(http),
+                : endpoint._api.ServeAsync(http)),
             endpoint);
         return endpoint;
 

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -24,10 +25,18 @@ internal sealed record HalfClose(CancellationToken InputEnded)
         await next(connection);
     }
 
-    /// <summary>Serves a request that must not go on for a client that may have gone.</summary>
-    public static async Task WithoutGraceAsync(HttpContext http, RequestDelegate serve)
+    /// <summary>Wraps the handler of a port that uses <see cref="RunAsync"/>, so that JSON locks and campaigns get no
+    /// grace, whichever node serves them. A client that has gone would hold the lock until its lease expires.</summary>
+    public static RequestDelegate ExceptForLocks(RequestDelegate serve) =>
+        http => IsLock(http.Request.Path.Value.AsSpan().TrimEnd('/')) ? WithoutGraceAsync(http, serve) : serve(http);
+
+    private static bool IsLock(ReadOnlySpan<char> path) =>
+        path.EndsWith("/lock/lock", StringComparison.OrdinalIgnoreCase)
+        || path.EndsWith("/election/campaign", StringComparison.OrdinalIgnoreCase);
+
+    private static async Task WithoutGraceAsync(HttpContext http, RequestDelegate serve)
     {
-        await using var ending = http.Features.Get<HalfClose>()!.InputEnded.Register(http.Abort);
+        await using var ending = http.Features.GetRequiredFeature<HalfClose>().InputEnded.Register(http.Abort);
         await serve(http);
     }
 }

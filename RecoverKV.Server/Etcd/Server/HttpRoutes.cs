@@ -22,12 +22,8 @@ internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance
     {
         foreach (var (method, path) in methods.Append(Unknown).SelectMany(m => m.Paths, (m, path) => (m, path)))
         {
-            // A lock that is acquired for a client that has gone would be held until its lease expires.
-            RequestDelegate serve = path is "lock/lock" or "election/campaign"
-                ? http => HalfClose.WithoutGraceAsync(http, _ => ServeAsync(http, method))
-                : http => ServeAsync(http, method);
-            routes.Add($"/v3/{path}", serve, HttpMethods.Post);
-            routes.Add($"/v3beta/{path}", serve, HttpMethods.Post);
+            routes.Add($"/v3/{path}", http => ServeAsync(http, method), HttpMethods.Post);
+            routes.Add($"/v3beta/{path}", http => ServeAsync(http, method), HttpMethods.Post);
         }
 
         routes.Get("/version", http => JsonCall.WriteAsync(http, new JsonObject

@@ -62,7 +62,8 @@ internal sealed class SpacePorts : IAsyncDisposable
         });
         try
         {
-            await server.StartAsync(http => _calls.ServeAsync(space.Name, SpaceApi.Etcd, http), server);
+            await server.StartAsync(
+                HalfClose.ExceptForLocks(http => _calls.ServeAsync(space.Name, SpaceApi.Etcd, http)), server);
             _open[(space.Id, space.EtcdPort)] = server;
             _host.PortProblems.TryRemove(space.Id, out _);
         }
