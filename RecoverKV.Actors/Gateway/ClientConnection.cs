@@ -165,7 +165,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
 
         if (message is LoginRequest login)
         {
-            _ = LoginAsync(login);
+            _context.Errors.Observe("a login", LoginAsync(login));
             return;
         }
 
@@ -179,6 +179,8 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
     }
 
     void ILinkListener.Refused(string reason) => _context.Warn($"Closed client {_from}. {reason}");
+
+    void ILinkListener.Failed(Exception exception) => _context.Errors.Report($"a request from {_from}", exception);
 
     void ILinkListener.Ended()
     {

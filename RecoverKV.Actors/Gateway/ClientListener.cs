@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Event;
 using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Contracts;
@@ -37,8 +39,11 @@ internal sealed class ClientListener
         _incoming = new ByteBudget(context.Settings.Memory.NativeRequests);
         _outgoing = new ByteBudget(context.Settings.Memory.NativeResponses);
         context.Membership.Changed += Announce;
-        _ = SweepAsync();
+        Errors = new FrontErrors(Logging.GetLogger(system, this).Write);
+        Errors.Observe("the check for stalled clients", SweepAsync());
     }
+
+    internal FrontErrors Errors { get; }
 
     /// <summary>Logs which connection was closed, and why.</summary>
     internal Action<string> Warn { get; }
@@ -62,7 +67,7 @@ internal sealed class ClientListener
             isFront ? null : NodeMetrics.Of(_system));
         _connections.TryAdd(connection, 0);
         if (_closed) link.Close();
-        _ = BeginAsync(connection);
+        Errors.Observe("a new connection", BeginAsync(connection));
     }
 
     internal Task<Login> LoginAsync(ClientCredentials credentials, LoginRequest request) =>

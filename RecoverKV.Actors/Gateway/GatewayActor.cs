@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
+using Akka.Event;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
@@ -71,6 +73,13 @@ internal sealed class GatewayActor : UntypedActor
                 Route(message, Sender);
                 break;
         }
+    }
+
+    /// <inheritdoc/>
+    protected override void PreRestart(Exception reason, object message)
+    {
+        new FrontErrors(Context.GetLogger().Write).Report($"the routing of {message?.GetType().Name}", reason);
+        base.PreRestart(reason, message);
     }
 
     private void Route(object message, IActorRef sender)

@@ -10,11 +10,11 @@ internal sealed class RateLimitedLog(Action<LoggedEvent> log)
     private const long Between = 10_000;
     private long _last = -Between;
 
-    internal void Add(LogEventType type, string message)
+    internal void Add(LogEventType type, string message, Exception? exception = null)
     {
         var now = Environment.TickCount64;
         var last = Interlocked.Read(ref _last);
         if (now - last >= Between && Interlocked.CompareExchange(ref _last, now, last) == last)
-            log(new LoggedEvent(type, LogSanitizer.Clean(message, 500)));
+            log(new LoggedEvent(type, LogSanitizer.Clean(message, 500)) { Exception = exception });
     }
 }

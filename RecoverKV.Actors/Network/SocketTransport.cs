@@ -221,7 +221,8 @@ internal sealed class SocketTransport : Transport
         {
             try
             {
-                _ = WelcomeAsync(await server.AcceptAsync().ConfigureAwait(false), listener);
+                var socket = await server.AcceptAsync().ConfigureAwait(false);
+                _clients.Errors.Observe("a handshake", WelcomeAsync(socket, listener));
             }
             catch (Exception e) when (e is ObjectDisposedException
                 or SocketException { SocketErrorCode: SocketError.OperationAborted })

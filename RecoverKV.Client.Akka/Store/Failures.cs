@@ -1,3 +1,4 @@
+using Akka.Event;
 using RecoverKV.Client.Connection;
 
 namespace RecoverKV.Client.Akka.Store;
@@ -36,6 +37,15 @@ internal static class Failures
         _ when request is StoreWrite => new OutcomeUnknown(FailureReason.Unavailable, failure.Message),
         _ => new NotApplied(FailureReason.Unavailable, failure.Message),
     };
+
+    /// <summary>Returns the failure of a call, and logs it if only a bug can have caused it.</summary>
+    internal static Exception Logged(Exception failure, ILoggingAdapter log)
+    {
+        if (failure is AggregateException { InnerException: { } inner }) return Logged(inner, log);
+        if (failure is not (RecoverKvException or OperationCanceledException or ObjectDisposedException))
+            log.Error(failure, "A request failed unexpectedly.");
+        return failure;
+    }
 
     /// <summary>The reply as the clients of a node's store actor get it, whose user a setting names.</summary>
     internal static StoreReply NamingSetting(StoreReply reply, string? setting) =>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Akka.Event;
 
 namespace RecoverKV.Client.Akka.Store;
 
@@ -22,6 +23,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ClientSource _clients;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly StoreLimits _limits;
     private readonly RequestObserver? _observer;
     private readonly StoreReads _reader;
@@ -156,7 +158,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
                 _reads.Add(pending);
                 _ = _reader.ReplyToAsync(pending.Request, client).PipeTo(
                     Self, success: reply => new ReadCompleted(pending, reply),
-                    failure: e => new ReadCompleted(pending, Failures.Of(pending.Request, e)));
+                    failure: e => new ReadCompleted(pending, Failures.Of(pending.Request, Failures.Logged(e, _log))));
                 break;
         }
     }
@@ -173,6 +175,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
             }
 
             _writes.Dequeue();
+            if (write.Result.Exception is { } failure) Failures.Logged(failure, _log);
             Finish(write.Pending, StoreWrites.ReplyTo(write.Pending.Request, write.Client, write.Result));
         }
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Remote;
 using RecoverKV.Client.Contracts;
 
@@ -136,7 +137,8 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
             }
 
             // The enumeration of a watch ends only with an exception.
-            if (_next.Exception is { } failure) _failure = Failures.Of(request, failure);
+            if (_next.Exception is { } failure)
+                _failure = Failures.Of(request, Failures.Logged(failure, Context.GetLogger()));
             else Take(_events!.Current);
             _next = null;
         }

@@ -30,6 +30,11 @@ internal interface ILinkListener
     {
     }
 
+    /// <summary>Receiving a frame has thrown an unexpected exception, so the connection ends.</summary>
+    void Failed(Exception exception)
+    {
+    }
+
     /// <summary>Called once, after the main connection has failed or either side has closed it.</summary>
     void Ended();
 }
@@ -256,6 +261,11 @@ internal sealed class FrameLink
         {
             // The connection failed or was closed locally, or a frame was invalid or did not fit in the budget.
             if (e is InvalidDataException) listener.Refused(e.Message);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            listener.Failed(e);
+            throw;
         }
         finally
         {

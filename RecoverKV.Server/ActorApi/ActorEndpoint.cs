@@ -29,6 +29,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
     private readonly Address _address;
     private readonly NodeCredentials? _credentials;
     private readonly RateLimitedLog _warnings;
+    private readonly FrontErrors _errors;
     private readonly FileDescriptorBudget _descriptors = FileDescriptorBudget.OfThisProcess();
     private readonly PendingHandshakes _handshakes;
     private readonly ByteBudget _partialFrames;
@@ -46,7 +47,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
             api.Tls ? "ssl.tcp" : "tcp", EndpointSystem.Name, api.PublicHost,
             api.PublicPort > 0 ? api.PublicPort : Port);
         StorePath = StorePathOf(api.Tls, api.PublicHost, _address.Port!.Value);
-        _warnings = new RateLimitedLog(log);
+        (_warnings, _errors) = (new RateLimitedLog(log), new FrontErrors(log));
         _handshakes = new PendingHandshakes(_descriptors.Silent, HandshakeTimeout);
         _partialFrames = new ByteBudget(settings.Memory.NativeRequests);
         foreach (var listener in listeners) _ = AcceptAsync(listener);
@@ -105,7 +106,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (_system is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.HasEnded: true })
-                _system = Task.Run(() => EndpointSystem.StartAsync(_node, _address, _warnings));
+                _system = Task.Run(() => EndpointSystem.StartAsync(_node, _address, _warnings, _errors));
             return _system;
         }
     }
@@ -128,7 +129,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         {
             try
             {
-                _ = ServeAsync(await listener.AcceptAsync());
+                _errors.Observe("a handshake", ServeAsync(await listener.AcceptAsync()));
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
@@ -158,8 +159,7 @@ internal sealed class ActorEndpoint : IAsyncDisposable
         }
         catch (Exception e)
         {
-            if (!_isDisposed)
-                _warnings.Add(LogEvents.EndpointError, $"Cannot serve {client.From}: {FailureText.Describe(e)}");
+            if (!_isDisposed) _errors.Report($"the connection from {client.From}", e);
         }
 
         await client.Stream.DisposeAsync();

@@ -102,6 +102,8 @@ internal sealed class ClientConnection : AssociationHandle, ILinkListener
         // Only complete frames count, so that a client cannot hold memory by sending a frame slowly.
     }
 
+    void ILinkListener.Failed(Exception exception) => _all.Errors.Report($"a message from {Client.From}", exception);
+
     void ILinkListener.Ended()
     {
         _all.Remove(this);

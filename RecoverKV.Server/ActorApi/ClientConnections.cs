@@ -45,6 +45,8 @@ internal sealed class ClientConnections(
     /// <summary>The unsent bytes of one connection above which it is closed.</summary>
     public long MaxUnreadBytes => 2 * congestedBytes + frameSize;
 
+    public required FrontErrors Errors { get; init; }
+
     /// <summary>Whether the actor system has stopped taking connections.</summary>
     public bool IsClosed => _isClosed;
 
@@ -54,7 +56,7 @@ internal sealed class ClientConnections(
     public void Open(Strand strand)
     {
         _strand = strand;
-        _ = SweepAsync();
+        Errors.Observe("the check for stalled clients", SweepAsync());
     }
 
     /// <summary>Passes a connection to Akka. Returns false if it is refused.</summary>
@@ -80,7 +82,7 @@ internal sealed class ClientConnections(
             return Refuse(client, $"another actor system with the address {client.Origin} is connected");
         metrics.Connected(Front.Actor);
         listener.Notify(new InboundAssociation(connection));
-        _ = connection.StartAsync();
+        Errors.Observe("a new connection", connection.StartAsync());
         if (_isClosed) connection.Close();
         return true;
     }

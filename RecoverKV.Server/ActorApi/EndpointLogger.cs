@@ -13,7 +13,8 @@ internal sealed class EndpointLogger : ReceiveActor, IRequiresMessageQueue<ILogg
     /// <summary>Called by Akka.</summary>
     public EndpointLogger()
     {
-        var warnings = ClientConnections.Of(Context.System).Warnings;
+        var connections = ClientConnections.Of(Context.System);
+        var warnings = connections.Warnings;
         Receive<InitializeLogger>(_ => Sender.Tell(new LoggerInitialized()));
         Receive<LogEvent>(e =>
         {
@@ -22,8 +23,10 @@ internal sealed class EndpointLogger : ReceiveActor, IRequiresMessageQueue<ILogg
             if (text.Contains("for non-local recipient", StringComparison.Ordinal)
                 || text.StartsWith("Deserialization failed", StringComparison.Ordinal))
                 warnings.Add(LogEvents.ClientMessageDropped, text);
+            else if (e is Error { Cause: { } cause } && !StderrLogger.IsAboutConnections(e))
+                connections.Errors.Report(e.LogSource, cause);
             else if (e is Error && !StderrLogger.IsAboutConnections(e))
-                warnings.Add(LogEvents.EndpointError, $"{text} {e.Cause?.Message}");
+                warnings.Add(LogEvents.EndpointError, text);
         });
     }
 }

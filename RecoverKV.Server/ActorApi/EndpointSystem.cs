@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Serialization;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
@@ -36,11 +37,16 @@ internal sealed class EndpointSystem
     /// <param name="node">The node.</param>
     /// <param name="address">The address of the system, without Akka's protocol prefix.</param>
     /// <param name="warnings">Receives the system's log.</param>
-    public static async Task<EndpointSystem> StartAsync(NodeStore node, Address address, RateLimitedLog warnings)
+    /// <param name="errors">Receives the exceptions of its actors.</param>
+    public static async Task<EndpointSystem> StartAsync(
+        NodeStore node, Address address, RateLimitedLog warnings, FrontErrors errors)
     {
         var (settings, metrics) = (node.Settings, node.Metrics);
         var connections = new ClientConnections(
-            address, FrameSizes.For(settings.FrameSize), warnings, metrics, settings.Memory.NativeResponses / 3);
+            address, FrameSizes.For(settings.FrameSize), warnings, metrics, settings.Memory.NativeResponses / 3)
+        {
+            Errors = errors,
+        };
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConfigOf(connections.FrameSize)),
             SerializationSetup.Create(InboundGuard.ReplaceSerializers), connections);

@@ -16,6 +16,8 @@ namespace RecoverKV.Server.Original;
 /// </summary>
 internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, ClientRecords records)
 {
+    private readonly FrontErrors _errors = new(options.Notice);
+
     private static readonly TimeSpan SecondLook = TimeSpan.FromMilliseconds(250);
 
     private readonly ServerOrders _orders = new(options, records);
@@ -107,8 +109,7 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
         {
             // Whatever happens is this call's failure alone, and its client must hear of it.
             var status = Refusal.StatusOf(failure, end.IsCancellationRequested && !aborted.IsCancellationRequested);
-            if (status.StatusCode == StatusCode.Internal)
-                options.Notice(new LoggedEvent(LogEvents.EndpointError, $"gRPC: {status.Detail}"));
+            if (status.StatusCode == StatusCode.Internal) _errors.Report(call.Http.Request.Path, failure);
             requests.Record(GrpcResults.Of(status.StatusCode, failure is StoreFullException), arrived);
             await call.RespondAsync(Answer(kind == RequestKind.Write ? Codes.WriteFailed : Codes.Failed));
             throw new RpcException(status);

@@ -24,8 +24,9 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
     {
         Host = new SpaceHost(node, log);
         _controller = new PoolController(Host, log.For("spaces"));
-        _commands = new PoolCommands(Host, _controller);
-        _calls = new(() => new SpaceCalls(Host));
+        var errors = new FrontErrors(log.For("spaces"));
+        _commands = new PoolCommands(Host, _controller, errors);
+        _calls = new(() => new SpaceCalls(Host, errors));
     }
 
     public SpaceHost Host { get; }

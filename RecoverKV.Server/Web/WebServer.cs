@@ -1,19 +1,18 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using RecoverKV.Actors;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Server.Web;
 
 /// <summary>The HTTP server of a front. It is Kestrel without ASP.NET's host, so it reads no files or variables, logs
-/// nothing and leaves signals to the program.</summary>
+/// only unhandled exceptions and leaves signals to the program.</summary>
 internal sealed class WebServer(WebPort port) : IAsyncDisposable
 {
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
@@ -31,10 +30,13 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
     /// <exception cref="NodeFailedException">It cannot listen on its address.</exception>
     public async Task StartAsync(RequestDelegate serve, IAsyncDisposable front)
     {
+        var application = new HttpApplication(ServeAsync, new FrontErrors(port.Log));
         try
         {
             var options = new KestrelServerOptions { AddServerHeader = false };
             port.Configure(options);
+            options.ConfigureEndpointDefaults(
+                listen => listen.Use(next => connection => application.RunAsync(connection, next)));
             // Some clients resolve localhost to ::1 first.
             if (port.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
                 options.ListenLocalhost(port.Port, Listen);
@@ -43,7 +45,7 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
                     options.Listen(new IPEndPoint(address, port.Port), Listen);
             _kestrel = new KestrelServer(
                 Options.Create(options), new BoundedListeners(_connections), NullLoggerFactory.Instance);
-            await _kestrel.StartAsync(new Application(serve, _connections), CancellationToken.None);
+            await _kestrel.StartAsync(application, CancellationToken.None);
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -52,6 +54,12 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
             throw new NodeFailedException(e.InnerException is AddressInUseException
                 ? $"{place} is in use: stop the process that listens on it, or choose another {port.Remedy}"
                 : $"{port.Name} cannot listen on {place}: {FailureText.Cause(e)}");
+        }
+
+        Task ServeAsync(HttpContext http)
+        {
+            _connections.Called(http);
+            return serve(http);
         }
     }
 
@@ -80,20 +88,5 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
         }
 
         listen.Use(next => connection => port.OnConnection(connection, next));
-    }
-
-    private sealed class Application(RequestDelegate serve, SilentConnections connections)
-        : IHttpApplication<DefaultHttpContext>
-    {
-        public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures) => new(contextFeatures);
-
-        public Task ProcessRequestAsync(DefaultHttpContext context)
-        {
-            connections.Called(context);
-            return serve(context);
-        }
-
-        // Kestrel uses the features again for another request.
-        public void DisposeContext(DefaultHttpContext context, Exception? exception) => context.Uninitialize();
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -11,7 +12,7 @@ namespace RecoverKV.Server.Spaces.Control;
 
 /// <summary>Carries out the commands of clients. Each needs the role root in the default space, and runs once however
 /// often it is sent. Thread-safe.</summary>
-internal sealed class PoolCommands(SpaceHost host, PoolController controller)
+internal sealed class PoolCommands(SpaceHost host, PoolController controller, FrontErrors errors)
 {
     private const int MaxRunning = 64, MaxRemembered = 256;
 
@@ -97,6 +98,9 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller)
         }
         catch (Exception e)
         {
+            if (e is not (RecoverKvException or OperationCanceledException or ObjectDisposedException or IOException
+                or TimeoutException))
+                errors.Report($"the pool command {command.Action}", e);
             return new PoolResult(PoolStatus.Retry, e.Message);
         }
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Server.Etcd;
@@ -23,7 +24,7 @@ internal enum SpaceApi
 
 /// <summary>Serves the HTTP calls of a key space from this node's replica, or forwards each to a node that has one. A
 /// client's connection therefore outlasts a move. Thread-safe.</summary>
-internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
+internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDisposable
 {
     // In milliseconds. A member stays for longer than this after it is known to be leaving.
     private const long TargetAge = 500;
@@ -87,7 +88,7 @@ internal sealed class SpaceCalls(SpaceHost host) : IAsyncDisposable
     /// <summary>Takes the connection of a node that forwards calls.</summary>
     public void Accept(PeerConnection connection)
     {
-        lock (_gate) (_server ??= new TunnelServer(host.Default.Budget, ServeForwardedAsync)).Accept(connection);
+        lock (_gate) (_server ??= new TunnelServer(host.Default.Budget, ServeForwardedAsync, errors)).Accept(connection);
     }
 
     /// <inheritdoc/>

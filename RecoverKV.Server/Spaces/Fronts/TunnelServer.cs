@@ -2,12 +2,11 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Web;
@@ -15,21 +14,26 @@ using RecoverKV.Server.Web;
 namespace RecoverKV.Server.Spaces.Fronts;
 
 /// <summary>A Kestrel server without a port, for the connections of nodes that forward calls. Thread-safe.</summary>
-internal sealed class TunnelServer : IHttpApplication<DefaultHttpContext>, IAsyncDisposable
+internal sealed class TunnelServer : IAsyncDisposable
 {
     private readonly Listener _listener = new();
-    private readonly Func<Guid, SpaceApi, HttpContext, Task> _serve;
     private readonly KestrelServer _kestrel;
     private readonly Task _started;
 
-    public TunnelServer(CallBudget budget, Func<Guid, SpaceApi, HttpContext, Task> serve)
+    public TunnelServer(CallBudget budget, Func<Guid, SpaceApi, HttpContext, Task> serve, FrontErrors errors)
     {
         var options = new KestrelServerOptions { AddServerHeader = false };
         EtcdApi.Configure(options, budget);
         options.RequestHeaderEncodingSelector = static _ => null;
         options.Listen(_listener.EndPoint, listen => listen.Protocols = HttpProtocols.Http2);
-        (_serve, _kestrel) = (serve, new KestrelServer(Options.Create(options), _listener, NullLoggerFactory.Instance));
-        _started = _kestrel.StartAsync(this, CancellationToken.None);
+        _kestrel = new KestrelServer(Options.Create(options), _listener, NullLoggerFactory.Instance);
+        _started = _kestrel.StartAsync(new HttpApplication(ServeAsync, errors), CancellationToken.None);
+
+        Task ServeAsync(HttpContext http)
+        {
+            var (space, api) = ForwardedCall.Apply(http);
+            return serve(space, api, http);
+        }
     }
 
     public void Accept(PeerConnection connection)
@@ -38,19 +42,6 @@ internal sealed class TunnelServer : IHttpApplication<DefaultHttpContext>, IAsyn
         connection.Incoming.Dispose();
         if (!_listener.Accepted.Writer.TryWrite(new Connection(connection.Stream))) connection.Stream.Dispose();
     }
-
-    /// <inheritdoc/>
-    public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures) => new(contextFeatures);
-
-    /// <inheritdoc/>
-    public Task ProcessRequestAsync(DefaultHttpContext context)
-    {
-        var (space, api) = ForwardedCall.Apply(context);
-        return _serve(space, api, context);
-    }
-
-    /// <inheritdoc/>
-    public void DisposeContext(DefaultHttpContext context, Exception? exception) => context.Uninitialize();
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
