@@ -21,10 +21,13 @@ internal sealed class GreedyClient(int port, string token)
     private static readonly ByteString Value = B(Text);
     private static readonly Api.RangeRequest Data = new() { Key = B("data/"), RangeEnd = EndOf("data/") };
 
+    // Longer than a round, so that only the node ends a call.
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
+
     private int _puts;
 
     /// <summary>How the calls have ended, and how many.</summary>
-    public ConcurrentDictionary<string, int> Outcomes { get; } = [];
+    public ConcurrentDictionary<Outcome, int> Outcomes { get; } = [];
 
     /// <summary>The loads, each of which runs until it is cancelled.</summary>
     public Dictionary<string, Func<CancellationToken, Task>> Loads => new()
@@ -53,8 +56,10 @@ internal sealed class GreedyClient(int port, string token)
         };
         request.Content.Headers.ContentType = new("application/grpc");
         using var response = await etcd.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-        if (response.Headers.TryGetValues("grpc-message", out var error)) throw new IOException(error.Single());
-        await response.Content.CopyToAsync(Stream.Null);
+        await response.EnsureSuccessStatusCode().Content.CopyToAsync(Stream.Null);
+        var fields = response.Headers.Contains("grpc-status") ? response.Headers : response.TrailingHeaders;
+        if (Enum.Parse<StatusCode>(fields.GetValues("grpc-status").Single()) is not StatusCode.OK and var code)
+            throw new RpcException(new(code, fields.GetValues("grpc-message").Single()));
     }
 
     // 10,000 watches on 100 streams. Each put is an event for 1,000 of them.
@@ -68,12 +73,20 @@ internal sealed class GreedyClient(int port, string token)
                 await stream.RequestStream.WriteAsync(
                     new Api.WatchRequest { CreateRequest = new() { Key = B($"watched/{i % 10}") } }, end);
             while (await stream.ResponseStream.MoveNext(end))
-                Count(stream.ResponseStream.Current.Events.Count > 0 ? "watches: ok" : "watches: no event");
+            {
+                var response = stream.ResponseStream.Current;
+                if (response.Canceled) throw new RpcException(new(StatusCode.ResourceExhausted, response.CancelReason));
+                if (response.Events.Count > 0) Count(Outcome.Of("watches", null));
+            }
+
+            throw new EndOfStreamException("the node has ended the stream without an error");
         }, end));
 
     private async Task NativeAsync(int number, CancellationToken end)
     {
-        await using var client = await RecoverKvClient.ConnectAsync($"127.0.0.1:{port}", AsRoot, default);
+        // The library retries a busy response, so no call may fail.
+        await using var client =
+            await RecoverKvClient.ConnectAsync($"127.0.0.1:{port}", AsRoot with { Deadline = Deadline }, default);
         await RepeatAsync("native", 8, async i =>
         {
             if (number % 2 == 0) await client.PutAsync($"big/{i}", Value.Memory, end);
@@ -83,18 +96,19 @@ internal sealed class GreedyClient(int port, string token)
 
     private async Task OriginalAsync(CancellationToken end)
     {
-        using var client = new OriginalClient(port + 2);
+        using var client = new OriginalClient(port + 2) { Timeout = Deadline };
         await client.InitAsync($"127.0.0.1:{port}");
         await RepeatAsync("original", 50, async i =>
         {
             if (await client.SetAsync($"big/{i % 8}", Text) is { Status: not StatusCode.OK and var status })
-                throw new IOException($"{status}");
+                throw new RpcException(new(status, ""));
         }, end);
     }
 
     private async Task EtcdAsync(string name, int workers, Func<EtcdClient, int, Task> call, CancellationToken end)
     {
-        using var etcd = new EtcdClient(port + 1);
+        using var etcd = new EtcdClient(port + 1) { Limit = Deadline };
+        etcd.Http.Timeout = Deadline;
         await RepeatAsync(name, workers, i => call(etcd.With(token), i), end);
     }
 
@@ -105,10 +119,10 @@ internal sealed class GreedyClient(int port, string token)
             {
                 var failure = await Record.ExceptionAsync(() => call(worker).WaitAsync(end));
                 if (end.IsCancellationRequested) return;
-                Count($"{name}: {failure?.Message ?? "ok"}");
+                Count(Outcome.Of(name, failure));
                 if (failure is not null) await Task.Delay(500, CancellationToken.None);
             }
         }, CancellationToken.None)));
 
-    private void Count(string outcome) => Outcomes.AddOrUpdate(outcome, 1, (_, count) => count + 1);
+    private void Count(Outcome outcome) => Outcomes.AddOrUpdate(outcome, 1, (_, count) => count + 1);
 }

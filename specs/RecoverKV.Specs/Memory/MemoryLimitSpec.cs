@@ -102,8 +102,8 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         using var end = new CancellationTokenSource();
         var elapsed = Stopwatch.StartNew();
         var running = Task.WhenAll(loads.Select(load => greedy.Loads[load](end.Token)));
-        bool HasBegun(string load) => greedy.Outcomes.Keys.Any(
-            outcome => outcome.StartsWith(loads.Length > 2 ? $"{load}:" : $"{load}: ok", StringComparison.Ordinal));
+        bool HasBegun(string load) => greedy.Outcomes.Keys.Any(outcome => outcome.Load == load
+            && (outcome.Kind == OutcomeKind.Served || outcome.Kind == OutcomeKind.Refused && loads.Length > 2));
         try
         {
             await Poll.UntilAsync(
@@ -116,8 +116,10 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         {
             await end.CancelAsync();
             await running;
-            foreach (var (outcome, count) in greedy.Outcomes.OrderBy(pair => pair.Key, StringComparer.Ordinal))
-                output.WriteLine($"{count,8} {outcome}");
+            foreach (var (outcome, count) in greedy.Outcomes.OrderBy(pair => pair.Key.Load, StringComparer.Ordinal))
+                output.WriteLine($"{count,8} {outcome.Load}: {outcome.Kind} {outcome.Text}");
         }
+
+        Assert.DoesNotContain(greedy.Outcomes.Keys, outcome => outcome.Kind == OutcomeKind.Undocumented);
     }
 }
