@@ -52,7 +52,7 @@ public sealed class OtlpSpec
         await node.StopAsync();
     }
 
-    private static WebApplication Collector(int port, bool isGrpc, RequestDelegate serve)
+    internal static WebApplication Collector(int port, bool isGrpc, RequestDelegate serve)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(
