@@ -88,7 +88,8 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     /// <summary>Takes the connection of a node that forwards calls.</summary>
     public void Accept(PeerConnection connection)
     {
-        lock (_gate) (_server ??= new TunnelServer(host.Default.Budget, ServeForwardedAsync, errors)).Accept(connection);
+        lock (_gate)
+            (_server ??= new TunnelServer(host.Default.Budget, ServeForwardedAsync, errors)).Accept(connection);
     }
 
     /// <inheritdoc/>

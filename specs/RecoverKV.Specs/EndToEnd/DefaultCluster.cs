@@ -1,6 +1,5 @@
 using System.Text.Json;
 using RecoverKV.Client;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.EndToEnd;
 

@@ -75,7 +75,7 @@ public sealed class DeployedClusterSpec
 
     private static Task<string> UntilMembersAsync(Machine machine, string expected) => Poll.UntilAsync(
         () => machine.RunAsync("recoverkv member list --json"),
-        json => expected == string.Join(' ', JsonElement.Parse(json).GetProperty("members").EnumerateArray()
+        json => expected == string.Join(' ', json.TrimEnd().Split('\n').Select(line => JsonElement.Parse(line))
             .Select(Describe).Order(StringComparer.Ordinal)));
 
     private static string Describe(JsonElement member) => member.GetProperty("node").GetString()

@@ -75,7 +75,7 @@ public sealed class FrontErrorsSpec
 
     private async Task AssertReportedAsync(string work, [CallerMemberName] string spec = "")
     {
-        await Poll.UntilAsync(() => Task.FromResult(_log.Count), count => count > 0);
+        await Poll.UntilAsync(() => !_log.IsEmpty);
         // This also shows that xunit has called the attribute for this spec.
         var failure = Record.Exception(() => new NoFrontErrorsAttribute().After(GetType().GetMethod(spec)!));
         foreach (var file in NoFrontErrorsAttribute.Files().Except(_earlier)) File.Delete(file);

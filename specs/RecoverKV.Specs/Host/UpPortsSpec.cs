@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using RecoverKV.Host;
-using RecoverKV.Specs.Monitoring;
+using RecoverKV.Specs.EndToEnd;
 
 namespace RecoverKV.Specs.Host;
 
@@ -60,9 +61,9 @@ public sealed class UpPortsSpec : IDisposable
     [LinuxFact]
     public async Task A_node_comes_back_with_warnings_if_its_ports_were_taken_after_the_check()
     {
-        await using var up = new StartedProgram(
-            _folder.Path, ["up", "--nodes", "1", "--port", "0", "--data", "data", "--json"]);
-        var ready = JsonElement.Parse(await up.LineAsync());
+        await using var machine = new Machine();
+        var up = machine.Start("up --nodes 1 --port 0 --data data --json");
+        var ready = JsonElement.Parse((await up.StandardOutput.ReadLineAsync().WaitAsync(Poll.Limit))!);
         await StartedProgram.SignalAsync("STOP", up.Id);
         await StartedProgram.SignalAsync("KILL", ready.GetProperty("nodes")[0].GetProperty("pid").GetInt32());
         using TcpListener etcd = await TakeAsync("etcd"), actors = await TakeAsync("actors"),
@@ -70,14 +71,11 @@ public sealed class UpPortsSpec : IDisposable
 
         await StartedProgram.SignalAsync("CONT", up.Id);
 
-        var put = await CommandRun.OfAsync(
-            ["put", "k", "v", "--timeout", "60", "--contact", ready.GetProperty("contact").GetString()!]);
-        Assert.True(put.Code == ExitCode.Done, put.Error);
-        await StartedProgram.SignalAsync("TERM", up.Id);
-        var errors = await up.ErrorAsync();
-        Assert.All(
-            [etcd, actors, http],
-            taken => Assert.Matches($"node1: warning: .*{taken.LocalEndpoint} is in use", errors));
+        foreach (var taken in new[] { etcd, actors, http })
+            await Poll.UntilAsync(
+                () => Task.FromResult(machine.Log),
+                log => Regex.IsMatch(log, $"node1: warning: .*{taken.LocalEndpoint} is in use"));
+        await machine.RunAsync($"recoverkv put k v --timeout 60 --contact {ready.GetProperty("contact")}");
 
         async Task<TcpListener> TakeAsync(string api)
         {

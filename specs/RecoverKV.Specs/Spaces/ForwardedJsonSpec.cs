@@ -4,7 +4,6 @@ using System.Text;
 using RecoverKV.Client;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Specs.Etcd;
-using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.Spaces;
 
