@@ -41,7 +41,8 @@ public static class Ports
         for (var i = 0; i < Blocks; i++)
         {
             var start = First + (offset + i) % Blocks * BlockSize;
-            if (Enumerable.Range(start, BlockSize).Any(used.Contains) || !TryClaim(start)) continue;
+            if (Enumerable.Range(start, BlockSize).Any(used.Contains) || Claim(start) is not { } claim) continue;
+            Claims.Add(claim);
             (s_next, s_end) = (start, start + BlockSize);
             return;
         }
@@ -49,19 +50,19 @@ public static class Ports
         throw new IOException($"No block of ports from {First} on is free.");
     }
 
-    private static bool TryClaim(int port)
+    /// <summary>Claims the block that starts at a port, until the result is disposed; null if it is taken.</summary>
+    public static Socket? Claim(int port)
     {
         var claim = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         try
         {
             claim.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            Claims.Add(claim);
-            return true;
+            return claim;
         }
         catch (SocketException)
         {
             claim.Dispose();
-            return false;
+            return null;
         }
     }
 }

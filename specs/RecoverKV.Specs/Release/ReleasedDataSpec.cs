@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Host;
@@ -6,17 +7,28 @@ namespace RecoverKV.Specs.Release;
 
 /// <summary>
 /// Data written by a release opens whole. The files in the directories named after releases never change. Each release
-/// wrote them with one node: the changes of <see cref="History"/> up to revision 10, a backup and a checkpoint, three
+/// wrote them like this: the changes of <see cref="History"/> up to revision 10, a backup and a checkpoint, three
 /// more changes that only the journal holds, and kill -9. Lease 12 and the key session/a have a TTL of one hour.
 /// </summary>
 /// <remarks>
 /// In 0.2.0, node0 created the cluster, raised the value limit from 1MiB to 1280KiB, added node1 and was removed.
 /// Authentication is enabled, with the users root and app. The role app may read config/. Its permission to write
 /// service/ is only in the journal.
+/// <para>
+/// 0.3.0 has the same users, the members node1 and node2, and the observer node3. Its space team-a has these users too,
+/// and the history up to revision 12. The space team-b has one replica, one key and no users. A third space is deleted.
+/// These nodes were stopped gracefully, which writes no checkpoint.
+/// </para>
 /// </remarks>
 public sealed class ReleasedDataSpec : IDisposable
 {
     private const long Lease = 12;
+
+    // The roster and the catalogue of 0.3.0 record this port and the next two.
+    private const int RecordedPort = 14_900;
+
+    // The revision of the default space of 0.3.0. The catalogue took those after 13.
+    private const long LastOfPool = 20;
 
     private static readonly RecoverKvClientOptions Root = new() { User = "root", Password = "root-password" };
     private static readonly Permission ReadConfig = new(PermissionType.Read, KeyRange.Prefix("config/"));
@@ -68,14 +80,76 @@ public sealed class ReleasedDataSpec : IDisposable
         AssertKeptItsData("0.2.0");
     }
 
-    [Fact]
-    public async Task A_backup_of_0_2_0_also_restores_with_its_users()
+    [Theory]
+    [InlineData("0.2.0", "de2aaa2df03168fb")]
+    [InlineData("0.3.0", "b2ab374b12fb628f")]
+    public async Task A_later_backup_also_restores_with_its_users(string release, string digest)
     {
-        await using var up = await RestoreAsync("0.2.0", digest: "de2aaa2df03168fb");
+        await using var up = await RestoreAsync(release, digest);
         await using var client = await ConnectAsync(up, Root);
 
         await AssertAccessAsync(up, client, [ReadConfig]);
         await AssertContentsAsync(up, client, revision: 10, leased: ["service/web1"]);
+    }
+
+    [Fact]
+    public async Task The_data_directories_of_0_3_0_also_open_with_their_key_spaces_and_their_observer()
+    {
+        var data = await ExtractAsync("0.3.0", "data");
+        var identities = Identities();
+        Assert.Equal(6, identities.Count);
+        using var claim = await Poll.UntilAsync(() => Task.FromResult(Ports.Claim(RecordedPort)), c => c is not null);
+        await using var up = await RunningUp.StartAsync(data, RecordedPort, []);
+        await using var client = await ConnectAsync(up, Root);
+
+        Assert.Equal(
+            [("node1", false), ("node2", false), ("node3", true)],
+            (await client.ListMembersAsync()).Members.Select(member => (member.Name, member.IsObserver)));
+        var spaces = await Poll.UntilAsync(
+            () => client.ListSpacesAsync(), all => all.All(space => space.State == SpaceState.Ready));
+        Assert.Equal(
+            [("team-a", 2, 32 << 20, 5000), ("team-b", 1, 16 << 20, 0)],
+            spaces.Select(s => (s.Name, s.Replicas.Count, s.Options.QuotaBytes, s.Options.RateLimit)));
+        await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
+        await AssertContentsAsync(up, client, 13, leased: ["service/web1", "service/web2"], last: LastOfPool);
+
+        await using var a = await ConnectAsync(up, Root with { Space = "team-a" });
+        await AssertAccessAsync(up, a, [ReadConfig, WriteServices], "team-a");
+        await AssertContentsAsync(up, a, revision: 12, leased: ["service/web1", "service/web2"], "team-a");
+        await using var b = await ConnectAsync(up, new() { Space = "team-b" });
+        Assert.Equal([("owner", "b")], await ScanAsync(b, 0));
+
+        await Poll.UntilAsync(
+            async () => (await client.GetStatusAsync()).Nodes,
+            nodes => nodes.Count == 3 && nodes.DistinctBy(node => (node.AppliedUid, node.Digest)).Count() == 1);
+        Assert.Equal(identities, Identities());
+
+        Dictionary<string, string> Identities() => Directory
+            .GetFiles(data, "identity", SearchOption.AllDirectories).ToDictionary(file => file, File.ReadAllText);
+    }
+
+    [Theory]
+    [InlineData("default", 13, LastOfPool)]
+    [InlineData("team-a", 12, 12)]
+    public async Task An_encrypted_archive_of_0_3_0_restores_each_key_space(string space, long revision, long last)
+    {
+        string[] archive =
+            [await ExtractAsync("0.3.0", "archive"), "--key-file", Sample("0.3.0", "archive.keys"), "--space", space];
+        var verified = await CommandRun.OfAsync(["archive", "verify", .. archive, "--all"]);
+        var restored = await CommandRun.OfAsync(
+            ["restore", .. archive, _folder.File("data"), "--nodes", "node1", "--keep-revision"]);
+        Assert.All([verified, restored], run => Assert.True(run.Code == 0, run.Error));
+        await using var up = await StartAsync();
+        await using var client = await ConnectAsync(up, Root);
+
+        await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
+        await AssertContentsAsync(up, client, revision, leased: ["service/web1", "service/web2"], last: last);
+    }
+
+    private async Task<string> ExtractAsync(string release, string name)
+    {
+        await ZipFile.ExtractToDirectoryAsync(Sample(release, $"{name}.zip"), _folder.File(name));
+        return _folder.File(name);
     }
 
     private static string Sample(string release, string name) =>
@@ -115,19 +189,22 @@ public sealed class ReleasedDataSpec : IDisposable
             File.ReadAllText(_folder.File("data", "node1", "identity")));
     }
 
-    private static async Task AssertAccessAsync(RunningUp up, RecoverKvClient root, Permission[] permissions)
+    private static async Task AssertAccessAsync(
+        RunningUp up, RecoverKvClient root, Permission[] permissions, string? space = null)
     {
         Assert.Equal(["app", "root"], await root.ListUsersAsync());
         Assert.Equal(permissions, (await root.GetRoleAsync("app")).Permissions);
 
-        await using var app = await ConnectAsync(up, new() { User = "app", Password = "app-password" });
+        await using var app = await ConnectAsync(up, new() { User = "app", Password = "app-password", Space = space });
         Assert.True((await app.GetAsync("config/colour")).Exists);
         await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("config/colour", "black"));
         await Assert.ThrowsAsync<AuthenticationFailedException>(
-            () => ConnectAsync(up, new() { User = "app", Password = "wrong" }));
+            () => ConnectAsync(up, new() { User = "app", Password = "wrong", Space = space }));
     }
 
-    private static async Task AssertContentsAsync(RunningUp up, RecoverKvClient client, long revision, string[] leased)
+    private static async Task AssertContentsAsync(
+        RunningUp up, RecoverKvClient client, long revision, string[] leased, string space = "default",
+        long? last = null)
     {
         var history = History.Where(change => change.Revision <= revision).ToList();
 
@@ -144,11 +221,11 @@ public sealed class ReleasedDataSpec : IDisposable
             Assert.Equal(StateAt(at), await ScanAsync(client, at));
         Assert.Equal(StateAt(revision), await ScanAsync(client, 0));
 
-        Assert.Equal("12 ttl 3600", (await RunAsync(up, "lease", "list")).Split(" left")[0]);
-        Assert.DoesNotContain("lease 0", await RunAsync(up, "get", "session/a", "--with-revisions"));
+        Assert.Equal("12 ttl 3600", (await RunAsync(up, "lease", "list", "--space", space)).Split(" left")[0]);
+        Assert.DoesNotContain("lease 0", await RunAsync(up, "get", "session/a", "--with-revisions", "--space", space));
         await client.RevokeLeaseAsync(Lease);
         Assert.Equal(StateAt(revision).Where(item => !leased.Contains(item.Key)), await ScanAsync(client, 0));
-        Assert.Equal(revision + 2, (await client.PutAsync("new", "value")).Revision);
+        Assert.Equal((last ?? revision) + 2, (await client.PutAsync("new", "value")).Revision);
     }
 
     // A cluster without authentication accepts any credentials.
