@@ -5,9 +5,16 @@ using RecoverKV.Specs.Monitoring;
 namespace RecoverKV.Specs.Release;
 
 /// <summary>The process of <c>specs/released-client</c>, which ends at its first failed call or wrong result.</summary>
-internal sealed class ReleasedApplication(EarlierRelease release, IEnumerable<string> contacts) : IDisposable
+internal sealed class ReleasedApplication : IDisposable
 {
-    private readonly Process _process = Process.Start(Commands.Of(["dotnet", release.Application, .. contacts]))!;
+    private readonly Process _process;
+
+    public ReleasedApplication(EarlierRelease release, IEnumerable<string> contacts, string? space)
+    {
+        var start = Commands.Of(["dotnet", release.Application, .. contacts]);
+        start.Environment["RECOVERKV_SPACE"] = space;
+        _process = Process.Start(start)!;
+    }
 
     /// <summary>Waits until each of its workers has written, read and watched more keys.</summary>
     public async Task ProgressAsync()

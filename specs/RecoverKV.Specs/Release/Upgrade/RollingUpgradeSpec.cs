@@ -18,10 +18,11 @@ namespace RecoverKV.Specs.Release;
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
+    private readonly List<ReleasedApplication> _applications = [];
+    private readonly List<RecoverKvClient> _spaces = [];
     private UpgradedNode[] _nodes = [];
     private List<UpgradedNode> _members = [];
     private EarlierRelease _release = null!;
-    private ReleasedApplication _application = null!;
     private EtcdApplication? _etcdApplication;
     private RecoverKvClient _client = null!;
     private string[] _login = [];
@@ -97,7 +98,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
         // An old and a new node elect a sequencer, and are the only quorum.
         await joined.KillAsync();
-        await _application.ProgressAsync();
+        await ProgressAsync();
         joined.StartCurrent();
         await SettleAsync();
 
@@ -108,9 +109,43 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await FinishAsync();
     }
 
+    [EarlierReleaseFact]
+    public async Task A_pool_of_0_3_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call()
+    {
+        await StartClusterAsync("0.3.0");
+        await EnableAuthAsync();
+        await StartApplicationAsync();
+        await StartSpaceAsync("older");
+        var (first, second, last) = (_members[0], _members[1], _members[2]);
+
+        // A new controller creates a space on old nodes. Then the old release opens what the new one has written.
+        await RestartAsync(first, upgrade: true);
+        await MoveSequencerAsync(first);
+        await StartSpaceAsync("newer");
+        await AssertSharesAccessAsync(first);
+        foreach (var client in _spaces.Prepend(_client)) await client.CheckpointAsync(first.Name);
+        await RestartAsync(first, upgrade: false);
+
+        // A new node gets the catalogue and all replicas from old nodes.
+        await RestartWithoutDataAsync(first, upgrade: true);
+        await RestartAsync(second, upgrade: true);
+
+        // An old and a new node are the only quorum of every space.
+        await MoveSequencerAsync(second);
+        await second.KillAsync();
+        await ProgressAsync();
+        second.StartCurrent();
+        await SettleAsync();
+
+        await RestartAsync(last, upgrade: true);
+        await AssertServesSpacesAsync();
+        await FinishAsync();
+    }
+
     public async Task DisposeAsync()
     {
-        _application?.Dispose();
+        foreach (var application in _applications) application.Dispose();
+        foreach (var space in _spaces) await space.DisposeAsync();
         if (_client is not null) await _client.DisposeAsync();
         foreach (var node in _nodes) await node.DisposeAsync();
     }
@@ -134,16 +169,31 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await WriteManyKeysAsync();
     }
 
-    private async Task StartApplicationAsync()
+    private Task StartApplicationAsync(string? space = null)
     {
-        _application = new ReleasedApplication(_release, _members.Select(node => node.Address));
-        await _application.ProgressAsync();
+        _applications.Add(new ReleasedApplication(_release, _members.Select(node => node.Address), space));
+        return ProgressAsync();
     }
+
+    private async Task StartSpaceAsync(string space)
+    {
+        await _client.CreateSpaceAsync(space, new() { QuotaBytes = 64 << 20 }, new("app", "app-password"));
+        _spaces.Add(await RecoverKvClient.ConnectAsync(
+            _members.Select(node => node.Address), LoginOf("app") with { Space = space }));
+        await UntilAliveAsync();
+        await StartApplicationAsync(space);
+    }
+
+    private static RecoverKvClientOptions LoginOf(string user) =>
+        new() { User = user, Password = $"{user}-password", Deadline = Poll.Limit, ConnectTimeout = Poll.Limit };
+
+    private Task ProgressAsync() => Task.WhenAll(_applications.Select(application => application.ProgressAsync()));
 
     private async Task FinishAsync()
     {
-        output.WriteLine($"The application read back {await _application.FinishAsync()} keys.");
-        await Poll.UntilAsync(StatusAsync, nodes => nodes.DistinctBy(n => (n.AppliedUid, n.Digest)).Count() == 1);
+        foreach (var keys in await Task.WhenAll(_applications.Select(application => application.FinishAsync())))
+            output.WriteLine($"An application read back {keys} keys.");
+        await UntilInEverySpaceAsync(nodes => nodes.DistinctBy(n => (n.AppliedUid, n.Digest)).Count() == 1);
     }
 
     private async Task EnableAuthAsync()
@@ -158,9 +208,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await _client.EnableAuthAsync();
 
         await _client.DisposeAsync();
-        _client = await RecoverKvClient.ConnectAsync(
-            _members.Select(node => node.Address),
-            new() { User = "root", Password = "root-password", Deadline = Poll.Limit, ConnectTimeout = Poll.Limit });
+        _client = await RecoverKvClient.ConnectAsync(_members.Select(node => node.Address), LoginOf("root"));
         await File.WriteAllTextAsync(_folder.File("password"), "root-password");
         _login = ["--user", "root", "--password-file", _folder.File("password")];
         // From here on, users reach a node without data by a state transfer too.
@@ -290,12 +338,14 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task RestartAsync(UpgradedNode node, bool upgrade)
     {
-        // A node that discards its data gets a new incarnation.
-        var identity = File.ReadAllText(Path.Combine(node.Data, "identity"));
+        // A replica that discards its data gets a new incarnation.
+        var files = Directory.GetFiles(node.Data, "identity", SearchOption.AllDirectories);
+        Assert.Equal(1 + _spaces.Count, files.Length);
+        var identities = Array.ConvertAll(files, File.ReadAllText);
         await node.StopAsync();
         Start(node, upgrade);
         await SettleAsync();
-        Assert.Equal(identity, File.ReadAllText(Path.Combine(node.Data, "identity")));
+        Assert.Equal(identities, Array.ConvertAll(files, File.ReadAllText));
     }
 
     private async Task RestartWithoutDataAsync(UpgradedNode node, bool upgrade)
@@ -317,14 +367,19 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     private async Task SettleAsync()
     {
         await UntilAliveAsync();
-        await _application.ProgressAsync();
+        await ProgressAsync();
         if (_etcdApplication is not null) await _etcdApplication.ProgressAsync();
     }
 
-    private Task<IReadOnlyList<NodeStatus>> UntilAliveAsync() => Poll.UntilAsync(
-        StatusAsync,
+    private Task UntilAliveAsync() => UntilInEverySpaceAsync(
         nodes => nodes.Count == _members.Count && nodes.All(n => n.Mode == NodeMode.Alive
             && _members.Exists(member => member.Name == n.Node && member.ProcessId == n.ProcessId)));
+
+    private async Task UntilInEverySpaceAsync(Func<IReadOnlyList<NodeStatus>, bool> condition)
+    {
+        foreach (var client in _spaces.Prepend(_client))
+            await Poll.UntilAsync(async () => (await client.GetStatusAsync()).Nodes, condition);
+    }
 
     private async Task<UpgradedNode> SequencerAsync()
     {
