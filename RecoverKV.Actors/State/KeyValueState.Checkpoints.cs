@@ -62,7 +62,12 @@ public sealed partial class KeyValueState
         _capturedAccess = _access = records.Aggregate(_access, (state, record) => state.With(record));
 
     /// <summary>R10: restores a lease into a new state. Leases must be restored before keys.</summary>
-    internal void Restore(LeaseRecord lease) => _leases.Restore(lease);
+    /// <exception cref="FormatException">It has been restored already.</exception>
+    internal void Restore(LeaseRecord lease)
+    {
+        if (_leases.Find(lease.Id) is not null) throw new FormatException($"it has lease {lease.Id} twice");
+        _leases.Restore(lease);
+    }
 
     /// <summary>R10: restores a key from a checkpoint. Ascending key order is fastest.</summary>
     /// <param name="key">The key.</param>
@@ -96,6 +101,7 @@ public sealed partial class KeyValueState
     /// <exception cref="FormatException">The state does not match the checkpoint's totals.</exception>
     internal void Restored(Uid applied, StateTotals totals)
     {
+        if (totals.Compacted == long.MinValue) throw new FormatException("its compacted revision is out of range");
         (Applied, Revision, Compacted) = (applied, totals.Revision, Math.Abs(totals.Compacted));
         LacksHistory = totals.Compacted < 0;
         _leases.Clock.Restore(totals.LeaseClock);

@@ -12,6 +12,9 @@ internal static class FieldCount
     /// <summary>Far more than any valid request has.</summary>
     public const int Max = 128 * 1024;
 
+    /// <summary>The size up to which any message is cheap to parse.</summary>
+    public const int UncheckedBytes = 256;
+
     // The parser refuses deeper messages.
     private const int MaxDepth = 100;
 
@@ -20,12 +23,14 @@ internal static class FieldCount
         RpcCall.Error(StatusCode.InvalidArgument, $"the request has more than {Max} fields");
 
     /// <summary>Whether an encoded message has too many fields. One that is malformed is left to the parser.</summary>
+    /// <exception cref="RpcException">It repeats a message field of a oneof. The parser would copy all earlier
+    /// occurrences for each one, in quadratic time.</exception>
     public static bool IsTooHigh(ReadOnlySequence<byte> message, MessageDescriptor type) =>
         Count(message, type, MaxDepth) > Max;
 
     private static int Count(ReadOnlySequence<byte> message, MessageDescriptor type, int depth)
     {
-        var count = 0;
+        var (count, seen) = (0, 0UL);
         for (var reader = new SequenceReader<byte>(message); !reader.End && count <= Max; count++)
         {
             var tag = (uint)ReadVarint(ref reader);
@@ -42,7 +47,13 @@ internal static class FieldCount
             var content = reader.UnreadSequence.Slice(0, Math.Min(length, reader.Remaining));
             var field = type.FindFieldByNumber(WireFormat.GetTagFieldNumber(tag));
             if (depth > 0 && field is { FieldType: FieldType.Message })
+            {
+                if (field.ContainingOneof is not null && (seen & (1UL << field.Index)) != 0)
+                    throw RpcCall.Error(StatusCode.InvalidArgument, $"the request repeats the field {field.Name}");
+                seen |= 1UL << field.Index;
                 count += Count(content, field.MessageType, depth - 1);
+            }
+
             reader.Advance(content.Length);
         }
 

@@ -131,7 +131,7 @@ internal sealed class GrpcCall(
         try
         {
             var request = new T();
-            if (bytes.Length > CallBudget.Small && FieldCount.IsTooHigh(bytes, request.Descriptor))
+            if (bytes.Length > FieldCount.UncheckedBytes && FieldCount.IsTooHigh(bytes, request.Descriptor))
                 throw FieldCount.TooMany;
             request.MergeFrom(bytes);
             return request;

@@ -41,10 +41,14 @@ public static class Targets
         Forwarding(),
         .. ActorApiTargets.All,
         .. RecordTarget.All,
+        .. EnvelopeTargets.All,
+        .. ArchiveTargets.All,
+        .. SpaceTargets.All,
+        .. EtcdTargets.All,
         Settings(),
     ];
 
-    private static IEnumerable<Type> TypesOf<T>() =>
+    internal static IEnumerable<Type> TypesOf<T>() =>
         typeof(T).Assembly.GetTypes()
             .Where(t => t.IsAssignableTo(typeof(T)) && !t.IsAbstract && t != typeof(Unreadable))
             .Except([typeof(Forwarded), typeof(ForwardedWrites)])
@@ -144,7 +148,7 @@ public static class Targets
             e => e is SerializationException);
     }
 
-    private static Header SomeHeader(Prng random) =>
+    internal static Header SomeHeader(Prng random) =>
         new((MemberId)new Arbitrary(random).Of(typeof(MemberId)), new NodeId("node2"), random.Guid(), random.Next());
 
     private static byte[] InEnvelope(byte[] content)

@@ -97,7 +97,7 @@ internal static class AccessEditor
                 .Aggregate(state.Without(role), (next, user) => next.With(WithoutRole(user, role.Name)));
         }
 
-        var permission = change.Permission!;
+        var permission = change.Permission ?? throw new InvariantViolationException("an entry lacks its permission");
         var others = Array.FindAll(role.Permissions, other => !other.Range.HasBoundsOf(permission.Range));
         if (change.Action == AccessAction.GrantPermission)
             return Put(state, role with { Permissions = [.. others.Append(permission).OrderBy(FirstKey)] });

@@ -262,8 +262,12 @@ internal sealed class History
     }
 
     /// <summary>R10: sets the number of the first change, before a checkpoint's rows, if any, are restored.</summary>
+    /// <exception cref="FormatException">It is out of range.</exception>
     public void Begin(long first)
     {
+        // The binary searches add two numbers.
+        if (first is < 1 or > long.MaxValue / 4)
+            throw new FormatException($"the key history cannot begin with change {first}");
         (_from, First, Last) = (first, first, first - 1);
         _firstPage = first >> PageBits;
         _pages.Clear();

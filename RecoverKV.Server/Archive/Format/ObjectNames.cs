@@ -8,7 +8,8 @@ namespace RecoverKV.Server.Archive.Format;
 /// <param name="Time">A time by which that write had been applied, in Unix milliseconds.</param>
 internal readonly record struct Point(long Uid, long Revision, long Time)
 {
-    private const long MaxTime = 253_402_300_799_999;
+    /// <summary>The end of the year 9999.</summary>
+    public const long MaxTime = 253_402_300_799_999;
 
     /// <summary>The start of an object's name. Names sort by uid, and a listing is enough to plan a restore.</summary>
     public string Text => FormattableString.Invariant($"{Uid:D16}-{Revision}-{Math.Max(Time, 0)}");

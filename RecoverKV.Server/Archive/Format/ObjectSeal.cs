@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Hashing;
@@ -85,10 +86,21 @@ internal static class ObjectSeal
         }
 
         var size = BinaryPrimitives.ReadUInt32LittleEndian(header[PlainSizeAt..]);
-        var content = GC.AllocateUninitializedArray<byte>(size <= MaxBytes ? (int)size : 0);
-        return BrotliDecoder.TryDecompress(body, content, out var written) && written == size
-            ? content
-            : throw new BadObjectException(name, "has been altered: it cannot be decompressed");
+        return (size <= MaxBytes ? Decompress(body, (int)size) : null)
+            ?? throw new BadObjectException(name, "has been altered: it cannot be decompressed");
+    }
+
+    // Returns null unless the content has this size. The buffer grows, so that a false size takes no memory.
+    private static byte[]? Decompress(ReadOnlySpan<byte> body, int size)
+    {
+        for (var capacity = 4096 + 32L * body.Length; ; capacity *= 8)
+        {
+            using var decoder = new BrotliDecoder();
+            var content = GC.AllocateUninitializedArray<byte>((int)Math.Min(size, capacity));
+            var status = decoder.Decompress(body, content, out _, out var written);
+            if (status != OperationStatus.DestinationTooSmall || content.Length == size)
+                return status == OperationStatus.Done && written == size ? content : null;
+        }
     }
 
     private static ReadOnlySpan<byte> HeaderOf(string name, ReadOnlySpan<byte> bytes)

@@ -82,7 +82,7 @@ internal sealed class Replay(ClusterArchive archive)
                 {
                     if (State.Applied.Value >= uid || State.Revision >= revision) return;
                     State.Apply(State.Applied.Next, request, maxBytes: 0);
-                    _time = marks.TryPeek(out var mark) ? mark.Time : name.End.Time;
+                    _time = marks.TryPeek(out var mark) ? Math.Clamp(mark.Time, 0, Point.MaxTime) : name.End.Time;
                     if (mark?.Uid == State.Applied.Value) Compare(name, mark.Revision, marks.Dequeue().Digest);
                 }
             }

@@ -83,7 +83,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         }
     }
 
-    private static T Decode<T>(ReadOnlyMemory<byte> json) => JsonSerializer.Deserialize<T>(json.Span, NodeCall.Json)!;
+    private static T Decode<T>(ReadOnlyMemory<byte> json) => NodeJson.Decode<T>(json.Span);
 
     private static TransactionOperation Put<T>(Key key, T value) =>
         Operation.Put(key, JsonSerializer.SerializeToUtf8Bytes(value, NodeCall.Json));

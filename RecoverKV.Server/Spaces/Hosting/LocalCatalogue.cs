@@ -45,7 +45,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         {
             if (File.ReadAllText(FilePath).Split('\n', 2) is not [var header, var json] || header != HeaderOf(json))
                 throw new IOException("it is damaged, or of a later format");
-            _current = Catalogue.Empty.With(JsonSerializer.Deserialize<CatalogueDelta>(json, NodeCall.Json)!);
+            _current = Catalogue.Empty.With(NodeJson.Decode<CatalogueDelta>(Encoding.UTF8.GetBytes(json)));
             _saved = _current.Version;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)

@@ -24,9 +24,9 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         NodeResponse response;
         try
         {
-            response = await ServeAsync(JsonSerializer.Deserialize<NodeCall>(json.Span, NodeCall.Json)!);
+            response = await ServeAsync(NodeJson.Decode<NodeCall>(json.Span));
         }
-        catch (Exception e) when (e is JsonException or NotSupportedException)
+        catch (JsonException)
         {
             response = new NodeResponse($"{host.Self} does not know this call", SpaceError.NeedsUpgrade);
         }

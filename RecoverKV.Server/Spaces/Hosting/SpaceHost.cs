@@ -110,7 +110,7 @@ internal sealed class SpaceHost : IAsyncDisposable
             if (node.Node.Name == Self) return await _calls.ServeAsync(call).WaitAsync(limit.Token);
             var bytes =
                 await Links.CallAsync(node, JsonSerializer.SerializeToUtf8Bytes(call, NodeCall.Json), limit.Token);
-            return JsonSerializer.Deserialize<NodeResponse>(bytes.Span, NodeCall.Json)!;
+            return NodeJson.Decode<NodeResponse>(bytes.Span);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or JsonException)
         {

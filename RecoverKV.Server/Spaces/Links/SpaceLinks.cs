@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
@@ -17,7 +16,7 @@ namespace RecoverKV.Server.Spaces.Links;
 /// </summary>
 internal sealed class SpaceLinks : IDisposable
 {
-    private const int Small = 4096, IdBytes = 16;
+    private const int Small = 4096;
     private const long Silence = 15_000;
 
     private readonly ConcurrentDictionary<(Member Peer, Guid Lane), PeerChannel> _channels = [];
@@ -48,11 +47,7 @@ internal sealed class SpaceLinks : IDisposable
     /// <summary>Sends a message of a space, of which at most so many bytes may wait.</summary>
     public void Send(Member to, Guid space, PeerEnvelope envelope, long maxBytes)
     {
-        var (manifest, body) = (PeerCodec.Manifest(envelope.Message), PeerCodec.Encode(envelope));
-        var head = new byte[2 + IdBytes + manifest.Length];
-        (head[0], head[1 + IdBytes]) = ((byte)FrameKind.Message, (byte)manifest.Length);
-        space.TryWriteBytes(head.AsSpan(1));
-        Encoding.ASCII.GetBytes(manifest, head.AsSpan(2 + IdBytes));
+        var (head, body) = (MessageFrame.Head(space, envelope.Message), PeerCodec.Encode(envelope));
         // Small batches follow large ones, so that they do not overtake them.
         var isData = body.Length > Small || envelope.Message is Append or Commit && _channels.ContainsKey((to, space));
         ChannelTo(to, isData ? space : SharedLane, isData ? maxBytes : _maxBytes).Send(head, body);
@@ -122,7 +117,7 @@ internal sealed class SpaceLinks : IDisposable
         {
             StillComing();
             if (frame is { Length: >= PeerChannel.CallHeader } and [(byte)FrameKind.Call, ..]) _ = RespondAsync(frame);
-            else if (frame is { Length: > 2 + IdBytes } and [(byte)FrameKind.Message, ..]) Deliver(frame);
+            else if (frame is [(byte)FrameKind.Message, ..]) Deliver(frame);
         }
 
         // Any traffic gets a sign of life, because a ping may wait behind large frames.
@@ -143,13 +138,10 @@ internal sealed class SpaceLinks : IDisposable
 
         private void Deliver(byte[] frame)
         {
-            var bodyAt = Math.Min(2 + IdBytes + frame[1 + IdBytes], frame.Length);
             try
             {
-                var manifest = Encoding.ASCII.GetString(frame.AsSpan((2 + IdBytes)..bodyAt));
-                var envelope = PeerCodec.Decode(manifest, frame[bodyAt..]);
-                if (envelope.Header.From.Node.Name == from)
-                    links._deliver(new Guid(frame.AsSpan(1, IdBytes)), envelope);
+                var (space, envelope) = MessageFrame.Decode(frame);
+                if (envelope.Header.From.Node.Name == from) links._deliver(space, envelope);
             }
             catch (FormatException)
             {

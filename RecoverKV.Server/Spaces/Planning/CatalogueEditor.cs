@@ -8,7 +8,9 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// no clock or I/O.</summary>
 internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 {
-    private const long MiB = 1024 * 1024, MinQuota = 16 * MiB, MaxQuota = 1024 * 1024 * MiB, DefaultQuota = 1024 * MiB;
+    public const long MaxQuota = 1024 * 1024 * MiB;
+
+    private const long MiB = 1024 * 1024, MinQuota = 16 * MiB, DefaultQuota = 1024 * MiB;
 
     private readonly Placement _placement = new(survey, command.Action == PoolAction.Drain ? command.Node : null);
     private readonly SpaceOptions _options = command.Options ?? new SpaceOptions();
