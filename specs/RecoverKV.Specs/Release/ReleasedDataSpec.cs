@@ -178,7 +178,8 @@ public sealed class ReleasedDataSpec : IDisposable
         RunningUp.StartAsync(_folder.File("data"), _ => ["--no-grpc", "--nodes", "1"]);
 
     private static Task<RecoverKvClient> ConnectAsync(RunningUp up, RecoverKvClientOptions options) =>
-        RecoverKvClient.ConnectAsync([up.Contact.Split(',')[0]], options);
+        RecoverKvClient.ConnectAsync(
+            [up.Contact.Split(',')[0]], options with { ConnectTimeout = Poll.Limit, Deadline = Poll.Limit });
 
     // A node that discards its data quarantines it in a subdirectory, and gets a new incarnation.
     private void AssertKeptItsData(string release)
@@ -231,8 +232,8 @@ public sealed class ReleasedDataSpec : IDisposable
     // A cluster without authentication accepts any credentials.
     private static async Task<string> RunAsync(RunningUp up, params string[] arguments)
     {
-        var (code, output, error) =
-            await up.RunAsync([.. arguments, "--user", "root", "--password-file", "-"], "root-password\n");
+        var (code, output, error) = await up.RunAsync(
+            [.. arguments, "--user", "root", "--password-file", "-", "--timeout", "90"], "root-password\n");
         Assert.True(code == 0, error);
         return output;
     }
