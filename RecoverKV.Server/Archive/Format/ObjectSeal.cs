@@ -93,14 +93,15 @@ internal static class ObjectSeal
     // Returns null unless the content has this size. The buffer grows, so that a false size takes no memory.
     private static byte[]? Decompress(ReadOnlySpan<byte> body, int size)
     {
-        for (var capacity = 4096 + 32L * body.Length; ; capacity *= 8)
+        for (var capacity = 4096 + 32L * body.Length; capacity < size; capacity *= 8)
         {
             using var decoder = new BrotliDecoder();
-            var content = GC.AllocateUninitializedArray<byte>((int)Math.Min(size, capacity));
-            var status = decoder.Decompress(body, content, out _, out var written);
-            if (status != OperationStatus.DestinationTooSmall || content.Length == size)
-                return status == OperationStatus.Done && written == size ? content : null;
+            var status = decoder.Decompress(body, GC.AllocateUninitializedArray<byte>((int)capacity), out _, out _);
+            if (status != OperationStatus.DestinationTooSmall) return null;
         }
+
+        var content = GC.AllocateUninitializedArray<byte>(size);
+        return BrotliDecoder.TryDecompress(body, content, out var written) && written == size ? content : null;
     }
 
     private static ReadOnlySpan<byte> HeaderOf(string name, ReadOnlySpan<byte> bytes)
