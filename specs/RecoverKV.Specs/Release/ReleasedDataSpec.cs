@@ -247,7 +247,11 @@ public sealed class ReleasedDataSpec : IDisposable
     {
         var items = new List<(string, string?)>();
         await foreach (var item in client.ScanAsync(new ScanOptions { Revision = revision }))
-            items.Add((Text(item.Key.Bytes.Span), Text(item.Version.Value.Span)));
+        {
+            // The catalogue is compared through the list of spaces.
+            if (!ReservedPrefix.Begins(item.Key)) items.Add((Text(item.Key.Bytes.Span), Text(item.Version.Value.Span)));
+        }
+
         return items;
     }
 
