@@ -48,7 +48,7 @@ internal static class ArchiveTargets
         var at = records.FindIndex(record => record.Field == field);
         return Contents(name, _ => records[at].Bytes, bytes => Valid with
         {
-            Part = Field(1, [.. records.SelectMany((record, i) => Field(record.Field, i == at ? bytes : record.Bytes))]),
+            Part = Field(1, [.. records.SelectMany((old, i) => Field(old.Field, i == at ? bytes : old.Bytes))]),
         });
     }
 
@@ -88,12 +88,15 @@ internal static class ArchiveTargets
         return reader.Bytes();
     }
 
-    private static byte[] Listing(Prng random) => Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, 6).Select(_ =>
+    private static byte[] Listing(Prng random) =>
+        Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, 6).Select(_ => Name(random) + "\n")));
+
+    private static string Name(Prng random)
     {
         var end = new Point(random.Chance(0.1) ? long.MaxValue : random.Between(3, 12), 1, random.Below(9000));
         var (snapshot, segment) = (new SnapshotName(end, random.Guid()), new SegmentName(end.Uid - 2, end));
-        return Path.GetFileName(random.OneOf(snapshot.Path, snapshot.PartPath(0), segment.Path, segment.Path)) + "\n";
-    })));
+        return Path.GetFileName(random.OneOf(snapshot.Path, snapshot.PartPath(0), segment.Path, segment.Path));
+    }
 
     private static void Plan(byte[] listing)
     {
