@@ -59,7 +59,9 @@ internal sealed class InitArchive
         {
             var found = new Server.Archive.Stores.S3Credentials(new S3Options(), Environment.GetEnvironmentVariable)
                 .FromFile(file);
-            return $"[default]\naws_access_key_id = {found.AccessKey}\naws_secret_access_key = {found.SecretKey}\n"
+            // After a space, # and ; would start a comment.
+            var secret = found.SecretKey.Contains(' ') ? $"\"{found.SecretKey}\"" : found.SecretKey;
+            return $"[default]\naws_access_key_id = {found.AccessKey}\naws_secret_access_key = {secret}\n"
                 + (found.UseToken ? $"aws_session_token = {found.Token}\n" : "");
         }
         catch (ArchiveException e)

@@ -64,7 +64,8 @@ internal sealed class PastedTime
         var clock = Take(@"(?<![\d+-])(?<h>\d\d?):(?<m>\d\d)(:(?<s>\d\d)([.,](?<fraction>\d+))?)?( ?(?<half>[AP])M\b)?");
         var weekday = Take(@"\b(SUN|MON|TUE|WED|THU|FRI|SAT)([A-Z]*DAY)?\b");
         var month = date is null ? Take($@"\b({Months})[A-Z]*") : null;
-        if (date is null && month is null) throw Unreadable();
+        // In other languages, a weekday can look like a month.
+        if (date is null && month is null || Take($@"\b({Months})") is not null) throw Unreadable();
         if (clock is null) throw Refuse("has no time of day; add one with its zone, such as 14:30Z");
         var offset = TakeZone();
         var (day, year) = (date ?? Take(@"\b(?<day>\d\d?)\b"), date ?? Take(@"\b(?<year>\d{4})\b"));
@@ -96,11 +97,11 @@ internal sealed class PastedTime
     private TimeSpan? TakeZone()
     {
         // Go prints the offset and then the zone's name, which may be a number too.
-        var number = Take(@"(?<sign>[+-])(?<h>\d\d?)(:?(?<m>[0-5]\d))?\b( \k<sign>\k<h>(\k<m>)?\b)?");
-        var name = Take(@"\b[A-Z]{1,5}\b")?.Value;
+        var number = Take(
+            @"(GMT|UTC)?(?<sign>[+-])(?<h>\d\d?)(:?(?<m>[0-5]\d))?\b( \k<sign>\k<h>(\k<m>)?\b| \(?[A-Z]{3,5}\b)?");
         if (number is not null)
-            return new TimeSpan(Number(number, "h"), Number(number, "m"), 0) * (number.Value[0] == '-' ? -1 : 1);
-        if (name is null) return null;
+            return new TimeSpan(Number(number, "h"), Number(number, "m"), 0) * (number.Value.Contains('-') ? -1 : 1);
+        if (Take(@"\b[A-Z]{1,5}\b")?.Value is not { } name) return null;
         var offsets = Zones.Where(zone => zone.Names.Split(' ').Contains(name))
             .Select(zone => TimeSpan.FromHours(zone.Hours)).ToList();
         return offsets switch

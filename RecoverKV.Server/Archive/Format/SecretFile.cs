@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Collections.Concurrent;
+using System.Text;
 
 namespace RecoverKV.Server.Archive.Format;
 
@@ -43,11 +43,9 @@ internal static class SecretFile
             {
                 if (_piped is not null) return _piped;
                 using var reader = new StreamReader(path);
-                var buffer = ArrayPool<char>.Shared.Rent(MaxChars + 1);
-                var text = new string(buffer, 0, reader.ReadBlock(buffer));
-                ArrayPool<char>.Shared.Return(buffer, clearArray: true);
-                if (!reader.BaseStream.CanSeek) _piped = text;
-                return text;
+                var text = new StringBuilder();
+                while (text.Length <= MaxChars && reader.Read() is >= 0 and var next) text.Append((char)next);
+                return reader.BaseStream.CanSeek || text.Length == 0 ? text.ToString() : _piped = text.ToString();
             }
         }
     }

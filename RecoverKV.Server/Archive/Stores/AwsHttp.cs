@@ -48,7 +48,8 @@ internal sealed class AwsHttp : HttpClientFactory
                 await response.Content.LoadIntoBufferAsync(MaxXmlBytes, cancellationToken);
                 var body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
                 return IsPlausible(response, body, isListing) ? response : throw new InvalidDataException(
-                    $"{NotS3}: {request.RequestUri.GetLeftPart(UriPartial.Authority)} answered a "
+                    $"{NotS3}, or a proxy responds in its place: "
+                    + $"{request.RequestUri.GetLeftPart(UriPartial.Authority)} answered a "
                     + $"{(isListing ? "listing" : request.Method)} with {(int)response.StatusCode} "
                     + $"{response.StatusCode} and {response.Content.Headers.ContentType?.MediaType ?? "no S3 document"}");
             }

@@ -29,8 +29,8 @@ internal sealed partial class CredentialsProfile
             }
             else if (Setting().Match(line) is not { Success: true } setting)
             {
-                // It may be the mistyped heading of another profile.
-                (isWanted, _badLine) = (false, _badLine ?? number);
+                // With a bracket, it may be the mistyped heading of another profile.
+                (isWanted, _badLine) = (isWanted && !line.AsSpan().ContainsAny('[', ']'), _badLine ?? number);
             }
             else if (isWanted && indent <= blockIndent)
             {

@@ -42,6 +42,9 @@ internal sealed class ChainWriter(
     private Task _retention = Task.CompletedTask;
     private bool _isRetentionDue = true;
 
+    // A base that a listing has not shown. The check that replaces it waits for a running upload of a snapshot.
+    private Snapshot? _missing;
+
     public Guid Cluster => archive.Cluster;
 
     /// <summary>Uploads what the replica has applied, and returns the time until the next call.</summary>
@@ -82,13 +85,12 @@ internal sealed class ChainWriter(
             _lookedAt = now;
             if (!(await archive.SnapshotsAsync(cancellation)).Exists(name => name.Id == _base.Name.Id))
             {
-                _checkAt = now;
+                (_checkAt, _missing) = (now, _base);
                 health.NotRestorable();
-                return TimeSpan.Zero;
             }
         }
 
-        if (_base is not null) health.Restorable(head.Applied.Revision, now);
+        if (_base is not null && !ReferenceEquals(_base, _missing)) health.Restorable(head.Applied.Revision, now);
         // Under load it uploads more often, so that the entries are still in the replica's memory. A snapshot waits
         // for the log.
         var limit = bytes >= _segmentBytes / 4 ? TimeSpan.FromMilliseconds(250)

@@ -11,6 +11,7 @@ public sealed class CredentialsFileSpec
 
     [Theory]
     [InlineData(Mine)]
+    [InlineData($"[default]\nfor the backups\n{Mine}")]
     [InlineData($"[default]\n{Mine}[other] # note\n{Theirs}")]
     [InlineData($"[other]\n{Theirs}[ default ];note [1]\n{Mine}")]
     [InlineData($"[default]\n{Mine}[other\n{Theirs}")]

@@ -58,6 +58,8 @@ public sealed class PastedTimeSpec
     [InlineData("2026-03-01 14:30+25", "does not exist")]
     [InlineData("2026-03-01 14:30 +01 +02", "expected a time")]
     [InlineData("2026030114", "in the future")]
+    [InlineData("mar 04 nov 2025 14:30:00 -03", "expected a time")]
+    [InlineData("mar 02 dic 2025 14:30:00 -03", "expected a time")]
     [InlineData("yesterday", "expected a time")]
     public void Nothing_is_guessed(string text, string cause) =>
         Assert.Contains(cause, Assert.Throws<UsageException>(() => PastedTime.Parse(text, Now)).Message);
