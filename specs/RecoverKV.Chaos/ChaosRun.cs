@@ -98,6 +98,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         }
 
         violations.AddRange(cluster.Differences.Take(10));
+        violations.AddRange(cluster.All.Select(node => node.FrontError).OfType<string>());
         if (violations.Count > 0) await KeepDataAsync(cluster);
         var path = Path.Combine(_folder, "history.json");
         using (var file = new HistoryFile.Writer(path))

@@ -29,7 +29,9 @@ start_three() {
   admin "$(commands "Start three nodes" | grep -E '^(scp|ssh) ')"
   wait_for alive 3
   at_home "find /usr -type f -printf '%p\t%s %u %T+\n' | grep -E '^[[:alnum:][:blank:]/._+:@-]+$' | sort > files.tsv
-    recoverkv load files.tsv"
+    recoverkv load files.tsv
+    recoverkv space create team-a --quota 256MiB
+    recoverkv load files.tsv --space team-a"
 }
 
 drill() {
@@ -50,14 +52,19 @@ lose_disks() {
 }
 
 restore() {
-  at_home "$(commands "Restore drill" backup 1; commands "Restore a lost cluster" backup)"
+  at_home "$(commands "Restore drill" backup 1; commands "Restore a lost cluster" backup 1)" |& grep 'has team-a'
+  at_home "$(commands "Restore a lost cluster" backup 2)"
   wait_for alive 3
+  at_home "$(commands "Restore drill" backup 1; commands "Restore a lost cluster" backup 3)"
+  at_home recoverkv dump team-a.tsv --space team-a
+  has_all_files team-a.tsv
   at_home recoverkv dump restored.tsv
   has_all_files restored.tsv
   at_home "python3 $here/writers.py compare restored.tsv" > "$work/figures"
   admin recoverkv auth status --json | grep '"enabled":true'
   archives() { admin recoverkv status | grep 'restorable to'; }
   wait_for archives
+  if grep EndpointError "$work"/machines/*/var/log/recoverkv.log; then return 1; fi
 }
 
 start_network

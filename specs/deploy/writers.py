@@ -12,7 +12,7 @@ import ssl
 import sys
 import time
 
-RECORD, PROMISED_SECONDS = pathlib.Path("acknowledged.json"), 5
+RECORD, PROMISED_SECONDS, FROZEN_SECONDS = pathlib.Path("acknowledged.json"), 5, 5
 
 
 def write(node: int) -> list[float]:
@@ -48,6 +48,7 @@ def compare(file: str) -> None:
     print(f"{len(dump)} keys restored; {len(lost)} of {sum(map(len, writers))} writes lost, those of the last "
           f"{seconds:.2f} s; longest pause of a writer {pause:.2f} s")
     assert seconds < PROMISED_SECONDS, seconds
+    assert pause < FROZEN_SECONDS, pause
 
 
 if sys.argv[1] == "write":

@@ -50,6 +50,9 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     /// <summary>How many states it began to take from a peer, as its log tells.</summary>
     public int Transfers { get; private set; }
 
+    /// <summary>The first unhandled exception that one of its fronts has logged.</summary>
+    public string? FrontError { get; private set; }
+
     /// <summary>The last line that it wrote to its standard error in this run.</summary>
     public string? LastError { get; private set; }
 
@@ -147,6 +150,7 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     private void Log(string? line)
     {
         if (line is null) return;
+        if (Is(line, "EndpointError")) FrontError ??= $"{Name}: {line}";
         if (WroteCheckpoint().IsMatch(line)) Checkpoints++;
         if (line.Contains("and copies the state at uid", StringComparison.Ordinal)) Transfers++;
         try

@@ -61,6 +61,7 @@ internal sealed class SpacesRun(TimeSpan time, int seed, TextWriter output)
         }
 
         _violations.AddRange(cluster.Differences.Take(10));
+        _violations.AddRange(cluster.All.Select(node => node.FrontError).OfType<string>());
         var (operations, undecided) = CheckHistories();
         return string.Create(CultureInfo.InvariantCulture, $"""
             ## Chaos, key spaces
