@@ -138,7 +138,7 @@ internal sealed class FakeNode
 {
     private readonly FakeCluster _cluster;
     private readonly Strand _strand = new();
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener = new(IPAddress.Loopback, Ports.Next());
     private readonly ConcurrentBag<FrameLink> _links = [];
     private volatile bool _stopped;
     private int _ended;
