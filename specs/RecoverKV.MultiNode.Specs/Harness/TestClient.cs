@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text;
+using System.Threading.Channels;
 using RecoverKV.Client;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
@@ -8,7 +10,7 @@ using RecoverKV.Client.Threading;
 
 namespace RecoverKV.MultiNode.Specs.Harness;
 
-/// <summary>Speaks the contract to the gateway of one particular node, over a new connection for each question. No
+/// <summary>Speaks the contract to the gateway of one particular node, usually over a new connection. No
 /// answer in time is null.</summary>
 internal sealed class TestClient(TlsOptions? tls)
 {
@@ -19,6 +21,7 @@ internal sealed class TestClient(TlsOptions? tls)
     // A replica that restarts loses the requests in its mailbox. One lost poll must not use up a spec's whole timeout.
     private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(15);
     private readonly EventLoop _loop = new();
+    private readonly ConcurrentDictionary<object, ConcurrentBag<Connection>> _idleByRun = [];
     private long _lastId;
 
     public Task<NodeStatus?> StatusAsync(TestNode node) =>
@@ -48,18 +51,27 @@ internal sealed class TestClient(TlsOptions? tls)
     {
         try
         {
-            var link = await ClientCall.Run(
-                () => Dialer.ConnectAsync(new ContactPoint(node.Host, node.Port), _loop, tls));
-            var answer = new Answer<T>();
-            link.Start(answer);
-            link.Write([(byte)manifest.Length, .. Encoding.ASCII.GetBytes(manifest)], message);
+            // With a TLS handshake for each write, a load makes almost no progress on a busy machine.
+            var idle = tls is not null && typeof(T) == typeof(WriteReplies) && node.Run is { } run
+                ? _idleByRun.GetOrAdd(run, _ => [])
+                : null;
+            if (idle is null || !idle.TryTake(out var connection) || connection.HasEnded)
+            {
+                connection = new Connection(await ClientCall.Run(
+                    () => Dialer.ConnectAsync(new ContactPoint(node.Host, node.Port), _loop, tls)));
+                connection.Link.Start(connection);
+            }
+
+            connection.Link.Write([(byte)manifest.Length, .. Encoding.ASCII.GetBytes(manifest)], message);
+            T? answer = null;
             try
             {
-                return await answer.Came.WaitAsync(limit);
+                return answer = await connection.NextAsync<T>().WaitAsync(limit);
             }
             finally
             {
-                link.Close();
+                if (idle is not null && answer is not null) idle.Add(connection);
+                else connection.Link.Close();
             }
         }
         catch (Exception e) when (e is TimeoutException or SocketException or IOException or OperationCanceledException)
@@ -70,21 +82,27 @@ internal sealed class TestClient(TlsOptions? tls)
 
     public long NextId() => Interlocked.Increment(ref _lastId);
 
-    private sealed class Answer<T> : ILinkListener where T : class
+    private sealed class Connection(FrameLink link) : ILinkListener
     {
-        private readonly TaskCompletionSource<T?> _came = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly Channel<object> _messages = Channel.CreateUnbounded<object>();
 
-        public Task<T?> Came => _came.Task;
+        public FrameLink Link => link;
 
-        public void Received(byte[] frame)
+        public bool HasEnded => _messages.Reader.Completion.IsCompleted;
+
+        public async Task<T?> NextAsync<T>() where T : class
         {
-            if (ClientCodec.Decode(frame) is T answer) _came.TrySetResult(answer);
+            await foreach (var message in _messages.Reader.ReadAllAsync())
+                if (message is T answer) return answer;
+            return null;
         }
+
+        public void Received(byte[] frame) => _messages.Writer.TryWrite(ClientCodec.Decode(frame));
 
         public void StillComing()
         {
         }
 
-        public void Ended() => _came.TrySetResult(null);
+        public void Ended() => _messages.Writer.TryComplete();
     }
 }
