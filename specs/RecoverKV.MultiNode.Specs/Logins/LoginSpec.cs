@@ -38,7 +38,9 @@ public sealed class LoginSpec(SecuredCluster secured) : MultiNodeSpec, IClassFix
     [Fact]
     public async Task One_client_enables_authentication_and_changes_its_password_without_a_failed_call()
     {
-        var cluster = await StartClusterAsync(3, tls: false);
+        // A write that is resent after a view change, and is then refused for its login, has an unknown outcome. A
+        // pause of this process must not add that second event.
+        var cluster = await StartClusterAsync(3, "recoverkv { lease = 5s, silence-limit = 5s }", tls: false);
         await using var client = await ConnectAsync(cluster, "root");
         await using var watch = await StartWatchAsync(client, "last");
         await using var lease = await client.GrantLeaseAsync(TestCluster.Timeout);
