@@ -171,10 +171,13 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
         var heap = size > LongResponse ? new HeapMonitor() : null;
         foreach (var piece in pieces)
         {
-            for (var at = 0; at < piece.Length; at += Pieces.Size)
+            for (int at = 0, length; at < piece.Length; at += length)
             {
-                var length = Math.Min(Pieces.Size, piece.Length - at);
-                body.Write(piece.Span.Slice(at, length));
+                // Without a minimum, Kestrel returns no space once the client has gone.
+                var space = body.GetMemory(1);
+                length = Math.Min(space.Length, piece.Length - at);
+                piece.Slice(at, length).CopyTo(space);
+                body.Advance(length);
                 if ((unflushed += length) < Pieces.Size) continue;
                 unflushed = 0;
                 await FlushAsync(budget.Timeout, heap);

@@ -5,11 +5,13 @@ using Akka.Actor;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Server.ActorApi;
+using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Web;
 using RecoverKV.Specs.Monitoring;
 using RecoverKV.Specs.Spaces;
 using Xunit.Sdk;
 using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestException;
+using Option = Google.Protobuf.WellKnownTypes.Option;
 
 namespace RecoverKV.Specs.Fronts;
 
@@ -40,6 +42,30 @@ public sealed class FrontErrorsSpec
         Assert.Equal(HttpStatusCode.InternalServerError, (await client.GetAsync("/bug")).Status);
 
         await AssertReportedAsync("GET /bug");
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(20_000)]
+    public async Task A_response_to_a_client_that_has_just_gone_is_no_error(int size)
+    {
+        var sent = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var server = new WebServer(Port);
+        await server.StartAsync(async http =>
+        {
+            await http.Response.StartAsync();
+            // Kestrel cancels its own token a moment after the abort.
+            http.RequestAborted = CancellationToken.None;
+            http.Abort();
+            var call = new JsonCall(http, new CallBudget(new(256 * 1024 * 1024, 2560 * 1024)), 1024);
+            sent.TrySetResult(await Record.ExceptionAsync(
+                () => call.SendAsync(new Option { Name = new string('v', size) })));
+        }, server);
+        using var client = new HttpPort(_port);
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync("/"));
+
+        Assert.Null(await sent.Task.WaitAsync(Poll.Limit));
     }
 
     [Fact]
