@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
@@ -18,6 +19,9 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
 
     // Shorter than the time after which a client takes the node for silent.
     private static readonly TimeSpan ReplyWithin = TimeSpan.FromMilliseconds(350);
+
+    // The first call to a node opens a connection and loads code, which a busy machine may not finish in one survey.
+    private static readonly TimeSpan FirstResponseWithin = TimeSpan.FromSeconds(15);
 
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<Guid, Task<PoolResult>> _commands = [];
@@ -120,11 +124,10 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
     private async Task<PoolResult> EditAsync(PoolCommand command)
     {
         List<SpaceMove> moves = [];
+        if (command.Action is PoolAction.Create or PoolAction.BeginRestore or PoolAction.Drain or PoolAction.Undrain)
+            await CheckUpgradedAsync();
         var after = await controller.EditAsync(survey =>
         {
-            if (command.Action is PoolAction.Create or PoolAction.BeginRestore
-                or PoolAction.Drain or PoolAction.Undrain)
-                CheckUpgraded(survey);
             var editor = new CatalogueEditor(survey, command);
             var changes = editor.Edit();
             moves = editor.Moves;
@@ -134,11 +137,19 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
     }
 
     // A node that does not respond may run an older release, which could become the sequencer.
-    private static void CheckUpgraded(PoolSurvey survey)
+    private async Task CheckUpgradedAsync()
     {
-        if (survey.Catalogue.Version == 0 && survey.Nodes.Values.FirstOrDefault(n => n.Report is null) is { } node)
-            throw new SpaceException(
-                SpaceError.NeedsUpgrade, $"the first key space needs all nodes running and upgraded: {node.Problem}");
+        for (var clock = Stopwatch.StartNew(); host.Catalogue.Current.Version == 0;)
+        {
+            var survey = await controller.EditAsync(_ => []);
+            if (survey.Catalogue.Version > 0 || survey.Nodes.Values.FirstOrDefault(n => n.Report is null) is not { } node)
+                return;
+            if (clock.Elapsed >= FirstResponseWithin)
+                throw new SpaceException(
+                    SpaceError.NeedsUpgrade,
+                    $"the first key space needs all nodes running and upgraded: {node.Problem}");
+            await Task.Delay(ReplyWithin, controller.Stopping);
+        }
     }
 
     private SpaceRecord NewSpace(PoolCommand command) =>

@@ -70,7 +70,7 @@ internal sealed class SpaceLinks : IDisposable
     public void Accept(string from, PeerConnection connection)
     {
         var (socket, stream, reader) = connection;
-        // Large messages are decoded here, which must not hold up the thread that reads all sockets.
+        // Large messages are decoded here, which must not keep a thread from the replicas.
         var link = new FrameLink(socket, stream, new Strand { IsTimeSliced = true }, reader, waiting: _maxBytes);
         reader.Trust(ClientLimits.FrameBytesMost + Small);
         var incoming = new Incoming(this, link, from);

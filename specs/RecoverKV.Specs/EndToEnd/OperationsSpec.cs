@@ -38,8 +38,6 @@ public sealed class OperationsSpec(DefaultCluster cluster)
     public async Task A_key_space_is_isolated_moves_and_is_served_by_every_node()
     {
         var port = Ports.Next(3);
-        // The first space needs a response from every node.
-        await Poll.UntilAsync(() => _client.ListPoolNodesAsync(), nodes => nodes.Count(n => n.Problem is null) == 3);
         await cluster.Machine.RunAsync($"""
             recoverkv space create team --quota 16MiB --replicas 1 --etcd-port {port}
             recoverkv put tenant kept --space team

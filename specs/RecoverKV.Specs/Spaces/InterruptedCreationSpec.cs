@@ -20,6 +20,19 @@ public sealed class InterruptedCreationSpec
     }
 
     [Fact]
+    public async Task The_first_space_waits_for_a_node_that_misses_a_survey()
+    {
+        await using var pool = await TestPool.StartAsync(3);
+        await pool["node3"].StopAsync();
+
+        var creating = pool.CreateAsync("first");
+        await Poll.UntilAsync(() => pool.Admin.ListPoolNodesAsync(), nodes => nodes[2].Problem is not null);
+        await pool["node3"].StartAsync();
+
+        Assert.True((await (await creating).PutAsync("k", "v")).Applied);
+    }
+
+    [Fact]
     public async Task The_command_can_be_repeated_and_otherwise_the_space_is_deleted()
     {
         await using var pool = await TestPool.StartAsync(1);
