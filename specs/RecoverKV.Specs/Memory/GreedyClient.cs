@@ -96,13 +96,9 @@ internal sealed class GreedyClient(int port, string token)
 
     private async Task OriginalAsync(CancellationToken end)
     {
-        using var client = new OriginalClient(port + 2) { Timeout = Deadline };
+        using var client = new OriginalClient(port + 2) { Timeout = Deadline, ThrowsErrors = true };
         await client.InitAsync($"127.0.0.1:{port}");
-        await RepeatAsync("original", 50, async i =>
-        {
-            if (await client.SetAsync($"big/{i % 8}", Text) is { Status: not StatusCode.OK and var status })
-                throw new RpcException(new(status, ""));
-        }, end);
+        await RepeatAsync("original", 50, i => client.SetAsync($"big/{i % 8}", Text), end);
     }
 
     private async Task EtcdAsync(string name, int workers, Func<EtcdClient, int, Task> call, CancellationToken end)

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using RecoverKV.Client;
 
 namespace RecoverKV.Specs.Memory;
 
@@ -29,16 +30,22 @@ internal sealed record Outcome(string Load, OutcomeKind Kind, string Text)
         null => OutcomeKind.Served,
         // The node aborts a call that sends or reads too slowly.
         _ when failure.GetBaseException() is HttpProtocolException { ErrorCode: StreamAborted } => OutcomeKind.TimedOut,
+        // Large writes fill the key history before a long read ends.
+        CompactedException => OutcomeKind.Refused,
         RpcException { Status: var status } => (load, status.StatusCode, status.Detail) switch
         {
             (_, StatusCode.ResourceExhausted, "etcdserver: too many requests")
-                or ("transactions", StatusCode.Unknown, ResponseLost)
+                or ("transactions" or "original", StatusCode.Unknown, ResponseLost)
+                or ("lists", StatusCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted")
                 or ("watches", StatusCode.Unavailable, "this node has no memory for the events now")
-                or ("original", StatusCode.ResourceExhausted or StatusCode.Unknown, _) => OutcomeKind.Refused,
+                or ("original", StatusCode.ResourceExhausted, _) => OutcomeKind.Refused,
             ("transactions", StatusCode.Unknown, var text) when text.StartsWith(
                 "the request was applied at revision", StringComparison.Ordinal) => OutcomeKind.Refused,
             (_, StatusCode.Unavailable, "etcdserver: request timed out")
                 or ("original", StatusCode.DeadlineExceeded, _) => OutcomeKind.TimedOut,
+            // Its time ended before it could be sent. A broken connection has the same code.
+            ("original", StatusCode.Unavailable, var text) when text.StartsWith(
+                "The write was not applied", StringComparison.Ordinal) => OutcomeKind.TimedOut,
             _ => OutcomeKind.Undocumented,
         },
         _ => OutcomeKind.Undocumented,

@@ -49,6 +49,9 @@ internal sealed class OriginalClient : IDisposable
     /// <summary>Calls end by then.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>Whether the error status of a get or a set is thrown, with its text.</summary>
+    public bool ThrowsErrors { get; init; }
+
     public ChannelBase Channel => _channel;
 
     public Task<Answer> GetAsync(string key) => CallAsync(Data[0], new Request { ClientID = Id, Key = key });
@@ -83,7 +86,7 @@ internal sealed class OriginalClient : IDisposable
             while (await call.ResponseStream.MoveNext(CancellationToken.None)) response = call.ResponseStream.Current;
             return new Answer(response.SuccessCode, response.Value, StatusCode.OK);
         }
-        catch (RpcException e)
+        catch (RpcException e) when (!ThrowsErrors || request is not Request)
         {
             return new Answer(response.SuccessCode, response.Value, e.StatusCode);
         }
