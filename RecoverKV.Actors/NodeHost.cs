@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using RecoverKV.Actors.Gateway;
-using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors;
 
@@ -18,20 +17,16 @@ internal sealed class NodeHost : Setup
     /// <summary>The URL of the web console that the node advertises; null if there is none.</summary>
     public string? ConsoleUrl { get; init; }
 
-    /// <summary>The state of the node's archiver; null if it has none. It must not block.</summary>
-    public Func<ArchiveFigures?> Archive { get; init; } = static () => null;
-
     /// <summary>For the default space: serves the other key spaces. Null if the node has none.</summary>
     public ISpaceRouter? Spaces { get; init; }
 
-    /// <summary>For any other space: its link to its node.</summary>
-    public ISpaceHost? Space { get; init; }
-
-    /// <summary>The present memory quota; null for the configured one. It must not block.</summary>
-    public Func<long?> MemoryQuota { get; init; } = static () => null;
+    /// <summary>The key space that the replica belongs to.</summary>
+    public ISpaceHost Space { get; init; } = new Standalone();
 
     /// <summary>Carries out an injected crash. It is called on the node's strand, and must not block.</summary>
     public Action Crash { get; init; } = UncleanExit.Now;
 
     public static NodeHost Of(ActorSystem system) => system.Settings.Setup.Get<NodeHost>().GetOrElse(None);
+
+    private sealed class Standalone : ISpaceHost;
 }

@@ -1,4 +1,3 @@
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Serialization;
@@ -30,15 +29,22 @@ internal interface ISpaceRouter
     Task<PoolReply> HandleAsync(PoolRequest request, Principal principal, string origin);
 }
 
-/// <summary>What the replica of a key space needs from its node. Thread-safe, and nothing blocks.</summary>
+/// <summary>What the replica of any key space needs from its node. The defaults are those of a node without a server.
+/// Thread-safe, and nothing blocks.</summary>
 internal interface ISpaceHost
 {
-    /// <summary>False while the space is being created, and serves only nodes.</summary>
-    bool IsOpen { get; }
+    /// <summary>False while the space is being created or deleted, and serves only nodes.</summary>
+    bool IsOpen => true;
 
     /// <summary>The present limits.</summary>
-    RateLimits Limits { get; }
+    RateLimits Limits => default;
 
-    /// <summary>Sends a message to another replica, at its address in the view if there is one.</summary>
-    void Send(Member? to, PeerEnvelope envelope);
+    /// <summary>The present memory quota; null for the configured one.</summary>
+    long? MemoryQuota => null;
+
+    /// <summary>The state of its archiver; null if it has none.</summary>
+    ArchiveFigures? Archive => null;
+
+    /// <summary>Sends a message to another replica. Returns false if Akka.Remote carries this space.</summary>
+    bool TrySend(PeerEnvelope envelope) => false;
 }

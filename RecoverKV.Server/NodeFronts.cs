@@ -6,7 +6,6 @@ using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 using RecoverKV.Server.ActorApi;
-using RecoverKV.Server.Archive.Uploading;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Http;
 using RecoverKV.Server.Monitoring;
@@ -18,7 +17,7 @@ using RecoverKV.Server.Store;
 namespace RecoverKV.Server;
 
 /// <summary>The fronts that a node's settings enable, with their store, the watcher of the certificate files, the
-/// export of metrics and the archiver. They outlive restarts of the node.</summary>
+/// export of metrics and the key spaces. They outlive restarts of the node.</summary>
 /// <remarks>Each front starts in a method of its own, so that a node loads only the libraries of the fronts that it
 /// has.</remarks>
 internal sealed class NodeFronts : IAsyncDisposable
@@ -41,11 +40,8 @@ internal sealed class NodeFronts : IAsyncDisposable
     /// <summary>How the fronts reach the cluster.</summary>
     public NodeStore Store { get; }
 
-    /// <summary>The other key spaces, from the start on.</summary>
+    /// <summary>The key spaces, from the start on.</summary>
     public KeySpaces Spaces { get; private set; } = null!;
-
-    /// <summary>Null if the node has no archive.</summary>
-    public Archiver? Archiver { get; private set; }
 
     public string? GrpcUrl { get; private set; }
 
@@ -67,8 +63,6 @@ internal sealed class NodeFronts : IAsyncDisposable
         _ = Store.Credentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
         _running.Push(Spaces = new KeySpaces(Store, _log));
         if (_meter is not null) _export = new MetricsExport(Store, _meter, Spaces.Host);
-        if (_settings.Archive is { } archive)
-            _running.Push(Archiver = new Archiver(Store, archive, _log.For("archive")));
         var (grpc, actors, etcd, http) = (_settings.Grpc, _settings.ActorApi, _settings.Etcd, _settings.Http);
         if (grpc.Enabled) await StartGrpcAsync(grpc);
         if (actors.Enabled) await StartAsync("the actor API", actors.IsOptional, StartActorApiAsync);
@@ -80,7 +74,6 @@ internal sealed class NodeFronts : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         while (_running.TryPop(out var front)) await front.DisposeAsync();
-        await Store.DisposeAsync();
         _disposed.TrySetResult();
         _export?.Dispose();
         _meter?.Dispose();

@@ -6,7 +6,6 @@ using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Network;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server;
@@ -63,7 +62,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
     /// <summary>What its fronts call.</summary>
     internal NodeStore Store => _fronts.Store;
 
-    /// <summary>Its other key spaces.</summary>
+    /// <summary>Its key spaces.</summary>
     internal Spaces.KeySpaces Spaces => _fronts.Spaces;
 
     /// <summary>Starts a server from the text of a node's configuration file.</summary>
@@ -162,45 +161,36 @@ public sealed class RecoverKvServer : IAsyncDisposable
         if (_hasCrashed) throw new NodeFailedException($"{Settings.Self.Node} was crashed by fault injection");
     }
 
-    // With a callback, the start waits for a full disk instead of failing. The log already has its lines.
-    private Task<RecoverKvNode> StartNodeAsync() => RecoverKvNode.StartAsync(
-        Settings, NameResolver.System, notice: static _ => { }, _stopping.Token, _log, _fronts.Store.Metrics,
-        new NodeHost
+    private async Task<NodeExit> RunNodeAsync()
+    {
+        var space = Spaces.Host.DefaultSpace;
+        var hosting = new NodeHost
         {
             ServesEtcd = EtcdUrl is not null,
             ConsoleUrl = _fronts.ConsoleUrl,
-            Archive = () => _fronts.Archiver?.Figures,
-            Spaces = _fronts.Spaces,
-            MemoryQuota = () => _fronts.Spaces.Host.DefaultQuota,
+            Space = space,
+            Spaces = Spaces,
             Crash = _crash,
-        },
-        _fronts.Store.Credentials);
-
-    private async Task<NodeExit> RunNodeAsync()
-    {
-        RecoverKvNode started;
+        };
         try
         {
-            // Creating an actor system blocks a thread until work on the pool is done. On pool threads, several servers
-            // that start together would starve the pool.
-            started = await Task.Factory.StartNew(
-                StartNodeAsync, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                .Unwrap();
+            // The log already has the notices.
+            await space.StartAsync(hosting, notice: static _ => { }, _stopping.Token);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
             return NodeExit.Left;
         }
 
-        await using var node = started;
-        _fronts.Store.Attach(node);
-        _started.TrySetResult();
-        await ((Task)node.Completion.WaitAsync(_stopping.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // First, because the other spaces need the node's port to hand over.
-        if (_stopping.IsCancellationRequested) await _fronts.Spaces.Host.StopAsync(isGraceful: !_isAborted);
-        if (!node.Completion.IsCompleted && !_isAborted && _fronts.Archiver is { } archiver)
-            await archiver.FlushAsync();
-        if (!node.Completion.IsCompleted) await (_isAborted ? node.DisposeAsync().AsTask() : node.LeaveAsync());
+        var node = space.Node;
+        await using (node)
+        {
+            _started.TrySetResult();
+            await ((Task)node.Completion.WaitAsync(_stopping.Token))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_stopping.IsCancellationRequested) await Spaces.Host.StopAsync(isGraceful: !_isAborted);
+        }
+
         return await node.Completion;
     }
 }

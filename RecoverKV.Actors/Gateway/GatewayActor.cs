@@ -24,7 +24,7 @@ internal sealed class GatewayActor : UntypedActor
 
     private readonly NodeSettings _settings;
     private readonly NodeHost _host = NodeHost.Of(Context.System);
-    private readonly SpaceAdmission? _admission;
+    private readonly SpaceAdmission _admission;
     private bool _isRestartPlanned;
     private bool _hasFailed;
     private IActorRef? _replica;
@@ -39,7 +39,7 @@ internal sealed class GatewayActor : UntypedActor
     /// <summary>From the replica: it is about to restart although nothing has failed, as when it joins.</summary>
     public sealed record PlannedRestart;
 
-    /// <summary>From the sequencer of a key space: whether a full batch of writes is waiting.</summary>
+    /// <summary>From the sequencer: whether a full batch of writes is waiting.</summary>
     public sealed record Backlog(bool IsPresent);
 
     /// <summary>Made by <see cref="PropsFor"/>.</summary>
@@ -47,8 +47,7 @@ internal sealed class GatewayActor : UntypedActor
     {
         _settings = settings;
         _initialRoot = InitialRoot.Of(settings);
-        if (_host.Space is { } space)
-            _admission = new SpaceAdmission(space, settings.Memory.WaitingWrites, Context, Dispatch);
+        _admission = new SpaceAdmission(_host.Space, settings.Memory.WaitingWrites, Context, Dispatch);
     }
 
     /// <summary>The gateway of a node.</summary>
@@ -60,16 +59,16 @@ internal sealed class GatewayActor : UntypedActor
         switch (message)
         {
             case SpaceAdmission.Turn turn:
-                _admission!.Release(turn);
+                _admission.Release(turn);
                 break;
             case SpaceAdmission.Served served:
-                _admission!.Charge(served);
+                _admission.Charge(served);
                 break;
             case Backlog backlog:
-                if (Sender.Equals(_sequencer)) _admission!.SetBacklog(backlog.IsPresent);
+                if (Sender.Equals(_sequencer)) _admission.SetBacklog(backlog.IsPresent);
                 break;
             default:
-                if (message is UseSequencer or Terminated) _admission?.SetBacklog(false);
+                if (message is UseSequencer or Terminated) _admission.SetBacklog(false);
                 Route(message, Sender);
                 break;
         }
@@ -84,7 +83,7 @@ internal sealed class GatewayActor : UntypedActor
 
     private void Route(object message, IActorRef sender)
     {
-        if (_admission?.TryQueue(message, sender) != true) Dispatch(message, sender);
+        if (!_admission.TryQueue(message, sender)) Dispatch(message, sender);
     }
 
     private void Dispatch(object message, IActorRef sender)
@@ -104,18 +103,18 @@ internal sealed class GatewayActor : UntypedActor
                     .PipeTo(sender);
                 break;
             case PoolRequest request:
-                sender.Tell(_host.Space is null
+                sender.Tell(_settings.Space is null
                     ? new Unsupported(ClientCodec.ManifestOf(request))
                     : new PoolResult(PoolStatus.Refused, "only a client of the default space manages the pool")
                         .To(request));
                 break;
             case MembershipRequest { Action: not (MembershipAction.List or MembershipAction.RaiseLimits) } change
-                when _host.Space is not null && IConnection.PrincipalOf(sender) != Principal.Node:
+                when _settings.Space is not null && IConnection.PrincipalOf(sender) != Principal.Node:
                 sender.Tell(new MembershipReply(
                     change.Id, MembershipStatus.Invalid,
                     "the pool places the replicas of a key space; its administrator can use `recoverkv space move`"));
                 break;
-            case ForwardedWrites when _sequencer is not null && _admission is null && !IsClosed:
+            case ForwardedWrites all when _sequencer is not null && !IsClosed && _admission.TryPass(all):
             case WriteBatch when _sequencer is not null:
                 _sequencer.Tell(message, sender);
                 break;
@@ -174,7 +173,7 @@ internal sealed class GatewayActor : UntypedActor
         {
             if (_initialRoot is not null && _initialRoot.NextStep(NodeAccess.Of(Context.System).State) is null)
                 _initialRoot = null;
-            return _initialRoot is not null || _host.Space is { IsOpen: false };
+            return _initialRoot is not null || !_host.Space.IsOpen;
         }
     }
 

@@ -6,9 +6,9 @@ using RecoverKV.Client.Contracts;
 namespace RecoverKV.Actors.Gateway;
 
 /// <summary>
-/// Passes the reads and writes of a key space through a <see cref="FairQueue{T}"/>. It releases a little at a time, and
-/// lets the replica work in between, so that a backlog builds up here and not in a mailbox. Clients retry what it
-/// refuses. Used by the gateway only.
+/// Admits the reads and writes of a key space. They pass at once, unless it has a rate limit or several users compete.
+/// Then a <see cref="FairQueue{T}"/> releases a little at a time, and the replica works in between, so that a backlog
+/// builds up here and not in a mailbox. Clients retry what it refuses. Used by the gateway only.
 /// </summary>
 /// <param name="space">Has the limits.</param>
 /// <param name="maxBytes">About the most bytes that wait.</param>
@@ -17,12 +17,17 @@ namespace RecoverKV.Actors.Gateway;
 internal sealed class SpaceAdmission(
     ISpaceHost space, long maxBytes, IActorContext gateway, Action<object, IActorRef> serve)
 {
-    private const int UnitsPerTurn = 256;
+    private const int UnitsPerTurn = 256, SharedForMilliseconds = 60_000;
     private const string Busy = "the key space is busy, or has reached a rate limit";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     private readonly FairQueue<(object Request, IActorRef Sender)> _queue = new(maxBytes);
     private bool _isTurnDue, _isTimerSet, _hasBacklog;
+    private string? _lastUser;
+    private long _sharedUntil;
+
+    // The units that have passed the queue since the last turn.
+    private double _passed;
 
     /// <summary>From the gateway to itself.</summary>
     public sealed record Turn(bool IsTimer);
@@ -32,11 +37,20 @@ internal sealed class SpaceAdmission(
 
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
-    /// <summary>Returns false for a request that is exempt.</summary>
+    /// <summary>Whether the writes of a forwarder may go to the sequencer as one message.</summary>
+    public bool TryPass(ForwardedWrites writes)
+    {
+        for (var i = 0; i < writes.Batches.Count; i++) See(writes.Batches[i].Principal);
+        return TryPass(writes, isWrite: true);
+    }
+
+    /// <summary>Returns false for a request that may pass at once.</summary>
     public bool TryQueue(object request, IActorRef sender)
     {
         var principal = IConnection.PrincipalOf(sender);
         if (principal == Principal.Node || request is not (WriteBatch or ReadBatch or ScanRequest)) return false;
+        See(principal);
+        if (TryPass(request, request is WriteBatch)) return false;
         foreach (var piece in Split(request, space.Limits))
         {
             if (RequestCost.Of(piece) is not { } cost) serve(piece, sender);
@@ -47,7 +61,11 @@ internal sealed class SpaceAdmission(
         return true;
     }
 
-    public void Charge(Served served) => _queue.Charge(Now, served.Principal, served.Units, space.Limits);
+    public void Charge(Served served)
+    {
+        _passed += served.Units;
+        _queue.Charge(Now, served.Principal, served.Units, space.Limits);
+    }
 
     /// <summary>Writes are held back while the sequencer has a backlog.</summary>
     public void SetBacklog(bool hasBacklog)
@@ -67,6 +85,7 @@ internal sealed class SpaceAdmission(
             units += cost;
         }
 
+        _passed = units;
         _queue.Expire(now, Refuse);
         if (units >= UnitsPerTurn) RequestTurn();
         if (_queue.IsEmpty || _isTurnDue || _isTimerSet) return;
@@ -95,6 +114,23 @@ internal sealed class SpaceAdmission(
         ReadBatch batch => new ReadReplies([.. batch.Reads.Select(r => new ReadAnswer(r.Id, ReadStatus.Busy, []))]),
         var scan => new ScanReply(((ScanRequest)scan).Id, ReadStatus.Busy, [], default),
     });
+
+    private void See(Principal principal)
+    {
+        if (principal.Name == _lastUser || principal == Principal.Node) return;
+        if (_lastUser is not null) _sharedUntil = Environment.TickCount64 + SharedForMilliseconds;
+        _lastUser = principal.Name;
+    }
+
+    private bool TryPass(object request, bool isWrite)
+    {
+        if (!_queue.IsEmpty || space.Limits != default) return false;
+        if (Environment.TickCount64 >= _sharedUntil) return true;
+        // The sequencer's backlog shows an excess of writes. One of reads shows only when some wait for a turn.
+        if (isWrite) return !_hasBacklog;
+        _passed += request is ReadBatch batch ? batch.Reads.Count : 1;
+        return _passed < UnitsPerTurn;
+    }
 
     private void RequestTurn()
     {

@@ -100,7 +100,7 @@ internal sealed class NodeReport(
         Writes = metrics.Totals(RequestKind.Write),
         EtcdUrls = host.ServesEtcd ? settings.Etcd.UrlsOf(settings.Self.Node.Name) : [],
         ConsoleUrl = host.ConsoleUrl,
-        Archive = host.Archive(),
+        Archive = host.Space.Archive,
         HasSpaces = host.Spaces?.HasSpaces == true,
     };
 

@@ -14,7 +14,7 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
 {
     private readonly PeerDirectory _directory = ListenerContext.Of(system)?.Peers ?? new(settings.Members);
     private readonly Dictionary<NodeId, IActorRef> _resolved = [];
-    private readonly ISpaceHost? _space = NodeHost.Of(system).Space;
+    private readonly ISpaceHost _space = NodeHost.Of(system).Space;
     private int _version;
 
     /// <summary>For tests: the only nodes that can be reached; null means all.</summary>
@@ -45,9 +45,7 @@ internal sealed class PeerLinks(ExtendedActorSystem system, NodeSettings setting
     public void Send(PeerEnvelope envelope)
     {
         var peer = envelope.Header.To;
-        if (!IsOpen(peer)) return;
-        if (_space is null) To(peer)?.Tell(envelope, ActorRefs.NoSender);
-        else _space.Send(_directory.Find(peer.Name), envelope);
+        if (IsOpen(peer) && !_space.TrySend(envelope)) To(peer)?.Tell(envelope, ActorRefs.NoSender);
     }
 
     /// <summary>The default space's replica on a node; null if its address is not known.</summary>

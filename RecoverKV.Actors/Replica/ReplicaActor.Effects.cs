@@ -54,14 +54,12 @@ internal sealed partial class ReplicaActor
                     break;
                 case Effect.AnswerRead read:
                     _callers.Answer(read.Caller, read.Answer);
-                    if (_host.Space is not null)
-                        Charge(read.Caller, read.Answer.Versions.Select(version => version?.Value.Length ?? 0));
+                    Charge(read.Caller, read.Answer.Versions, static version => version?.Value.Length ?? 0);
                     break;
                 case Effect.AnswerScan scan:
                     var view = scan.Reply.Status == ReadStatus.NotAlive ? ViewFor(0) : null;
                     _callers.Send(scan.Caller, _callers.Fit(scan.Reply) with { View = view }, _gateway);
-                    if (_host.Space is not null)
-                        Charge(scan.Caller, scan.Reply.Items.Select(item => item.Version.Value.Length));
+                    Charge(scan.Caller, scan.Reply.Items, static item => item.Version.Value.Length);
                     break;
                 case Effect.AnswerWatch watch:
                     _callers.Answer(watch.Caller, watch.Answer);
@@ -132,9 +130,11 @@ internal sealed partial class ReplicaActor
     }
 
     // A response of less than one unit is free, which spares most reads a message.
-    private void Charge(ICaller caller, IEnumerable<int> sizes)
+    private void Charge<T>(ICaller caller, IReadOnlyList<T> items, Func<T, int> sizeOf)
     {
-        if (sizes.Sum(size => RequestCost.OfResponse(1, size)) is >= 1 and var units)
+        var bytes = 0L;
+        for (var i = 0; i < items.Count; i++) bytes += sizeOf(items[i]);
+        if (RequestCost.OfResponse(items.Count, bytes) is >= 1 and var units)
             _gateway.Tell(new SpaceAdmission.Served(caller.Share.Principal, units));
     }
 

@@ -181,7 +181,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         var disk = new DiskQuota(_folder.Path, quota.Disk, quota.Sharers) { KeepsReserve = _settings.Space is null };
         _room = new DiskSpaceMonitor(_core, _checkpoints, _folder, disk, Self, _log);
         _reads = new DiskReads(_core, _folder, Self, _gateway, Tell, _load, _log);
-        _ticks = new ReplicaTicks(_core, Timers, Now, isOfSpace: _host.Space is not null);
+        _ticks = new ReplicaTicks(_core, Timers, Now, isOfSpace: _settings.Space is not null);
         _gate = new AccessGate(_core, _access.Audit, Context, () => ViewFor(0));
         _transactions = new TransactionQueries(_core.State, _access.Audit, Context);
         if (_settings.Archive is not null) _archive = new ArchiveFeed(_core, _folder, _checkpoints, _room);
@@ -244,7 +244,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private void Tick(TimeSpan now)
     {
-        if (_host.MemoryQuota() is { } quota) _core.SetMemoryQuota(quota);
+        if (_host.Space.MemoryQuota is { } quota) _core.SetMemoryQuota(quota);
         _ticks.Tick(now, _checkpoints.IsSettled);
         _archive?.Tick(now);
         _checkpoints.Tick(now);

@@ -33,7 +33,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly LagReporter _lags = new();
     private readonly TimeSpan _heartbeatInterval;
-    private readonly bool _isOfSpace = NodeHost.Of(Context.System).Space is not null;
+    private readonly bool _isOfSpace;
     private bool _hasBacklog;
     private Ticker _ticker = null!;
 
@@ -44,6 +44,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     public SequencerActor(NodeSettings settings, ProtocolOptions options, IActorRef gateway, ClusterView view)
     {
         (_sequencer, _heartbeatInterval) = (new Sequencer(options), options.HeartbeatInterval);
+        _isOfSpace = settings.Space is not null;
         _callers = new Callers(options.AnswerBytes, NodeAccess.Of(Context.System).Audit);
         _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
         (_gateway, _view, _currentView) = (gateway, view, () => _view!);
@@ -162,7 +163,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
 
         _sequencer.Effects.Clear();
         _callers.Flush(_currentView, _gateway);
-        if (!_isOfSpace || _hasBacklog == _sequencer.HasBacklog) return;
+        if (_hasBacklog == _sequencer.HasBacklog) return;
         _hasBacklog = !_hasBacklog;
         _gateway.Tell(new GatewayActor.Backlog(_hasBacklog));
     }

@@ -12,8 +12,8 @@ using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Spaces;
 
-/// <summary>A node's part in all key spaces but the default one: its replicas, the routing of clients, and the
-/// controller. It outlives restarts of the default space. Thread-safe.</summary>
+/// <summary>A node's part in all key spaces: its replicas, the routing of clients, and the controller. It
+/// outlives restarts of the default space. Thread-safe.</summary>
 internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
 {
     private readonly PoolController _controller;

@@ -34,8 +34,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
     public string DirectoryOf(SpaceRecord space) => Path.Combine(Root, $"{space.Name}.{space.Id.ToString("N")[..12]}");
 
     /// <summary>A node with its recorded address; null if there is none.</summary>
-    public Member? Find(string node) =>
-        Current.Nodes.TryGetValue(node, out var record) ? Member.Parse($"{node}@{record.Address}") : null;
+    public Member? Find(string node) => Current.Addresses.GetValueOrDefault(node);
 
     /// <summary>Reads the file. If it is unusable, the node waits for the controller's copy.</summary>
     public void Load()

@@ -60,8 +60,6 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 return await SyncAsync(sync);
             case NodeCall.Fetch fetch:
                 return new NodeResponse { Delta = host.Catalogue.Current.After(fetch.Since) };
-            case NodeCall.Locate locate when locate.Space == Guid.Empty:
-                return new NodeResponse { Service = SpaceReplica.Serves(host.Default) ? Service.Full : Service.None };
             case NodeCall.Locate locate:
                 return new NodeResponse { Service = host.Find(locate.Space)?.Service ?? Service.None };
             case NodeCall.ListNodes list when host.Find(list.Space) is { } replica:
@@ -110,7 +108,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var replicas = await Task.WhenAll(host.Runners.Select(async runner => runner.Replica is { } replica
             ? await replica.ReportAsync()
             : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
-        _defaultBytes = (await SpaceReplica.StatusOfAsync(host.Default))?.Figures?.MemoryBytes ?? _defaultBytes;
+        _defaultBytes = (await host.DefaultSpace.StatusAsync())?.Figures?.MemoryBytes ?? _defaultBytes;
         (bool IsOpen, int Port)[] ports =
         [
             (true, settings.BindPort), (settings.Etcd.Enabled, settings.Etcd.Port),

@@ -1,10 +1,12 @@
 using System.Diagnostics;
+using RecoverKV.Actors;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Spaces.Hosting;
 
@@ -23,17 +25,17 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     private readonly Action<LoggedEvent> _log = logger.For("spaces");
     private readonly Stopwatch _sinceChange = Stopwatch.StartNew();
     private (long Wish, long View, int Members) _seen;
-    private volatile SpaceReplica? _replica;
+    private volatile HostedSpace? _replica;
 
     public Wakeup Wakeup { get; } = new();
 
     /// <summary>Null while it is not running.</summary>
-    public SpaceReplica? Replica => _replica;
+    public HostedSpace? Replica => _replica;
 
     /// <summary>Why it is not running.</summary>
     public string Problem { get; private set; } = "it is starting";
 
-    public SpaceRecord Record => host.Catalogue.Current.ById[id];
+    public SpaceRecord Record => host.RecordOf(id);
 
     private string Data => host.Catalogue.DirectoryOf(Record);
 
@@ -93,15 +95,26 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         return Busy;
     }
 
-    private async Task<SpaceReplica> StartAsync(CancellationToken stop)
+    private async Task<HostedSpace> StartAsync(CancellationToken stop)
     {
         await host.Starts.WaitAsync(stop);
+        HostedSpace? replica = null;
         try
         {
-            var replica = await SpaceReplica.StartAsync(host, Record, logger);
+            var space = Record;
+            var founders = space.Phase == SpacePhase.Founding ? space.Nodes : [];
+            var settings = host.Settings.ForSpace(
+                space.Name, id, Data, space.Quota, [.. founders.Select(node => host.Catalogue.Find(node)!)], EtcdUrls);
+            replica = new HostedSpace(host, new NodeStore(settings), logger);
+            await replica.StartAsync(new NodeHost { Space = replica, ServesEtcd = settings.Etcd.Enabled }, null, stop);
             replica.Node.MembershipChanged += _ => Wakeup.Signal();
             _ = replica.Node.Completion.ContinueWith(_ => Wakeup.Signal(), TaskScheduler.Default);
             return replica;
+        }
+        catch when (replica is not null)
+        {
+            await replica.DisposeAsync();
+            throw;
         }
         finally
         {
@@ -109,12 +122,23 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         }
     }
 
+    private IReadOnlyList<string> EtcdUrls()
+    {
+        var (etcd, space) = (host.Settings.Etcd, Record);
+        var own = etcd.Advertised.FirstOrDefault(at => at.Node.Name == host.Self);
+        var scheme = etcd.Tls ? "https" : "http";
+        return space.EtcdPort > 0
+            ? [$"{scheme}://{(own ?? host.Settings.Self).Host}:{space.EtcdPort + etcd.SpacePortOffset}"]
+            : etcd.SpaceDomain.Length > 0 ? [$"{scheme}://{space.Name}.{etcd.SpaceDomain}:{own?.Port ?? etcd.Port}"]
+            : [];
+    }
+
     private async Task StopAsync()
     {
         if (Interlocked.Exchange(ref _replica, null) is { } replica) await replica.DisposeAsync();
     }
 
-    private async Task ChangeMembersAsync(SpaceReplica replica, SpaceRecord space, CancellationToken stop)
+    private async Task ChangeMembersAsync(HostedSpace replica, SpaceRecord space, CancellationToken stop)
     {
         var led = await replica.ListAsync();
         var view = led ?? replica.Node.View!;

@@ -11,8 +11,8 @@ using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Spaces.Hosting;
 
-/// <summary>Runs the replicas that the catalogue gives this node. It does nothing in a pool that has never had a key
-/// space. Thread-safe.</summary>
+/// <summary>The spaces of this node: the default one, and the replicas that the catalogue gives it.
+/// Thread-safe.</summary>
 internal sealed class SpaceHost : IAsyncDisposable
 {
     private const long MinDefaultQuota = 16 * 1024 * 1024;
@@ -26,11 +26,13 @@ internal sealed class SpaceHost : IAsyncDisposable
     private readonly NodeCalls _calls;
     private readonly NodeLogger _log;
     private readonly Task _running;
-    private long _reserved;
+    private volatile SpaceRecord _defaultRecord;
 
     public SpaceHost(NodeStore node, NodeLogger log)
     {
-        (Default, _log, Catalogue) = (node, log, new LocalCatalogue(node.Settings, log.For("spaces")));
+        (_log, Catalogue) = (log, new LocalCatalogue(node.Settings, log.For("spaces")));
+        DefaultSpace = new HostedSpace(this, node, log);
+        _defaultRecord = new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [Self]);
         _calls = new NodeCalls(this, _stop.Token);
         _links = new(() => new SpaceLinks(
             new ListenerContext(Settings, node.Credentials), (space, envelope) => Find(space)?.Node.Deliver(envelope),
@@ -39,8 +41,15 @@ internal sealed class SpaceHost : IAsyncDisposable
         _running = Task.Run(() => RunAsync(_stop.Token));
     }
 
-    /// <summary>The default space.</summary>
-    public NodeStore Default { get; }
+    /// <summary>The space that has the node's port and the catalogue.</summary>
+    public HostedSpace DefaultSpace { get; }
+
+    /// <summary>Its store.</summary>
+    public NodeStore Default => DefaultSpace.Store;
+
+    /// <summary>The default space, and then the others whose replicas run.</summary>
+    public IEnumerable<HostedSpace> All =>
+        Runners.Select(runner => runner.Replica).OfType<HostedSpace>().Prepend(DefaultSpace);
 
     public NodeSettings Settings => Default.Settings;
 
@@ -62,12 +71,6 @@ internal sealed class SpaceHost : IAsyncDisposable
     public ConcurrentDictionary<Guid, string> PortProblems { get; } = [];
 
     public bool StopsGracefully { get; private set; }
-
-    /// <summary>What the other spaces leave of the automatic quota of the default space; null if that is as
-    /// configured.</summary>
-    public long? DefaultQuota => Settings.HasAutoQuota && Catalogue.Current.Version > 0
-        ? Math.Max(MinDefaultQuota, Settings.Quota.Memory - Volatile.Read(ref _reserved))
-        : null;
 
     /// <summary>Whether this node is a spare in a pool with key spaces, and so passes on the default space's
     /// clients.</summary>
@@ -94,7 +97,12 @@ internal sealed class SpaceHost : IAsyncDisposable
         - (Settings.HasAutoQuota ? Math.Max(MinDefaultQuota, 2 * defaultBytes) : Settings.Quota.Memory));
 
     /// <summary>The running replica of a space; null if there is none.</summary>
-    public SpaceReplica? Find(Guid space) => _runners.TryGetValue(space, out var entry) ? entry.Runner.Replica : null;
+    public HostedSpace? Find(Guid space) =>
+        space == Guid.Empty ? DefaultSpace : _runners.TryGetValue(space, out var entry) ? entry.Runner.Replica : null;
+
+    /// <summary>The record of a hosted space. That of the default space has a quota of 0 for the configured
+    /// one.</summary>
+    public SpaceRecord RecordOf(Guid space) => space == Guid.Empty ? _defaultRecord : Catalogue.Current.ById[space];
 
     /// <summary>Calls a node of the catalogue.</summary>
     public Task<NodeResponse> CallAsync(string node, NodeCall call, CancellationToken stop) =>
@@ -126,12 +134,15 @@ internal sealed class SpaceHost : IAsyncDisposable
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(_runners.Values.Select(entry => entry.Run));
+        // Last, because the others need the node's port to hand over.
+        if (isGraceful) await DefaultSpace.LeaveAsync();
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await StopAsync(isGraceful: false);
+        await DefaultSpace.DisposeAsync();
         if (_links.IsValueCreated) Links.Dispose();
         _stop.Dispose();
     }
@@ -187,7 +198,8 @@ internal sealed class SpaceHost : IAsyncDisposable
             }
         }
 
-        Volatile.Write(ref _reserved, catalogue.Spaces.Values.Where(s => s.Hosts.Contains(Self)).Sum(s => s.Cost));
-        Strands.Of(Default.Current!.System).IsTimeSliced = !_runners.IsEmpty;
+        if (!Settings.HasAutoQuota) return;
+        var reserved = catalogue.Spaces.Values.Where(space => space.Hosts.Contains(Self)).Sum(space => space.Cost);
+        _defaultRecord = _defaultRecord with { Quota = Math.Max(MinDefaultQuota, Settings.Quota.Memory - reserved) };
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -91,6 +92,9 @@ internal sealed record Catalogue
 
     public ImmutableDictionary<string, NodeRecord> Nodes { get; private init; } = [];
 
+    /// <summary>The nodes with their parsed addresses, which every message between replicas needs.</summary>
+    public ImmutableDictionary<string, Member?> Addresses { get; private init; } = [];
+
     public CatalogueDelta After(long version) => new(
         Pool, version, Version,
         version >= Version
@@ -124,6 +128,7 @@ internal sealed record Catalogue
             Spaces = spaces.ToImmutable(),
             ById = byId.ToImmutable(),
             Nodes = nodes.ToImmutable(),
+            Addresses = nodes.Values.ToImmutableDictionary(n => n.Name, n => Member.Parse($"{n.Name}@{n.Address}")),
         };
     }
 }

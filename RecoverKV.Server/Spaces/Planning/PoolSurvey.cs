@@ -2,25 +2,6 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
-/// <summary>What a node says about its replica of a space.</summary>
-internal sealed record ReplicaReport(Guid Space)
-{
-    public Guid Cluster { get; init; }
-    public long Epoch { get; init; }
-    public bool IsServing { get; init; }
-
-    /// <summary>Whether it is the sequencer and has a quorum. Only then does it list the nodes.</summary>
-    public bool Leads { get; init; }
-    public string[] Members { get; init; } = [];
-    public string[] InSync { get; init; } = [];
-    public int Learners { get; init; }
-    public long UsedBytes { get; init; }
-    public long Keys { get; init; }
-    public long Revision { get; init; }
-    public bool IsAuthEnabled { get; init; }
-    public string? Problem { get; init; }
-}
-
 /// <summary>What a node says about itself.</summary>
 /// <param name="Version">That of its catalogue.</param>
 /// <param name="Zone">Its zone.</param>

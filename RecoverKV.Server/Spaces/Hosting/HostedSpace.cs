@@ -1,0 +1,121 @@
+using RecoverKV.Actors;
+using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
+using RecoverKV.Server.Archive.Uploading;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+using RecoverKV.Server.Store;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>A key space on this node, be it the default one or another: its replica, store and archiver.
+/// Thread-safe.</summary>
+internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly SpaceHost _host;
+    private readonly NodeLogger _log;
+
+    public HostedSpace(SpaceHost host, NodeStore store, NodeLogger log)
+    {
+        (_host, Store, _log, Stopping) = (host, store, log, _stopping.Token);
+        if (store.Settings.Archive is { } archive) Archiver = new Archiver(store, archive, log.For("archive"));
+    }
+
+    /// <summary>Its id in the catalogue; empty for the default space.</summary>
+    public Guid Id => Store.Settings.Space?.Id ?? Guid.Empty;
+
+    public string Name => Record.Name;
+
+    /// <summary>What its fronts call.</summary>
+    public NodeStore Store { get; }
+
+    /// <summary>Null if the node has no archive.</summary>
+    public Archiver? Archiver { get; }
+
+    public RecoverKvNode Node => Store.Current!;
+
+    /// <summary>Cancelled when it is disposed.</summary>
+    public CancellationToken Stopping { get; }
+
+    public SpaceRecord Record => _host.RecordOf(Id);
+
+    /// <inheritdoc/>
+    public bool IsOpen => Record.Phase == SpacePhase.Open;
+
+    /// <inheritdoc/>
+    public RateLimits Limits => Record is var space ? new RateLimits(space.RateLimit, space.UserRateLimit) : default;
+
+    /// <inheritdoc/>
+    public long? MemoryQuota => Record.Quota is > 0 and var quota ? quota : null;
+
+    /// <inheritdoc/>
+    public ArchiveFigures? Archive => Archiver?.Figures;
+
+    /// <summary>Whether its view has it as a member.</summary>
+    public bool IsMember => Store.View is { Epoch: > 0 } view && view.Nodes.Any(node => node.Node == _host.Self);
+
+    public Service Service => IsMember && Store.IsRunning
+        && Store.Progress is { IsStarting: false, HasLeft: false, CutOff.IsCancellationRequested: false }
+            ? Record.Nodes.Contains(_host.Self) ? Service.Full : Service.Leaving
+            : Service.None;
+
+    /// <summary>Starts the replica, or starts it again after it has ended.</summary>
+    /// <param name="hosting">Has this instance as its space.</param>
+    /// <param name="notice">If given, the start waits for a full disk instead of failing.</param>
+    /// <param name="stop">Ends that wait.</param>
+    /// <exception cref="NodeFailedException">Its data directory cannot be used.</exception>
+    public async Task StartAsync(NodeHost hosting, Action<string>? notice, CancellationToken stop) =>
+        // Creating an actor system blocks a thread until work on the pool is done, so it must not take a pool thread.
+        Store.Attach(await OwnThread.Run(() => RecoverKvNode.StartAsync(
+            Store.Settings, NameResolver.System, notice, stop, _log, Store.Metrics, hosting, _host.Default.Credentials))
+                .Unwrap());
+
+    /// <inheritdoc/>
+    public bool TrySend(PeerEnvelope envelope)
+    {
+        if (Id == Guid.Empty) return false;
+        // Not the view's address, which changes only with a quorum.
+        if (_host.Catalogue.Find(envelope.Header.To.Name) is { } peer)
+            _host.Links.Send(peer, Id, envelope, Store.Settings.Memory.PeerLink);
+        return true;
+    }
+
+    /// <summary>The current view if this replica is the sequencer and no change is in progress; otherwise
+    /// null.</summary>
+    public async Task<ClusterView?> ListAsync() =>
+        await Node.Gateway.AskAsync<MembershipReply>(new MembershipRequest(0, MembershipAction.List), default)
+            is { Status: MembershipStatus.Done } reply ? reply.View : null;
+
+    /// <summary>Its status; null if it does not respond within a second.</summary>
+    public async Task<NodeStatus?> StatusAsync()
+    {
+        var asking = Store.Gateway.StatusAsync().AsTask();
+        await ((Task)asking.WaitAsync(TimeSpan.FromSeconds(1))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return asking.IsCompletedSuccessfully ? await asking : null;
+    }
+
+    public async Task<ReplicaReport> ReportAsync() => ReplicaReport.Of(
+        Id, await StatusAsync(), Node.Access.State.IsEnabled, _host.PortProblems.GetValueOrDefault(Id));
+
+    /// <summary>Uploads the last writes, hands over if it is the sequencer, and writes a last checkpoint.</summary>
+    public async Task LeaveAsync()
+    {
+        if (Store.IsRunning && Archiver is not null) await Archiver.FlushAsync();
+        if (Store.IsRunning) await Node.LeaveAsync();
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        if (Archiver is not null) await Archiver.DisposeAsync();
+        if (Store.Current is { } node) await node.DisposeAsync();
+        await Store.DisposeAsync();
+        _stopping.Dispose();
+    }
+}

@@ -1,0 +1,45 @@
+using RecoverKV.Client.Contracts;
+
+namespace RecoverKV.Server.Spaces.Planning;
+
+/// <summary>What a node says about its replica of a space.</summary>
+internal sealed record ReplicaReport(Guid Space)
+{
+    public Guid Cluster { get; init; }
+    public long Epoch { get; init; }
+    public bool IsServing { get; init; }
+
+    /// <summary>Whether it is the sequencer and has a quorum.</summary>
+    public bool Leads { get; init; }
+
+    /// <summary>Those of its own view. A node of 0.3.0 lists them only if it leads.</summary>
+    public string[] Members { get; init; } = [];
+    public string[] InSync { get; init; } = [];
+    public int Learners { get; init; }
+    public long UsedBytes { get; init; }
+    public long DiskBytes { get; init; }
+    public long Keys { get; init; }
+    public long Revision { get; init; }
+    public bool IsAuthEnabled { get; init; }
+    public string? Problem { get; init; }
+
+    public static ReplicaReport Of(Guid space, NodeStatus? status, bool isAuthEnabled, string? portProblem) =>
+        status?.Figures is not { } figures
+            ? new ReplicaReport(space) { Problem = status?.Reason ?? "the replica does not respond" }
+            : new ReplicaReport(space)
+            {
+                Cluster = status.Cluster,
+                Epoch = status.Epoch,
+                IsServing = status.IsServing,
+                Leads = status is { IsSequencer: true, IsServing: true },
+                Members = [.. figures.Members.Select(member => member.Node)],
+                InSync = [.. figures.Members.Where(member => member.IsInSync).Select(member => member.Node)],
+                Learners = figures.Learners.Count,
+                UsedBytes = figures.MemoryBytes,
+                DiskBytes = figures.DiskBytes,
+                Keys = status.Keys,
+                Revision = status.Revision,
+                IsAuthEnabled = isAuthEnabled,
+                Problem = status.Reason ?? figures.Archive?.Problem ?? portProblem,
+            };
+}
