@@ -124,6 +124,12 @@ public sealed partial class RecoverKvClient
         (await SendAsync(NewCommand(PoolAction.Rebalance) with { IsDryRun = dryRun }, cancellationToken)
             .ConfigureAwait(false)).Moves!;
 
+    /// <summary>Sends a step of a backup to a node's replica of a space, with the rights of the pool's root.</summary>
+    internal async Task<byte[]> RelayBackupAsync(
+        string space, string node, byte[] request, CancellationToken cancellation = default) =>
+        (await SendAsync(NewCommand(PoolAction.Backup, space) with { Node = node, Data = request }, cancellation)
+            .ConfigureAwait(false)).Data ?? [];
+
     private static PoolCommand NewCommand(PoolAction action) => new(action, Guid.NewGuid());
 
     private static PoolCommand NewCommand(PoolAction action, string name)

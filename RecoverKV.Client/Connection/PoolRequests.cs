@@ -36,7 +36,7 @@ internal sealed class PoolRequests(ClusterMap map, PendingRequests requests, Fun
             }
         }
 
-        throw wasSent && command is { Action: not PoolAction.List, IsDryRun: false }
+        throw wasSent && !command.IsQuery
             ? new OutcomeUnknownException(map.Explain($"The change timed out and may still take effect: {reason}."))
             : new NotDoneException(map.Explain($"The request timed out: {reason}."));
     }

@@ -20,6 +20,9 @@ internal enum PoolAction
     BeginRestore = 8,
     Upload = 9,
     FinishRestore = 10,
+
+    /// <summary>Passes a step of a backup to one replica of a space.</summary>
+    Backup = 11,
 }
 
 /// <summary>The body of a <see cref="PoolRequest"/>. A field that is absent is null or 0.</summary>
@@ -50,6 +53,9 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     public long Offset { get; init; }
 
     public long Bump { get; init; }
+
+    /// <summary>Whether it changes nothing.</summary>
+    internal bool IsQuery => IsDryRun || Action is PoolAction.List or PoolAction.Backup;
 }
 
 /// <summary>The numbers are part of the wire format.</summary>
@@ -77,6 +83,8 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
     public IReadOnlyList<PoolNodeInfo>? Nodes { get; init; }
 
     public IReadOnlyList<SpaceMove>? Moves { get; init; }
+
+    public byte[]? Data { get; init; }
 
     internal static PoolResult Of(PoolReply reply)
     {

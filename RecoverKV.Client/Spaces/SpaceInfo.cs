@@ -34,6 +34,14 @@ public sealed class SpaceInfo
     /// <summary>Its settings. None of them is null.</summary>
     public SpaceOptions Options { get; init; } = new();
 
+    /// <summary>Whether only its replicas are left, which the pool's catalogue does not list. It is then
+    /// <see cref="SpaceState.Unavailable"/> until it is adopted, and a listed space may have the same name.</summary>
+    public bool IsOrphaned { get; init; }
+
+    /// <summary>Whether a replica with data has responded. Otherwise its figures and
+    /// <see cref="IsAuthEnabled"/> are unknown.</summary>
+    public bool HasFigures { get; init; }
+
     /// <summary>How much of its quota it uses.</summary>
     public long UsedBytes { get; init; }
 

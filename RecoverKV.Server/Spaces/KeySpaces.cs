@@ -34,6 +34,11 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
     /// <summary>Serves the HTTP calls of all spaces.</summary>
     public SpaceCalls Calls => _calls.Value;
 
+    /// <summary>All spaces but the default one, as of the latest survey; null unless this node is the
+    /// controller.</summary>
+    public IReadOnlyList<SpaceInfo>? Overview =>
+        _controller.Latest is { } survey ? [.. survey.Catalogue.Spaces.Values.Select(survey.Describe)] : null;
+
     /// <inheritdoc/>
     public bool HasSpaces => !Host.Catalogue.Current.Spaces.IsEmpty;
 

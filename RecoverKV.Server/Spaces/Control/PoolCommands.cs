@@ -44,7 +44,7 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
         var result = await running;
         lock (_gate)
         {
-            if (result.Status == PoolStatus.Retry || command.Action == PoolAction.List) _commands.Remove(command.Token);
+            if (result.Status == PoolStatus.Retry || command.IsQuery) _commands.Remove(command.Token);
         }
 
         return result;
@@ -81,13 +81,13 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
             var result = command.Action switch
             {
                 PoolAction.List => List(await controller.EditAsync(_ => []), command),
+                PoolAction.Backup => await RelayBackupAsync(command),
                 PoolAction.Upload => await controller.Creations.RunAsync(command.SpaceId, () => UploadAsync(command)),
                 PoolAction.Create or PoolAction.BeginRestore or PoolAction.FinishRestore =>
                     await controller.Creations.RunAsync(command.SpaceId, () => CreateAsync(command, principal)),
                 _ => await EditAsync(command),
             };
-            if (!command.IsDryRun
-                && command.Action is not (PoolAction.List or PoolAction.Upload or PoolAction.BeginRestore))
+            if (!command.IsQuery && command.Action is not (PoolAction.Upload or PoolAction.BeginRestore))
                 host.Default.Current!.Access.Audit.Administered(principal, LogSanitizer.Clean(Describe(command), 200));
             return result;
         }
@@ -120,6 +120,17 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
             Nodes = survey.DescribeNodes(),
         }
         : new PoolResult { Spaces = [survey.Describe(new CatalogueEditor(survey, command).Space)] };
+
+    private async Task<PoolResult> RelayBackupAsync(PoolCommand command)
+    {
+        var space = CatalogueEditor.Find(host.Catalogue.Current, command);
+        if (!space.Hosts.Contains(command.Node))
+            throw new SpaceException(SpaceError.Unavailable, $"that node has no replica of {space.Name}");
+        var response = await host.CallAsync(
+            host.Catalogue.Find(command.Node!)!, new NodeCall.Backup(space.Id, command.Data ?? []),
+            TimeSpan.FromSeconds(30), controller.Stopping);
+        return new PoolResult { Data = response.OrThrow().Data };
+    }
 
     private async Task<PoolResult> EditAsync(PoolCommand command)
     {
@@ -186,10 +197,11 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
             principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
         var response = await CallFirstAsync(space, prepare, 1.1 * SpaceFounding.TimeFor(space));
         // No client has used it, so a space that has failed to form can be deleted.
-        var after = await controller.EditAsync(_ => NewSpace(command) switch
+        var after = await controller.EditAsync(survey => NewSpace(command) switch
         {
             { Phase: SpacePhase.Open } => [],
-            var current when response.Failure is null => [current with { Phase = SpacePhase.Open }],
+            var current when response.Failure is null =>
+                [current with { Phase = SpacePhase.Open, Cluster = survey.Describe(current).Cluster }],
             var current => [current.Delete()],
         });
         if (after.Catalogue.ById[space.Id].Phase != SpacePhase.Open) response.OrThrow();

@@ -36,6 +36,9 @@ internal sealed class PoolController : IAsyncDisposable
 
     public CancellationToken Stopping { get; }
 
+    /// <summary>The latest survey; null unless this node is the controller.</summary>
+    public PoolSurvey? Latest { get; private set; }
+
     public Creations Creations { get; } = new();
 
     /// <summary>Surveys the pool, and commits the changes that follow from that.</summary>
@@ -48,7 +51,7 @@ internal sealed class PoolController : IAsyncDisposable
         try
         {
             var (keys, surveyor) = await LoadAsync() ?? throw new NotDoneException("this node is not the sequencer");
-            var survey = await surveyor.RunAsync(Stopping);
+            var survey = Latest = await surveyor.RunAsync(Stopping);
             await keys.RepairAsync(Stopping);
             var (changes, catalogue) = (edit(survey).ToList(), survey.Catalogue);
             if (catalogue.Version == 0 && changes.Count == 0) return survey;
@@ -60,7 +63,7 @@ internal sealed class PoolController : IAsyncDisposable
             await keys.CommitAsync(changes, Stopping);
             foreach (var space in changes.OfType<SpaceRecord>()) Log(space);
             if (changes.Exists(record => record is SpaceRecord { Planned: not null })) _wakeup.Signal();
-            return await surveyor.RunAsync(Stopping);
+            return Latest = await surveyor.RunAsync(Stopping);
         }
         finally
         {
@@ -92,6 +95,7 @@ internal sealed class PoolController : IAsyncDisposable
         if (status is not { IsSequencer: true, Cluster: var cluster })
         {
             if (status?.Sequencer is { } sequencer && sequencer != _host.Self) (_checked, _tenure) = (view, null);
+            Latest = null;
             return null;
         }
 

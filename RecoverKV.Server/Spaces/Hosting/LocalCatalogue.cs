@@ -1,12 +1,8 @@
-using System.IO.Hashing;
-using System.Text;
-using System.Text.Json;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
@@ -31,7 +27,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
     private string FilePath => Path.Combine(Root, "catalogue");
 
     /// <summary>The data directory of this node's replica of a space.</summary>
-    public string DirectoryOf(SpaceRecord space) => Path.Combine(Root, $"{space.Name}.{space.Id.ToString("N")[..12]}");
+    public string DirectoryOf(SpaceRecord space) => Path.Combine(Root, space.Directory);
 
     /// <summary>A node with its recorded address; null if there is none.</summary>
     public Member? Find(string node) => Current.Addresses.GetValueOrDefault(node);
@@ -42,12 +38,10 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         if (!File.Exists(FilePath)) return;
         try
         {
-            if (File.ReadAllText(FilePath).Split('\n', 2) is not [var header, var json] || header != HeaderOf(json))
-                throw new IOException("it is damaged, or of a later format");
-            _current = Catalogue.Empty.With(NodeJson.Decode<CatalogueDelta>(Encoding.UTF8.GetBytes(json)));
+            _current = CatalogueFile.Read(FilePath).Catalogue;
             _saved = _current.Version;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             _problems.Report($"Cannot read {FilePath}, so key spaces start once the default space serves: {e.Message}");
         }
@@ -70,16 +64,11 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         Changed?.Invoke();
     }
 
-    private static string HeaderOf(string json) =>
-        $"recoverkv catalogue 1 {Crc32.HashToUInt32(Encoding.UTF8.GetBytes(json)):x8}";
-
     private void Save(Catalogue catalogue)
     {
         try
         {
-            var json = JsonSerializer.Serialize(catalogue.After(0), NodeCall.Json) + "\n";
-            DurableFiles.CreateDirectory(Root);
-            DurableFiles.Write(FilePath, $"{HeaderOf(json)}\n{json}");
+            CatalogueFile.Write(Root, catalogue, Guid.Empty);
             _saved = catalogue.Version;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

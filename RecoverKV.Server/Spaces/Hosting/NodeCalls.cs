@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
@@ -108,7 +109,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         var replicas = await Task.WhenAll(host.Runners.Select(async runner => runner.Replica is { } replica
             ? await replica.ReportAsync()
             : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
-        _defaultBytes = (await host.DefaultSpace.StatusAsync())?.Figures?.MemoryBytes ?? _defaultBytes;
+        var first = await host.DefaultSpace.ReportAsync();
+        if (first.Epoch > 0) _defaultBytes = first.UsedBytes;
         (bool IsOpen, int Port)[] ports =
         [
             (true, settings.BindPort), (settings.Etcd.Enabled, settings.Etcd.Port),
@@ -120,7 +122,11 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             Delta = own.After(sync.Delta.Version),
             Report = new NodeReport(
                 own.Version, settings.Pool.Zone, host.CapacityBeside(_defaultBytes), settings.Etcd.SpacePortOffset,
-                [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas),
+                [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas)
+            {
+                Default = first,
+                DiskCapacity = SpaceDisk.CapacityOf(settings, first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
+            },
         };
     }
 }

@@ -13,6 +13,7 @@ namespace RecoverKV.Server.Spaces.Links;
 [JsonDerivedType(typeof(HandOver), "handOver")]
 [JsonDerivedType(typeof(Upload), "upload")]
 [JsonDerivedType(typeof(Prepare), "prepare")]
+[JsonDerivedType(typeof(Backup), "backup")]
 internal abstract record NodeCall
 {
     /// <summary>For calls, and for the catalogue on disk.</summary>
@@ -37,6 +38,9 @@ internal abstract record NodeCall
     public sealed record ListNodes(Guid Space) : NodeCall;
 
     public sealed record HandOver(Guid Space, string To) : NodeCall;
+
+    /// <summary>A step of a backup by the pool's root.</summary>
+    public sealed record Backup(Guid Space, byte[] Data) : NodeCall;
 
     /// <summary>A part of the backup from which a space is restored.</summary>
     public sealed record Upload(Guid Space, long Offset, byte[] Data) : NodeCall;
@@ -72,6 +76,8 @@ internal sealed record NodeResponse(string? Failure = null, SpaceError Error = S
     public Service Service { get; init; }
 
     public string[]? Nodes { get; init; }
+
+    public byte[]? Data { get; init; }
 
     /// <exception cref="SpaceException">The call has failed.</exception>
     public NodeResponse OrThrow() => Failure is null ? this : throw new SpaceException(Error, Failure);

@@ -53,6 +53,9 @@ internal static class NodeJson
             case NodeCall.Upload upload:
                 Check(upload.Data);
                 break;
+            case NodeCall.Backup backup:
+                Check(backup.Data);
+                break;
             case NodeResponse response:
                 if (response.Report is not null) Check(response.Report);
                 if (response.Delta is not null) Check(response.Delta);

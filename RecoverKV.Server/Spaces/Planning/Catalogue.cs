@@ -44,6 +44,9 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>What <see cref="Nodes"/> becomes when it is this space's turn to move; null if nothing waits.</summary>
     public string[]? Planned { get; init; }
 
+    /// <summary>Its cluster id, which names its archive; empty until the controller has recorded it.</summary>
+    public Guid Cluster { get; init; }
+
     public int EtcdPort { get; init; }
 
     public int RateLimit { get; init; }
@@ -59,18 +62,42 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>The nodes that have a replica, or will.</summary>
     internal IEnumerable<string> Hosts => Nodes.Union(Leaving).Union(Target);
 
+    /// <summary>The name of a replica's data directory.</summary>
+    internal string Directory => $"{Name}.{Id.ToString("N")[..12]}";
+
     /// <summary>What a replica reserves of its node's memory.</summary>
     internal long Cost => Quota + Overhead;
 
     /// <summary>The record that takes its place when it is deleted.</summary>
-    internal SpaceRecord Delete() => new(Id, Name, SpacePhase.Deleted, 0, []);
+    internal SpaceRecord Delete() => new(Id, Name, SpacePhase.Deleted, 0, []) { Cluster = Cluster };
+}
+
+/// <summary>What a node is for the default space. The numbers are part of the stored format.</summary>
+internal enum NodeRole
+{
+    /// <summary>The record is of 0.3.0.</summary>
+    Unknown = 0,
+
+    /// <summary>A member, or a learner that will be one.</summary>
+    Member = 1,
+    Spare = 2,
+
+    /// <summary>An observer, or a node that has been removed. Its replicas move to other nodes.</summary>
+    Outside = 3,
 }
 
 /// <summary>A node that has been in the pool. Replicas find each other by these while the pool is down.</summary>
-internal sealed record NodeRecord(string Name, string Address, string Zone, bool IsDrained = false) : CatalogueRecord;
+internal sealed record NodeRecord(string Name, string Address, string Zone, bool IsDrained = false) : CatalogueRecord
+{
+    public NodeRole Role { get; init; }
+}
 
 /// <summary>The records of a catalogue that have changed after one version.</summary>
-internal sealed record CatalogueDelta(Guid Pool, long Since, long Version, CatalogueRecord[] Records);
+internal sealed record CatalogueDelta(Guid Pool, long Since, long Version, CatalogueRecord[] Records)
+{
+    /// <summary>In a node's file: the default space whose controller it obeys. Empty in a file of 0.3.0.</summary>
+    public Guid Cluster { get; init; }
+}
 
 /// <summary>The key spaces and nodes of a pool. The default space orders its changes, and every node keeps a copy.
 /// Records are never removed, so two copies merge by taking the later version of each. Immutable.</summary>

@@ -18,15 +18,22 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     public List<SpaceMove> Moves => _placement.Moves;
 
     /// <summary>The space that the command names.</summary>
-    public SpaceRecord Space => survey.Catalogue.Spaces.GetValueOrDefault(Name)
-        ?? throw new SpaceException(SpaceError.NotFound, $"{SpaceName.Unknown} \"{Name}\"");
+    public SpaceRecord Space => Find(survey.Catalogue, command);
 
-    private string Name => SpaceName.Check(command.Space ?? "") is { } problem ? throw Invalid(problem)
-        : command.Space == SpaceName.Default
-            ? throw Invalid("the default space is managed with `recoverkv member` and the nodes' settings")
-        : command.Space!;
+    private string Name => Checked(command.Space);
 
     private SpaceRecord OpenSpace => RequireOpen(Space);
+
+    /// <inheritdoc cref="Space"/>
+    public static SpaceRecord Find(Catalogue catalogue, PoolCommand command) =>
+        catalogue.Spaces.GetValueOrDefault(Checked(command.Space))
+        ?? throw new SpaceException(SpaceError.NotFound, $"{SpaceName.Unknown} \"{command.Space}\"");
+
+    /// <summary>The name, if a space of the catalogue can have it.</summary>
+    public static string Checked(string? name) => SpaceName.Check(name ?? "") is { } problem ? throw Invalid(problem)
+        : name == SpaceName.Default
+            ? throw Invalid("the default space is managed with `recoverkv member` and the nodes' settings")
+        : name!;
 
     /// <summary>The changed records; none if an earlier sequencer has carried the command out.</summary>
     public List<CatalogueRecord> Edit()

@@ -1,4 +1,4 @@
-using RecoverKV.Client;
+using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -10,7 +10,14 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// <param name="Ports">The ports of its own APIs.</param>
 /// <param name="Replicas">Its replicas.</param>
 internal sealed record NodeReport(
-    long Version, string Zone, long Capacity, int PortOffset, int[] Ports, ReplicaReport[] Replicas);
+    long Version, string Zone, long Capacity, int PortOffset, int[] Ports, ReplicaReport[] Replicas)
+{
+    /// <summary>Its replica of the default space. Null from a node of 0.3.0.</summary>
+    public ReplicaReport? Default { get; init; }
+
+    /// <summary>The disk space that it has for key spaces; null if that is not known.</summary>
+    public long? DiskCapacity { get; init; }
+}
 
 /// <summary>A node as the controller has found it.</summary>
 /// <param name="Record">What the catalogue should say about it.</param>
@@ -50,64 +57,17 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
 
     public bool Responds(string node) => Nodes.GetValueOrDefault(node)?.Report is not null;
 
-    public SpaceInfo Describe(SpaceRecord space)
-    {
-        var (reports, leader) = (_replicas[space.Id].ToDictionary(), LeaderOf(space));
-        var best = leader?.Report ?? reports.Values.MaxBy(report => report.Revision) ?? new ReplicaReport(space.Id);
-        var replicas = space.Hosts.Order(StringComparer.Ordinal).Select(node => new SpaceReplicaInfo
-        {
-            Node = node,
-            IsServing = reports.GetValueOrDefault(node)?.IsServing == true,
-            IsSequencer = node == leader?.Node,
-            IsLeaving = !space.Target.Contains(node),
-            Problem = reports.TryGetValue(node, out var report)
-                ? report.Problem
-                : Nodes.GetValueOrDefault(node)?.Problem ?? "it has not started yet",
-        }).ToList();
-        return new SpaceInfo
-        {
-            Name = space.Name,
-            State = space.Phase != SpacePhase.Open ? SpaceState.Creating
-                : leader is null ? SpaceState.Unavailable
-                : space is not { Planned: null, Leaving: [] } || !HasArrived(space) ? SpaceState.Moving
-                : replicas.TrueForAll(replica => replica.IsServing) ? SpaceState.Ready
-                : SpaceState.Degraded,
-            Cluster = best.Cluster,
-            Options = new SpaceOptions
-            {
-                Replicas = space.Target.Length,
-                QuotaBytes = space.Quota,
-                EtcdPort = space.EtcdPort,
-                RateLimit = space.RateLimit,
-                UserRateLimit = space.UserRateLimit,
-            },
-            UsedBytes = best.UsedBytes,
-            Keys = best.Keys,
-            Revision = best.Revision,
-            IsAuthEnabled = best.IsAuthEnabled,
-            Replicas = replicas,
-        };
-    }
+    /// <summary>The reports about a space, by node.</summary>
+    public Dictionary<string, ReplicaReport> ReportsOf(SpaceRecord space) => _replicas[space.Id].ToDictionary();
 
-    public List<PoolNodeInfo> DescribeNodes()
+    /// <summary>What each replica of a space reserves. That is never less than its use, which may exceed a lowered
+    /// quota.</summary>
+    public (long Memory, long Disk) CostOf(SpaceRecord space)
     {
-        var costs = catalogue.Spaces.Values.SelectMany(space => space.Hosts.Select(node => (node, space.Cost)))
-            .ToLookup(replica => replica.node, replica => replica.Cost);
-        return
-        [
-            .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).Select(node => new PoolNodeInfo
-            {
-                Name = node.Name,
-                Address = node.Record.Address,
-                Zone = node.Record.Zone,
-                CapacityBytes = node.Report?.Capacity ?? 0,
-                ReservedBytes = costs[node.Name].Sum(),
-                Replicas = costs[node.Name].Count(),
-                Sequencers = SequencersOn(node.Name),
-                IsDrained = node.Record.IsDrained,
-                Problem = node.Problem,
-            }),
-        ];
+        var (memory, disk) = (space.Quota, 0L);
+        foreach (var (_, report) in _replicas[space.Id])
+            (memory, disk) = (Math.Max(memory, report.UsedBytes), Math.Max(disk, report.DiskBytes));
+        return (memory + SpaceRecord.Overhead, Math.Max(disk, SpaceDisk.For(memory)));
     }
 
     public int SequencersOn(string node) => Nodes[node].Report?.Replicas.Count(replica => replica.Leads) ?? 0;

@@ -28,6 +28,8 @@ internal static class Reconciler
         {
             var isMoving = moving.Contains(space.Id);
             var next = !isMoving && space.Leaving.Length > 0 ? space with { Leaving = [] } : space;
+            if (survey.LeaderOf(space)!.Value.Report.Cluster is var cluster && cluster != space.Cluster)
+                next = next with { Cluster = cluster };
             var hasTurn = isMoving && space.Nodes.All(survey.Responds);
             if ((hasTurn || free > 0) && PlanOf(space) is { } planned)
             {

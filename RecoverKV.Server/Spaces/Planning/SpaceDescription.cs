@@ -1,0 +1,69 @@
+using RecoverKV.Client;
+
+namespace RecoverKV.Server.Spaces.Planning;
+
+/// <summary>What clients are told about the spaces and nodes of a survey.</summary>
+internal static class SpaceDescription
+{
+    public static SpaceInfo Describe(this PoolSurvey survey, SpaceRecord space)
+    {
+        var (reports, leader) = (survey.ReportsOf(space), survey.LeaderOf(space));
+        var best = leader?.Report ?? reports.Values.MaxBy(report => report.Revision) ?? new ReplicaReport(space.Id);
+        var replicas = space.Hosts.Order(StringComparer.Ordinal).Select(node => new SpaceReplicaInfo
+        {
+            Node = node,
+            IsServing = reports.GetValueOrDefault(node)?.IsServing == true,
+            IsSequencer = node == leader?.Node,
+            IsLeaving = !space.Target.Contains(node),
+            Problem = reports.TryGetValue(node, out var report)
+                ? report.Problem
+                : survey.Nodes.GetValueOrDefault(node)?.Problem ?? "it has not started yet",
+        }).ToList();
+        return new SpaceInfo
+        {
+            Name = space.Name,
+            State = space.Phase != SpacePhase.Open ? SpaceState.Creating
+                : leader is null ? SpaceState.Unavailable
+                : space is not { Planned: null, Leaving: [] } || !survey.HasArrived(space) ? SpaceState.Moving
+                : replicas.TrueForAll(replica => replica.IsServing) ? SpaceState.Ready
+                : SpaceState.Degraded,
+            Cluster = best.Cluster,
+            Options = new SpaceOptions
+            {
+                Replicas = space.Target.Length,
+                QuotaBytes = space.Quota,
+                EtcdPort = space.EtcdPort,
+                RateLimit = space.RateLimit,
+                UserRateLimit = space.UserRateLimit,
+            },
+            HasFigures = best.Epoch > 0,
+            UsedBytes = best.UsedBytes,
+            Keys = best.Keys,
+            Revision = best.Revision,
+            IsAuthEnabled = best.IsAuthEnabled,
+            Replicas = replicas,
+        };
+    }
+
+    public static List<PoolNodeInfo> DescribeNodes(this PoolSurvey survey)
+    {
+        var costs = survey.Catalogue.Spaces.Values
+            .SelectMany(space => space.Hosts.Select(node => (node, Cost: survey.CostOf(space).Memory)))
+            .ToLookup(replica => replica.node, replica => replica.Cost);
+        return
+        [
+            .. survey.Nodes.Values.OrderBy(node => node.Name, StringComparer.Ordinal).Select(node => new PoolNodeInfo
+            {
+                Name = node.Name,
+                Address = node.Record.Address,
+                Zone = node.Record.Zone,
+                CapacityBytes = node.Report?.Capacity ?? 0,
+                ReservedBytes = costs[node.Name].Sum(),
+                Replicas = costs[node.Name].Count(),
+                Sequencers = survey.SequencersOn(node.Name),
+                IsDrained = node.Record.IsDrained,
+                Problem = node.Problem,
+            }),
+        ];
+    }
+}
