@@ -88,6 +88,9 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// until the replica has started. Its sequencer is not kept up to date.</summary>
     internal ClusterView? View => _owner.View;
 
+    /// <summary>The cluster that its data belongs to; empty if it has not been in one.</summary>
+    internal Guid Cluster => View?.Cluster is { } cluster && cluster != Guid.Empty ? cluster : _folder.Cluster;
+
     /// <inheritdoc cref="MembershipFeed.Changed"/>
     internal event Action<ClusterView> MembershipChanged
     {

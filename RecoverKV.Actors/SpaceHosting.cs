@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -15,8 +16,14 @@ internal readonly record struct SpaceRoute(ClientListener? Clients, string Refus
 /// <summary>What the node's port and the default space pass on to the other key spaces. Thread-safe.</summary>
 internal interface ISpaceRouter
 {
-    /// <summary>Whether the catalogue has any space.</summary>
+    /// <summary>Whether the pool has any such space.</summary>
     bool HasSpaces { get; }
+
+    /// <summary>How far the node's replicas are, given the state and the id of the default space.</summary>
+    RebuildState Rebuild(KeyValueState state, Guid cluster);
+
+    /// <summary>The reply to a change of the members that must not go on, or not yet; otherwise null.</summary>
+    MembershipReply? Check(MembershipRequest request);
 
     /// <summary>Decides on a client's connection.</summary>
     SpaceRoute Route(HandshakeRequest request);

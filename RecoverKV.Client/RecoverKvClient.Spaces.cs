@@ -30,13 +30,25 @@ public sealed partial class RecoverKvClient
     /// default if the backup has authentication enabled.</param>
     /// <param name="cancellationToken">Cancels the restore.</param>
     /// <exception cref="SpaceException">It was refused.</exception>
-    public async Task<SpaceInfo> RestoreSpaceAsync(
+    public Task<SpaceInfo> RestoreSpaceAsync(
         string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
-        SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default)
+        SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default) =>
+        UploadAsync(PoolAction.BeginRestore, name, backup, bumpRevision, options, administrator, cancellationToken);
+
+    /// <summary>The same in the place of an existing space, whose settings are the defaults. That stops serving at
+    /// once, and is deleted when the new one serves. If the restore fails, it serves again.</summary>
+    internal Task<SpaceInfo> ReplaceSpaceAsync(
+        string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
+        SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default) =>
+        UploadAsync(PoolAction.BeginReplace, name, backup, bumpRevision, options, administrator, cancellationToken);
+
+    private async Task<SpaceInfo> UploadAsync(
+        PoolAction first, string name, Stream backup, long bumpRevision, SpaceOptions? options,
+        SpaceAdministrator? administrator, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(backup);
         ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision);
-        var begin = NewSpace(PoolAction.BeginRestore, name, options, administrator) with { Bump = bumpRevision };
+        var begin = NewSpace(first, name, options, administrator) with { Bump = bumpRevision };
         await SendAsync(begin, cancellationToken).ConfigureAwait(false);
         try
         {
@@ -90,7 +102,7 @@ public sealed partial class RecoverKvClient
         (await SendAsync(NewCommand(PoolAction.Move, name) with { Node = from, To = to }, cancellationToken)
             .ConfigureAwait(false)).Moves![0];
 
-    /// <summary>Deletes a key space with all its data. Its archive stays.</summary>
+    /// <summary>Deletes a key space with all its data. Its archive is completed if possible, and stays.</summary>
     /// <param name="name">The space.</param>
     /// <param name="confirmation">Its name again.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -153,7 +165,8 @@ public sealed partial class RecoverKvClient
         };
     }
 
-    private Task<PoolResult> SendAsync(PoolCommand command, CancellationToken cancellation)
+    /// <summary>Sends any command about the pool.</summary>
+    internal Task<PoolResult> SendAsync(PoolCommand command, CancellationToken cancellation)
     {
         // A hash signs tokens, so it is as secret as its password.
         if (command.PasswordHash is not null) _options.CheckPasswordTargets(Map.Table!.Called.Select(n => n.Where));

@@ -400,6 +400,10 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
     internal Task<IEnumerable<NodeStatus>> StatusAtOtherContactsAsync(CancellationToken cancellation) =>
         ClientCall.Run(() => Admin.StatusAtOtherContactsAsync(cancellation));
 
+    /// <inheritdoc cref="Connection.Administration.StatusAtAsync"/>
+    internal Task<NodeStatus?> StatusAtAsync(string address, CancellationToken cancellation) =>
+        ClientCall.Run(() => Admin.StatusAtAsync(address, cancellation));
+
     /// <inheritdoc cref="Connection.Administration.StatusOfMembersAsync"/>
     internal Task<ClusterStatus> StatusOfMembersAsync(CancellationToken cancellation) =>
         ClientCall.Run(() => Admin.StatusOfMembersAsync(cancellation));

@@ -259,8 +259,13 @@ public sealed partial record NodeSettings
     /// <param name="incarnation">Of the data folder.</param>
     /// <param name="run">A random number of this run, not 0.</param>
     /// <param name="seed">Any number.</param>
-    public ProtocolOptions ProtocolOptions(Guid incarnation, long run, ulong seed) =>
-        Protocol with { Self = new MemberId(Self.Node, incarnation), Run = run, Seed = seed };
+    public ProtocolOptions ProtocolOptions(Guid incarnation, long run, ulong seed) => Protocol with
+    {
+        Self = new MemberId(Self.Node, incarnation),
+        Run = run,
+        Seed = seed,
+        HostFindsPeers = Space is not null,
+    };
 
     /// <summary>These settings in a cluster that has the given set of <see cref="SizeLimits">default
     /// limits</see>.</summary>

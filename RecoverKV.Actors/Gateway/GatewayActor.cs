@@ -114,6 +114,10 @@ internal sealed class GatewayActor : UntypedActor
                     change.Id, MembershipStatus.Invalid,
                     "the pool places the replicas of a key space; its administrator can use `recoverkv space move`"));
                 break;
+            case MembershipRequest change
+                when _sequencer is not null && IsOperator(sender) && _host.Spaces?.Check(change) is { } objection:
+                sender.Tell(objection);
+                break;
             case ForwardedWrites all when _sequencer is not null && !IsClosed && _admission.TryPass(all):
             case WriteBatch when _sequencer is not null:
                 _sequencer.Tell(message, sender);
@@ -165,6 +169,11 @@ internal sealed class GatewayActor : UntypedActor
                 break;
         }
     }
+
+    // The replica denies other clients. A node itself removes only members that are gone.
+    private static bool IsOperator(IActorRef sender) => IConnection.PrincipalOf(sender) is var principal
+        && principal != Principal.Node
+        && new AccessRules(NodeAccess.Of(Context.System).State, principal).Check(Requirement.Root, "") is null;
 
     // Whether it serves only nodes, because its first users are being set up.
     private bool IsClosed

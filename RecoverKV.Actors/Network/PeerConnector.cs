@@ -53,6 +53,19 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
         return identity;
     }
 
+    /// <summary>The same; null if no node responds.</summary>
+    public async Task<NodeIdentity?> TryProbeAsync(ContactPoint at)
+    {
+        try
+        {
+            return await ProbeAsync(at).ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            return null;
+        }
+    }
+
     /// <summary>Connects to whichever node is at an address. Except for a probe, that must be the node's own address.
     /// </summary>
     public async Task<(PeerConnection Connection, NodeIdentity Identity)> IdentifyAsync(ContactPoint at, Role role)

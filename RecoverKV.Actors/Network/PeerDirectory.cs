@@ -15,7 +15,7 @@ internal sealed class PeerDirectory
     private readonly Lock _gate = new();
     private readonly IReadOnlyList<Member> _configured;
     private volatile IReadOnlyList<Member> _listed;
-    private volatile Member[] _announced = [];
+    private volatile Member[] _announced = [], _disputed = [];
     private int _version;
 
     /// <param name="configured">The nodes of <c>recoverkv.members</c>.</param>
@@ -48,15 +48,31 @@ internal sealed class PeerDirectory
         lock (_gate)
         {
             if (_listed.FirstOrDefault(m => m.Node == peer.Node) is { } listed)
+            {
+                if (IsRecorded && !listed.IsWhere(peer)) _disputed = [peer, .. _disputed.Where(m => m.Node != peer.Node)];
                 return listed.IsWhere(peer) ? null
                     : !IsRecorded ? $"recoverkv.members on this node has {listed}"
                     : $"the cluster has {listed}; if the node has moved, run `recoverkv member update {peer.Node} "
                         + $"{peer.Endpoint}`";
+            }
+
             var isNew = !_announced.Contains(peer);
             Remember(peer);
             if (isNew) Interlocked.Increment(ref _version);
             return null;
         }
+    }
+
+    /// <summary>The recorded nodes that have announced another address since the last call.</summary>
+    public Member[] TakeDisputed()
+    {
+        lock (_gate) return Interlocked.Exchange(ref _disputed, []);
+    }
+
+    /// <summary>Uses another address for a recorded node, until the replica accepts a view.</summary>
+    public void Correct(Member peer)
+    {
+        lock (_gate) UseRecorded([peer, .. _listed.Where(m => m.Node != peer.Node && !m.IsWhere(peer))]);
     }
 
     /// <summary>The node with this id; null if its address is not known.</summary>

@@ -24,6 +24,7 @@ internal sealed class NodePool : IAsyncDisposable
     private readonly Joiner? _joiner;
     private readonly ReplacementController? _controller;
     private readonly ReservedAddresses _reserved;
+    private readonly MovedSequencer _moved;
     private readonly DowningPolicy _downing = new();
     private readonly PoolRoll _roll = new();
     private readonly Task _running;
@@ -48,6 +49,7 @@ internal sealed class NodePool : IAsyncDisposable
         if (settings.Pool.AutoReplaceAfter is { } after)
             _controller = new ReplacementController(after, gateway, contacts, _log);
         _reserved = new ReservedAddresses(gateway, contacts, _log);
+        _moved = new MovedSequencer(_context);
         _context.Identity = Identify;
         _running = Task.Run(() => RunAsync(_stop.Token));
     }
@@ -101,6 +103,7 @@ internal sealed class NodePool : IAsyncDisposable
         var current = await _gateway.AskAsync<ClusterView>(new ClusterViewRequest(0), stop).ConfigureAwait(false);
         var view = current is { Epoch: > 0 } ? current : accepted with { Sequencer = null };
         _latest = view;
+        await _moved.StepAsync(view).ConfigureAwait(false);
         await Membership.StepAsync(now, view, stop).ConfigureAwait(false);
 
         var members = Membership.IsInPool ? Membership.System!.Members : [];

@@ -42,6 +42,9 @@ internal sealed class PoolMembership(
     /// <summary>Whether this node is a member of a pool. Thread-safe.</summary>
     public bool IsInPool => _system is { HasJoined: true, HasEnded: false };
 
+    /// <summary>The cluster whose pool this node has joined; null if there is none. Thread-safe.</summary>
+    public Guid? Cluster => IsInPool ? _anchor?.Cluster : null;
+
     /// <summary>Whether this node is the anchor, as far as it knows.</summary>
     public bool IsAnchor => IsInPool && _anchor?.Member == context.Settings.Self;
 

@@ -167,6 +167,10 @@ public sealed record ProtocolOptions
     /// CPU that makes ticks pile up in front of the heartbeats.</summary>
     internal bool StepsOnTick { get; init; } = true;
 
+    /// <summary>R15: whether the host finds the peers by itself, so that the roster's addresses only guide clients and
+    /// a wrong one cuts no node off.</summary>
+    internal bool HostFindsPeers { get; init; }
+
     /// <summary>R11: while nothing is written, one heartbeat round in this many compares digests.</summary>
     internal int IdleRoundsPerSlice { get; init; } = 1;
 

@@ -102,6 +102,7 @@ internal sealed class NodeReport(
         ConsoleUrl = host.ConsoleUrl,
         Archive = host.Space.Archive,
         HasSpaces = host.Spaces?.HasSpaces == true,
+        Rebuild = host.Spaces?.Rebuild(core.State, core.Cluster) ?? RebuildState.Unknown,
     };
 
     private OutsideReason Outside(TimeSpan now) =>

@@ -112,6 +112,14 @@ internal sealed class Administration(
         return (await Task.WhenAll(statuses).ConfigureAwait(false)).OfType<NodeStatus>();
     }
 
+    /// <summary>The status of the node at an address, such as a spare; null if it does not respond.</summary>
+    internal async Task<NodeStatus?> StatusAtAsync(string address, CancellationToken cancellation) =>
+        ContactPoint.TryParse(address) is { } at
+            ? await requests.AskAsync<NodeStatus>(
+                new NodeRoute("", at.Host, at.Port), id => new NodeStatusRequest(id), OrderTimeout, cancellation)
+                .ConfigureAwait(false)
+            : null;
+
     /// <summary>The status of all nodes, once a node leads; or as it is at the deadline.</summary>
     internal async Task<ClusterStatus> LedStatusAsync(CancellationToken cancellation)
     {

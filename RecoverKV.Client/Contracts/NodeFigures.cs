@@ -56,6 +56,9 @@ internal sealed record NodeFigures
     /// <summary>Whether its pool has key spaces besides the default one.</summary>
     public bool HasSpaces { get; init; }
 
+    /// <summary>How far its replicas of those spaces are.</summary>
+    public RebuildState Rebuild { get; init; }
+
     /// <summary>The time since the node completed a checkpoint; null if it has none.</summary>
     public TimeSpan? CheckpointAge { get; init; }
 

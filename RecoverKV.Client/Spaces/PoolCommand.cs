@@ -23,6 +23,18 @@ internal enum PoolAction
 
     /// <summary>Passes a step of a backup to one replica of a space.</summary>
     Backup = 11,
+
+    /// <summary>Asks which spaces need some nodes.</summary>
+    CheckStop = 12,
+
+    /// <summary>Moves the replicas off nodes that are about to leave.</summary>
+    Vacate = 13,
+    Rescue = 14,
+    Adopt = 15,
+
+    /// <summary>As <see cref="BeginRestore"/>, in the place of an existing space.</summary>
+    BeginReplace = 16,
+    DeleteIfArchived = 17,
 }
 
 /// <summary>The body of a <see cref="PoolRequest"/>. A field that is absent is null or 0.</summary>
@@ -43,6 +55,9 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     /// <summary>The node to drain, or to move a replica from.</summary>
     public string? Node { get; init; }
 
+    public string[]? Nodes { get; init; }
+
+    /// <summary>The node to move a replica to, or the new name of an orphaned space.</summary>
     public string? To { get; init; }
 
     public bool IsDryRun { get; init; }
@@ -55,7 +70,7 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     public long Bump { get; init; }
 
     /// <summary>Whether it changes nothing.</summary>
-    internal bool IsQuery => IsDryRun || Action is PoolAction.List or PoolAction.Backup;
+    internal bool IsQuery => IsDryRun || Action is PoolAction.List or PoolAction.Backup or PoolAction.CheckStop;
 }
 
 /// <summary>The numbers are part of the wire format.</summary>
@@ -83,6 +98,10 @@ internal sealed record PoolResult(PoolStatus Status = PoolStatus.Done, string? T
     public IReadOnlyList<PoolNodeInfo>? Nodes { get; init; }
 
     public IReadOnlyList<SpaceMove>? Moves { get; init; }
+
+    public IReadOnlyList<SpaceRisk>? Risks { get; init; }
+
+    public IReadOnlyList<string>? Warnings { get; init; }
 
     public byte[]? Data { get; init; }
 

@@ -43,9 +43,16 @@ internal static class SpaceTopics
             "recoverkv space move team-a node1 node4"),
         "space delete" => new(
             """
-            A node that is down deletes its replica when it returns. The space's archive stays.
+            It first uploads the space's last writes to its archive, which stays, and warns if any are missing. A node
+            that is down deletes its replica when it returns.
             """,
             "recoverkv space delete team-a --confirm team-a"),
+        "space rescue" => new(
+            """
+            For a space that has lost its quorum for good. The replica with the most writes on a running node becomes a
+            new space with the same name and settings. Stop its other nodes first, and restart its clients afterwards.
+            """,
+            "recoverkv space rescue team-a --confirm team-a"),
         "pool" => new(
             """
             The pool consists of the members of the default space and the spares. To grow it, start another spare.
@@ -56,6 +63,25 @@ internal static class SpaceTopics
             A replica reserves the quota of its space, and 4MiB more.
             """,
             "recoverkv pool list"),
+        "pool ok-to-stop" => new(
+            """
+            Exits with 0 if the nodes can be stopped together. Otherwise it exits with 1, and lists the spaces that
+            would be left without a quorum or a copy. It covers the default space too.
+            """,
+            "recoverkv pool ok-to-stop node1 node4"),
+        "pool vacate" => new(
+            """
+            Run it before you switch spares off; `member remove` runs it by itself. A replica that no node can take
+            stays, if its space keeps a quorum without it. Unlike `pool drain`, it leaves no mark on the nodes.
+            """,
+            "recoverkv pool vacate spare1 spare2"),
+        "pool adopt" => new(
+            """
+            A space is orphaned if its replicas have outlived their pool, as after a restore at new addresses. This
+            needs a majority of them, and loses no write. The space gets a new cluster ID, so restart its clients.
+            """,
+            "recoverkv pool adopt",
+            "recoverkv pool adopt team-a --as team-a-old"),
         "pool drain" => new(
             """
             The node gets no new replicas until `pool undrain`. Four spaces move at a time. It also works for a node

@@ -16,19 +16,6 @@ internal sealed class Probes(NodeStore node)
     /// <summary>Whether a path is served without a client certificate.</summary>
     public static bool IsProbe(PathString path) => path.Value is Live or Ready;
 
-    /// <summary>Why a node should get no requests; null if it should.</summary>
-    public static string? WhyNotReady(NodeStatus status) => status.IsServing ? null
-        : $"{StatusText.Name(new StatusOverview([status]).StateOf(status))}: " + (status.Reason ?? status switch
-        {
-            { Figures.Standing: NodeStanding.Learner } when !IsObserver(status) =>
-                "the node is a learner, and is not promoted yet",
-            { Sequencer: null } => "the node knows no sequencer",
-            { Mode: NodeMode.Ready } => "the node has no read lease",
-            { Gap: > 0 } => FormattableString.Invariant($"the node is catching up, and lacks {status.Gap} writes"),
-            _ when IsObserver(status) => "the observer is catching up",
-            _ => "the node is waiting to join the in-sync set",
-        });
-
     /// <summary>Adds the routes.</summary>
     public void AddTo(Routes routes)
     {
@@ -37,15 +24,16 @@ internal sealed class Probes(NodeStore node)
         routes.Get("/status", StatusAsync);
     }
 
-    private static bool IsObserver(NodeStatus status) => new StatusOverview([status]).IsObserver(status);
-
     // A restart helps only a node that is stuck. One that is starting, catching up, without a quorum or no member is
     // live.
     private async Task LiveAsync(HttpContext http) =>
         await RespondAsync(http, await StatusAsync() is null && node.IsRunning ? NoStatus : null);
 
-    private async Task ReadyAsync(HttpContext http) =>
-        await RespondAsync(http, await StatusAsync() is { } status ? WhyNotReady(status) : NoStatus);
+    private async Task ReadyAsync(HttpContext http) => await RespondAsync(
+        http,
+        await StatusAsync() is not { } status ? NoStatus
+        : http.Request.Query.ContainsKey("spare") && status.Figures is not null ? Readiness.WhyNotRebuilt(status)
+        : Readiness.WhyNotReady(status));
 
     private async Task StatusAsync(HttpContext http)
     {

@@ -1,6 +1,7 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
@@ -18,6 +19,7 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
 {
     private readonly PoolController _controller;
     private readonly PoolCommands _commands;
+    private readonly RemovalGuard _removals;
     private readonly Lazy<SpaceCalls> _calls;
 
     public KeySpaces(NodeStore node, NodeLogger log)
@@ -25,7 +27,10 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
         Host = new SpaceHost(node, log);
         _controller = new PoolController(Host, log.For("spaces"));
         var errors = new FrontErrors(log.For("spaces"));
-        _commands = new PoolCommands(Host, _controller, errors);
+        var rescue = new SpaceRescue(Host, _controller, log.For("spaces"));
+        _controller.FoundOrphans += rescue.AdoptComplete;
+        _commands = new PoolCommands(Host, _controller, rescue, errors);
+        _removals = new RemovalGuard(Host, _controller);
         _calls = new(() => new SpaceCalls(Host, errors));
     }
 
@@ -36,11 +41,17 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
 
     /// <summary>All spaces but the default one, as of the latest survey; null unless this node is the
     /// controller.</summary>
-    public IReadOnlyList<SpaceInfo>? Overview =>
-        _controller.Latest is { } survey ? [.. survey.Catalogue.Spaces.Values.Select(survey.Describe)] : null;
+    public IReadOnlyList<SpaceInfo>? Overview => _controller.Latest?.DescribeAll();
 
     /// <inheritdoc/>
-    public bool HasSpaces => !Host.Catalogue.Current.Spaces.IsEmpty;
+    public bool HasSpaces => !Host.Catalogue.Current.Spaces.IsEmpty || _controller.Latest is { Orphans.Count: > 0 };
+
+    /// <inheritdoc/>
+    public RebuildState Rebuild(KeyValueState state, Guid cluster) =>
+        Host.Rebuild(hasCatalogue: state.Find(CatalogueKeys.VersionKeyOf(cluster)) is not null);
+
+    /// <inheritdoc/>
+    public MembershipReply? Check(MembershipRequest request) => _removals.Check(request);
 
     /// <inheritdoc/>
     public SpaceRoute Route(HandshakeRequest request)

@@ -142,7 +142,7 @@ internal sealed class RosterEditor(View view, Roster roster, ProtocolOptions opt
         if (At(address) is { } there) return AddressInUse(there);
         var updated = known with { Address = address };
         var runsThere = node == options.Self.Node && updated.IsAt(options.Addresses.GetValueOrDefault(node, ""));
-        return view.InSync.Contains(node) && !runsThere
+        return view.InSync.Contains(node) && !runsThere && !options.HostFindsPeers
             ? Refuse(
                 MembershipStatus.Unsafe,
                 $"{node} is in service at {known.Address}, and a wrong address would cut it off; stop it, or restart "

@@ -26,10 +26,13 @@ internal static class Rescue
     /// <param name="nodes">The nodes of the new cluster.</param>
     /// <param name="report">Receives report lines: each source's contents, the donor and possible losses.</param>
     /// <param name="bump">See <see cref="BackupInfo.Bumped"/>.</param>
+    /// <param name="known">The newest view of replicas on other machines. With it, an empty cluster is rescued
+    /// too.</param>
     /// <exception cref="BadBackupException">A rescue is not possible.</exception>
     /// <exception cref="NodeFailedException">A node uses one of the directories.</exception>
     public static Rescued Run(
-        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> report, long bump = 0)
+        string target, IReadOnlyList<string> paths, IReadOnlyList<string> nodes, Action<string> report, long bump = 0,
+        View? known = null)
     {
         if (RescueSource.IsDataDirectory(target))
             throw new BadBackupException($"{target} already contains data: it is the data directory of a node");
@@ -39,7 +42,7 @@ internal static class Rescue
         try
         {
             foreach (var path in paths) directories.Add(RescueSource.Open(path));
-            return Run(target, directories, nodes, report, bump);
+            return Run(target, directories, nodes, report, bump, known);
         }
         finally
         {
@@ -51,7 +54,8 @@ internal static class Rescue
     }
 
     private static Rescued Run(
-        string target, List<RescueSource> directories, IReadOnlyList<string> nodes, Action<string> report, long bump)
+        string target, List<RescueSource> directories, IReadOnlyList<string> nodes, Action<string> report, long bump,
+        View? known)
     {
         // Only one replica at a time is loaded and has a working copy, so each is read again when needed.
         var working = Path.Combine(target, Working);
@@ -61,6 +65,7 @@ internal static class Rescue
         var found = directories.Select(directory => directory.Read(copy, null).Found).ToArray();
         SeeThatTheyAreOfOneStore(found);
         var (witness, newest) = found.Select(f => (f.Path, f.View)).MaxBy(f => f.View.Epoch);
+        if (known?.Epoch > newest.Epoch) (witness, newest) = ("another replica", known);
         for (var i = 0; i < found.Length; i++)
         {
             if (found[i].Replayed < newest.Epoch) found[i] = directories[i].Read(copy, newest).Found;
@@ -72,8 +77,8 @@ internal static class Rescue
                     + "other out");
         }
 
-        var best = found.MaxBy(f => f.Usable)!;
-        if (best.Usable == Uid.Zero)
+        var best = found.MaxBy(f => (f.Usable, known is null ? default : f.Replayed))!;
+        if (best.Usable == Uid.Zero && (known is null || best.Replayed == Epoch.Zero))
             throw new BadBackupException("none of the data directories contains a usable write");
         report($"the best data directory is {best.Path}: it has all uids up to {best.Usable}");
         foreach (var line in RescueLosses.Lines(found, best, newest)) report(line);

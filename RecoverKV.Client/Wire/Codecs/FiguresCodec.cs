@@ -30,6 +30,7 @@ internal static class FiguresCodec
         if (figures.ConsoleUrl is { } console) writer.String(21, console);
         if (figures.Archive is { } archive) Write(writer, 22, archive);
         writer.Bool(23, figures.HasSpaces);
+        writer.Int(24, (long)figures.Rebuild);
         writer.End(mark);
     }
 
@@ -66,6 +67,7 @@ internal static class FiguresCodec
                 case 21: figures = figures with { ConsoleUrl = reader.String() }; break;
                 case 22: figures = figures with { Archive = DecodeArchive(reader.Bytes()) }; break;
                 case 23: figures = figures with { HasSpaces = reader.Bool() }; break;
+                case 24: figures = figures with { Rebuild = (RebuildState)Math.Clamp(reader.Int(), 0, 3) }; break;
                 default: reader.Skip(); break;
             }
         }

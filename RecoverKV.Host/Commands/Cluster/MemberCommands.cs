@@ -1,6 +1,7 @@
 using System.CommandLine;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Host.Commands.Spaces;
 using RecoverKV.Server;
 
 namespace RecoverKV.Host.Commands;
@@ -103,12 +104,18 @@ internal static class MemberCommands
             async (parsed, client, cancellation) =>
             {
                 var (replaced, node) = (parsed.GetRequiredValue(old), parsed.GetRequiredValue(name));
+                var leaving = new LeavingNodes(client, context.Terminal, replaced);
+                var hasReplicas = await leaving.SpacesAsync(cancellation) is [_, ..];
+                // Otherwise the replicas wait, so that the new node can take them.
+                if (hasReplicas && (await leaving.RisksAsync(cancellation)).Any(risk => risk.Space != SpaceName.Default))
+                    await leaving.ClearAsync(cancellation);
                 var after = await client.ReplaceMemberAsync(
                     replaced, node, parsed.GetRequiredValue(address), null, cancellation);
                 await ReportAddedAsync(
                     context.Terminal, parsed, after, node,
                     parsed.GetValue(wait) ? new Promotion(client, context.Terminal, node, replaced) : null,
                     cancellation);
+                if (hasReplicas && parsed.GetValue(wait)) await leaving.ClearAsync(cancellation);
                 return ExitCode.Done;
             });
         command.Add(old);
@@ -127,6 +134,7 @@ internal static class MemberCommands
                 var node = parsed.GetRequiredValue(name);
                 var before = await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation);
                 var isListed = before.Members.Any(member => member.Name == node);
+                if (isListed) await new LeavingNodes(client, context.Terminal, node).ClearAsync(cancellation);
                 if (isListed) await client.RemoveMemberAsync(node, before.Version, cancellation);
                 var text = isListed
                     ? $"Removed {node}. It can be stopped now."

@@ -15,7 +15,7 @@ internal static class StatusCommand
         var node = Arguments.NeverEmpty(new Argument<string>("NODE")
         {
             Description =
-                "Show only this node, and exit with code 0 if it serves or 1 if not. Useful as a health check.",
+                "Show only this node, and exit with code 0 if it is ready or 1 if not. Useful as a health check.",
             Arity = ArgumentArity.ZeroOrOne,
         });
         var json = new Option<bool>("--json") { Description = "Print JSON instead of a table." };
@@ -34,10 +34,14 @@ internal static class StatusCommand
                     return ExitCode.Done;
                 }
 
-                var one = Find([.. overview.Nodes, .. overview.Others], name);
+                var one = await AskSpareAsync(client, overview, name, cancellation)
+                    ?? Find([.. overview.Nodes, .. overview.Others], name);
                 context.Terminal.Out.Write(
                     asJson ? StatusJson.OfNode(one, overview, spaces) : spaces.AddTo(StatusText.OfNode(one, overview)));
-                return one.IsServing ? ExitCode.Done : ExitCode.Negative;
+                var reason = Readiness.WhyNotReady(one);
+                if (reason is not null && reason == Readiness.WhyNotRebuilt(one))
+                    context.Terminal.Error.WriteLine($"{Failures.Prefix}{reason}");
+                return reason is null ? ExitCode.Done : ExitCode.Negative;
             });
         command.Add(node);
         command.Add(json);
@@ -52,6 +56,13 @@ internal static class StatusCommand
             .ExceptBy(nodes.Select(node => node.Node), other => other.Node);
         return new StatusOverview(nodes) { Others = [.. others] };
     }
+
+    private static async Task<NodeStatus?> AskSpareAsync(
+        RecoverKvClient client, StatusOverview overview, string name, CancellationToken cancellation) =>
+        overview.Pool.Where(node => node.IsSpare && node.Node == name).ToArray() is [var spare, ..]
+        && await client.StatusAtAsync(spare.Address, cancellation) is { } status && status.Node == name
+            ? status
+            : null;
 
     // The status of the nodes needs neither a quorum nor a role, so it is shown even if this fails.
     private static async Task<IReadOnlyList<SpaceInfo>> ListSpacesAsync(

@@ -11,14 +11,20 @@ internal sealed class MoveWaiter(Terminal terminal)
     public async Task<int> WaitAsync(
         ParseResult parsed, RecoverKvClient client, Func<SpaceInfo, bool> isMoved, CancellationToken cancellation)
     {
+        if (!parsed.GetValue(NoWait)) await WaitAsync(client, isMoved, cancellation);
+        return ExitCode.Done;
+    }
+
+    public async Task WaitAsync(RecoverKvClient client, Func<SpaceInfo, bool> isMoved, CancellationToken cancellation)
+    {
         using var progress = new StepProgress(terminal);
-        for (; !parsed.GetValue(NoWait); await Task.Delay(500, cancellation))
+        for (; ; await Task.Delay(500, cancellation))
         {
             try
             {
                 var open = (await client.ListSpacesAsync(cancellation))
-                    .Where(space => isMoved(space) && space.State is not (SpaceState.Ready or SpaceState.Degraded))
-                    .ToList();
+                    .Where(space => isMoved(space) && !space.IsOrphaned)
+                    .Where(space => space.State is not (SpaceState.Ready or SpaceState.Degraded)).ToList();
                 if (open is not [var first, ..]) break;
                 progress.Show($"{open.Count} left; {first.Name} is {SpaceText.Name(first.State)}", 0);
             }
@@ -27,7 +33,5 @@ internal sealed class MoveWaiter(Terminal terminal)
                 throw new OutcomeUnknownException($"The moves have begun, but cannot be followed. {e.Message}");
             }
         }
-
-        return ExitCode.Done;
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Spaces;
 
 namespace RecoverKV.Host.Commands;
 
@@ -10,6 +11,9 @@ internal static class PoolCommands
         "pool", "Show, drain and rebalance the nodes of key spaces")
     {
         List(context),
+        LeaveCommands.OkToStop(context),
+        LeaveCommands.Vacate(context),
+        RescueCommands.Adopt(context),
         Planned(context, "drain", "Move all replicas of key spaces off a node", Arguments.Node()),
         Undrain(context),
         Planned(context, "rebalance", "Spread the replicas evenly over zones and nodes", null),

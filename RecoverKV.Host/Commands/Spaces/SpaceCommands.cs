@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.Spaces;
 
 namespace RecoverKV.Host.Commands;
 
@@ -9,9 +10,10 @@ internal static class SpaceCommands
     public static Command Create(CommandContext context) => new("space", "Create, move and delete key spaces")
     {
         New(context), List(context), Show(context), Set(context), Move(context), Delete(context),
+        RescueCommands.Rescue(context),
     };
 
-    private static Argument<string> Name()
+    public static Argument<string> Name()
     {
         var name = new Argument<string>("NAME") { Description = "The name of the key space." };
         name.Validators.Add(result =>
@@ -110,6 +112,7 @@ internal static class SpaceCommands
     private static Command Delete(CommandContext context)
     {
         var (name, confirm) = (Name(), ArchiveOptions.Text("--confirm", "NAME", "The name again. Required."));
+        var strict = Arguments.Flag("--if-archived", "Keep the space and fail, unless its archive has every write.");
         var command = context.NewPoolCommand("delete", "Delete a key space with all its data", parsed =>
         {
             var space = parsed.GetRequiredValue(name);
@@ -118,14 +121,20 @@ internal static class SpaceCommands
                     $"this deletes all data of {space}; to go ahead, repeat its name after --confirm");
             return async (client, cancellation) =>
             {
-                await client.DeleteSpaceAsync(space, space, cancellation);
-                JsonOutput.Print(
-                    context.Terminal, parsed, $"Key space {space} deleted", json => json.WriteString("space", space));
+                var action = parsed.GetValue(strict) ? PoolAction.DeleteIfArchived : PoolAction.Delete;
+                var result = await client.SendAsync(new PoolCommand(action, Guid.NewGuid(), space), cancellation);
+                RescueCommands.Warn(context.Terminal, result);
+                JsonOutput.Print(context.Terminal, parsed, $"Key space {space} deleted", json =>
+                {
+                    json.WriteString("space", space);
+                    json.WriteStrings("warnings", result.Warnings ?? []);
+                });
                 return ExitCode.Done;
             };
         });
         command.Add(name);
         command.Add(confirm);
+        command.Add(strict);
         return command;
     }
 }

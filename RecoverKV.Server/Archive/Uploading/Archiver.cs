@@ -52,6 +52,28 @@ internal sealed class Archiver : IAsyncDisposable
         await ((Task)StepAsync(isLast: true, limit.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Uploads until the archive can restore every write. Returns what it lacks when the time is over, or
+    /// null.</summary>
+    public async Task<string?> CompleteAsync(TimeSpan time)
+    {
+        using var limit = new CancellationTokenSource(time);
+        for (NodeStatus? status = null; ; await Task.Delay(100))
+        {
+            var start = ArchiveHealth.Now;
+            // A last step would not start the first snapshot.
+            await ((Task)StepAsync(isLast: Figures.Age is not null, limit.Token))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var (archive, earlier) = (Figures, status);
+            status = await _node.Gateway.StatusAsync();
+            if (archive.Age <= ArchiveHealth.Now - start && archive.Revision == status?.Revision
+                && status.Uid == status.AppliedUid && status.Revision == earlier?.Revision)
+                return null;
+            if (!limit.IsCancellationRequested) continue;
+            return (archive.Revision > 0 ? $"it ends at revision {archive.Revision}" : "it has no restorable point")
+                + $", and the space is at revision {status?.Revision}: {archive.Problem ?? "the upload takes too long"}";
+        }
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

@@ -10,25 +10,27 @@ namespace RecoverKV.Server.Spaces.Control;
 /// <summary>
 /// The catalogue in the default space: one reserved key for each record, and one with the version, on which every
 /// change is conditional. The keys have the cluster id in their names, so a restored copy does not take over the
-/// original's spaces. If they are missing, as after a restore in place, the nodes' copies replace them. Not
-/// thread-safe.
+/// original's spaces. If they are missing, this cluster's copies on the nodes replace them. Not thread-safe.
 /// </summary>
 internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
 {
     /// <summary>What is added to the version when the nodes' copies replace the keys.</summary>
     public const long RepairGap = 1_000_000;
 
-    private readonly string _prefix = $"\0grpc-pool/{cluster:N}/";
+    private readonly string _prefix = PrefixOf(cluster);
 
     // The version in the default space, and the revision at which it was written.
     private (long Version, long Revision) _stored;
 
     public Guid Cluster => cluster;
 
-    private Key VersionKey => $"{_prefix}version";
+    private Key VersionKey => VersionKeyOf(cluster);
 
     private int RecordsPerWrite =>
         Math.Clamp(host.Settings.ProtocolOptions(Guid.Empty, 1, 0).MaxTransactionOperations - 1, 1, 32);
+
+    /// <summary>The key that a default space has if it has a catalogue.</summary>
+    public static Key VersionKeyOf(Guid cluster) => $"{PrefixOf(cluster)}version";
 
     /// <summary>Brings this node's copy up to date.</summary>
     /// <exception cref="RecoverKvException">The default space is not available.</exception>
@@ -39,6 +41,8 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
             Principal.Node,
             new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: KeyRange.Only(VersionKey)));
         if (page?.Status != ReadStatus.Done) throw new NotDoneException("the default space is not available");
+        if (host.Catalogue.Own is { Catalogue.Version: > 0 } own && own.Cluster != cluster)
+            await host.Catalogue.ReplaceAsync(Catalogue.Empty, cluster);
         if (page.Items is not [var item])
         {
             _stored = default;
@@ -50,10 +54,10 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         var items = (await client.RangeAsync(KeyRange.Prefix(_prefix), stop)).Items.ToLookup(i => i.Key == VersionKey);
         if (items[true].ToList() is not [var head]) throw Conflict();
         var stored = Decode<CatalogueDelta>(head.Value);
-        await host.Catalogue.MergeAsync(
-            stored with { Records = [.. items[false].Select(i => Decode<CatalogueRecord>(i.Value))] });
+        stored = stored with { Records = [.. items[false].Select(i => Decode<CatalogueRecord>(i.Value))] };
+        await host.Catalogue.MergeAsync(stored, cluster);
         if (host.Catalogue.Current.Pool != stored.Pool)
-            throw new NotDoneException($"{host.Catalogue.Root} belongs to another pool; move it away");
+            await host.Catalogue.ReplaceAsync(Catalogue.Empty.With(stored), cluster);
         _stored = (stored.Version, head.ModRevision);
     }
 
@@ -67,7 +71,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         if (_stored.Version == 0) missing = missing with { Version = missing.Version + RepairGap };
         foreach (var records in chunks)
             await WriteAsync(missing with { Records = records }, isComplete: records == chunks[^1], stop);
-        await host.Catalogue.MergeAsync(missing);
+        await host.Catalogue.MergeAsync(missing, cluster);
     }
 
     /// <summary>Changes the catalogue. A long list takes several versions.</summary>
@@ -79,9 +83,11 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
             var delta = host.Catalogue.Current.Next(cluster, records);
             if (delta.Since != _stored.Version) throw Conflict();
             await WriteAsync(delta, isComplete: true, stop);
-            await host.Catalogue.MergeAsync(delta);
+            await host.Catalogue.MergeAsync(delta, cluster);
         }
     }
+
+    private static string PrefixOf(Guid cluster) => $"\0grpc-pool/{cluster:N}/";
 
     private static T Decode<T>(ReadOnlyMemory<byte> json) => NodeJson.Decode<T>(json.Span);
 

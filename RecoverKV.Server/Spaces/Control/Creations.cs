@@ -59,6 +59,6 @@ internal sealed class Creations
 
         bool IsDue(SpaceRecord space) => space.Phase == SpacePhase.Founding
             ? space.Name == wantedName || _idle[space.Id].Elapsed >= Founding
-            : _idle[space.Id].Elapsed >= Restoring;
+            : _idle[space.Id].Elapsed >= (space.IsRescued ? Founding : Restoring);
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.State;
@@ -13,16 +12,14 @@ namespace RecoverKV.Server.Spaces.Control;
 
 /// <summary>Carries out the commands of clients. Each needs the role root in the default space, and runs once however
 /// often it is sent. Thread-safe.</summary>
-internal sealed class PoolCommands(SpaceHost host, PoolController controller, FrontErrors errors)
+internal sealed class PoolCommands(SpaceHost host, PoolController controller, SpaceRescue rescue, FrontErrors errors)
 {
     private const int MaxRunning = 64, MaxRemembered = 256;
 
     // Shorter than the time after which a client takes the node for silent.
     private static readonly TimeSpan ReplyWithin = TimeSpan.FromMilliseconds(350);
 
-    // The first call to a node opens a connection and loads code, which a busy machine may not finish in one survey.
-    private static readonly TimeSpan FirstResponseWithin = TimeSpan.FromSeconds(15);
-
+    private readonly SpaceCreation _creation = new(host, controller);
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<Guid, Task<PoolResult>> _commands = [];
 
@@ -82,9 +79,13 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
             {
                 PoolAction.List => List(await controller.EditAsync(_ => []), command),
                 PoolAction.Backup => await RelayBackupAsync(command),
-                PoolAction.Upload => await controller.Creations.RunAsync(command.SpaceId, () => UploadAsync(command)),
-                PoolAction.Create or PoolAction.BeginRestore or PoolAction.FinishRestore =>
-                    await controller.Creations.RunAsync(command.SpaceId, () => CreateAsync(command, principal)),
+                PoolAction.CheckStop => CheckStop(await controller.EditAsync(_ => []), command),
+                PoolAction.Rescue or PoolAction.Adopt => await rescue.RunAsync(command),
+                PoolAction.Delete or PoolAction.DeleteIfArchived => await DeleteAsync(command),
+                PoolAction.Upload =>
+                    await controller.Creations.RunAsync(command.SpaceId, () => _creation.UploadAsync(command)),
+                PoolAction.Create or PoolAction.BeginRestore or PoolAction.BeginReplace or PoolAction.FinishRestore =>
+                    await controller.Creations.RunAsync(command.SpaceId, () => _creation.CreateAsync(command, principal)),
                 _ => await EditAsync(command),
             };
             if (!command.IsQuery && command.Action is not (PoolAction.Upload or PoolAction.BeginRestore))
@@ -109,17 +110,56 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
         }
     }
 
-    private static string Describe(PoolCommand command) =>
-        (command.Action == PoolAction.FinishRestore ? "restore" : command.Action.ToString().ToLowerInvariant())
-        + (command.Space is { } space ? $" the key space {space}" : $" {command.Node ?? "the pool"}");
+    private static string Describe(PoolCommand command) => command.Action switch
+    {
+        PoolAction.FinishRestore => "restore",
+        PoolAction.BeginReplace => "replace",
+        PoolAction.DeleteIfArchived => "delete",
+        var action => action.ToString().ToLowerInvariant(),
+    } + (command.Space is { } space
+        ? $" the key space {space}"
+        : $" {command.Node ?? string.Join(", ", command.Nodes ?? ["the pool"])}");
 
     private static PoolResult List(PoolSurvey survey, PoolCommand command) => command.Space is null
-        ? new PoolResult
+        ? new PoolResult { Spaces = survey.DescribeAll(), Nodes = survey.DescribeNodes() }
+        : new PoolResult
         {
-            Spaces = [.. survey.Catalogue.Spaces.Values.Select(survey.Describe)],
-            Nodes = survey.DescribeNodes(),
-        }
-        : new PoolResult { Spaces = [survey.Describe(new CatalogueEditor(survey, command).Space)] };
+            Spaces =
+            [
+                survey.DescribeAll().Find(space => space.Name == command.Space)
+                ?? survey.Describe(CatalogueEditor.Find(survey.Catalogue, command)),
+            ],
+        };
+
+    private static PoolResult CheckStop(PoolSurvey survey, PoolCommand command) =>
+        new() { Risks = Impact.OfStopping(survey, new CatalogueEditor(survey, command).Nodes) };
+
+    private async Task<PoolResult> DeleteAsync(PoolCommand command)
+    {
+        var isStrict = command.Action == PoolAction.DeleteIfArchived;
+        var missing = command.SpaceId == Guid.Empty && (isStrict || host.Settings.Archive is not null)
+            && await CompleteArchiveAsync(command) is { } cause
+                ? $"the archive of {command.Space} is not known to be complete: {cause.TrimEnd('.')}"
+                : null;
+        if (missing is not null && isStrict) throw new SpaceException(SpaceError.Unavailable, missing);
+        await EditAsync(command with { Action = PoolAction.Delete });
+        return new PoolResult { Warnings = missing is null ? [] : [missing] };
+    }
+
+    // Returns what is missing.
+    private async Task<string?> CompleteArchiveAsync(PoolCommand command)
+    {
+        var survey = await controller.EditAsync(_ => []);
+        if (!survey.Catalogue.Spaces.TryGetValue(CatalogueEditor.Checked(command.Space), out var space))
+            return survey.Orphans.Any(orphan => orphan.Space.Name == command.Space) ? "the space is orphaned" : null;
+        if (space.Phase != SpacePhase.Open) return null;
+        if (survey.LeaderOf(space) is not var (node, _))
+            return "the space has no quorum, so the writes since its last upload are missing";
+        var response = await host.CallAsync(
+            host.Catalogue.Find(node), new NodeCall.CompleteArchive(space.Id), 2 * NodeCalls.ArchiveTime,
+            controller.Stopping);
+        return response.Failure;
+    }
 
     private async Task<PoolResult> RelayBackupAsync(PoolCommand command)
     {
@@ -135,8 +175,7 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
     private async Task<PoolResult> EditAsync(PoolCommand command)
     {
         List<SpaceMove> moves = [];
-        if (command.Action is PoolAction.Create or PoolAction.BeginRestore or PoolAction.Drain or PoolAction.Undrain)
-            await CheckUpgradedAsync();
+        if (command.Action is PoolAction.Drain or PoolAction.Undrain) await _creation.CheckUpgradedAsync();
         var after = await controller.EditAsync(survey =>
         {
             var editor = new CatalogueEditor(survey, command);
@@ -145,66 +184,5 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Fr
             return command.IsDryRun ? [] : changes;
         });
         return command.Action == PoolAction.Update ? List(after, command) : new PoolResult { Moves = moves };
-    }
-
-    // A node that does not respond may run an older release, which could become the sequencer.
-    private async Task CheckUpgradedAsync()
-    {
-        for (var clock = Stopwatch.StartNew(); host.Catalogue.Current.Version == 0;)
-        {
-            var survey = await controller.EditAsync(_ => []);
-            if (survey.Catalogue.Version > 0 || survey.Nodes.Values.FirstOrDefault(n => n.Report is null) is not { } node)
-                return;
-            if (clock.Elapsed >= FirstResponseWithin)
-                throw new SpaceException(
-                    SpaceError.NeedsUpgrade,
-                    $"the first key space needs all nodes running and upgraded: {node.Problem}");
-            await Task.Delay(ReplyWithin, controller.Stopping);
-        }
-    }
-
-    private SpaceRecord NewSpace(PoolCommand command) =>
-        host.Catalogue.Current.ById.GetValueOrDefault(command.SpaceId) is { Phase: not SpacePhase.Deleted } space
-            ? space
-            : throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created");
-
-    private Task<NodeResponse> CallFirstAsync(SpaceRecord space, NodeCall call, TimeSpan timeout) =>
-        host.CallAsync(host.Catalogue.Find(space.Nodes[0])!, call, timeout, controller.Stopping);
-
-    private async Task<PoolResult> UploadAsync(PoolCommand command)
-    {
-        var upload = new NodeCall.Upload(command.SpaceId, command.Offset, command.Data ?? []);
-        (await CallFirstAsync(NewSpace(command), upload, TimeSpan.FromSeconds(30))).OrThrow();
-        return new PoolResult();
-    }
-
-    private async Task<PoolResult> CreateAsync(PoolCommand command, Principal principal)
-    {
-        if (command.Administrator is { } name && !Principal.IsName(name)
-            || command.PasswordHash is { } hash && !PasswordHash.IsValid(hash))
-            throw new SpaceException(SpaceError.Invalid, "the administrator's name or password is invalid");
-        if (command is { Administrator: not null, PasswordHash: null } && !host.Settings.Tls.On)
-            throw new SpaceException(SpaceError.Invalid, "without TLS, the administrator needs a password");
-        if (host.Catalogue.Current.Spaces.GetValueOrDefault(command.Space ?? "")?.Phase == SpacePhase.Founding)
-            await controller.EditAsync(survey => controller.Creations.DeleteAbandoned(survey, command.Space));
-        if (command.Action != PoolAction.FinishRestore) await EditAsync(command);
-        if (command.Action == PoolAction.BeginRestore) return new PoolResult();
-
-        var space = NewSpace(command);
-        var prepare = new NodeCall.Prepare(
-            space.Id, command.Bump, command.Administrator, command.PasswordHash,
-            host.Default.Current!.Access.State.IsEnabled,
-            principal is { Kind: PrincipalKind.User, Login: 0 } ? principal.Name : null);
-        var response = await CallFirstAsync(space, prepare, 1.1 * SpaceFounding.TimeFor(space));
-        // No client has used it, so a space that has failed to form can be deleted.
-        var after = await controller.EditAsync(survey => NewSpace(command) switch
-        {
-            { Phase: SpacePhase.Open } => [],
-            var current when response.Failure is null =>
-                [current with { Phase = SpacePhase.Open, Cluster = survey.Describe(current).Cluster }],
-            var current => [current.Delete()],
-        });
-        if (after.Catalogue.ById[space.Id].Phase != SpacePhase.Open) response.OrThrow();
-        return List(after, command);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
@@ -21,6 +22,7 @@ internal sealed class PoolController : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<string, long> _handedOverAt = [];
+    private readonly ConcurrentDictionary<string, string> _announced = [];
     private readonly Wakeup _wakeup = new();
     private readonly SpaceHost _host;
     private readonly Action<LoggedEvent> _log;
@@ -31,8 +33,15 @@ internal sealed class PoolController : IAsyncDisposable
     public PoolController(SpaceHost host, Action<LoggedEvent> log)
     {
         (_host, _log, Stopping) = (host, log, _stop.Token);
+        host.Announced = node =>
+        {
+            if (_announced.TryAdd(node.Node.Name, node.Endpoint)) _wakeup.Signal();
+        };
         _running = Task.Run(RunAsync);
     }
+
+    /// <summary>Raised after a round that has found orphaned replicas.</summary>
+    public event Action<PoolSurvey>? FoundOrphans;
 
     public CancellationToken Stopping { get; }
 
@@ -41,17 +50,22 @@ internal sealed class PoolController : IAsyncDisposable
 
     public Creations Creations { get; } = new();
 
+    private bool HasWork =>
+        _host.Catalogue.Current.Version > 0 || !_announced.IsEmpty || Latest is { Orphans.Count: > 0 };
+
     /// <summary>Surveys the pool, and commits the changes that follow from that.</summary>
+    /// <param name="edit">Gives the changes.</param>
+    /// <param name="adopts">See <see cref="NodeCall.Sync.Adopts"/>.</param>
     /// <returns>The pool after the nodes have got them.</returns>
     /// <exception cref="RecoverKvException">This node cannot change the catalogue now, or the edit has
     /// refused.</exception>
-    public async Task<PoolSurvey> EditAsync(Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit)
+    public async Task<PoolSurvey> EditAsync(Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit, bool adopts = false)
     {
         await _turn.WaitAsync(Stopping);
         try
         {
             var (keys, surveyor) = await LoadAsync() ?? throw new NotDoneException("this node is not the sequencer");
-            var survey = Latest = await surveyor.RunAsync(Stopping);
+            var survey = Latest = await surveyor.RunAsync(adopts, Stopping);
             await keys.RepairAsync(Stopping);
             var (changes, catalogue) = (edit(survey).ToList(), survey.Catalogue);
             if (catalogue.Version == 0 && changes.Count == 0) return survey;
@@ -63,7 +77,7 @@ internal sealed class PoolController : IAsyncDisposable
             await keys.CommitAsync(changes, Stopping);
             foreach (var space in changes.OfType<SpaceRecord>()) Log(space);
             if (changes.Exists(record => record is SpaceRecord { Planned: not null })) _wakeup.Signal();
-            return Latest = await surveyor.RunAsync(Stopping);
+            return Latest = await surveyor.RunAsync(adopts, Stopping);
         }
         finally
         {
@@ -96,12 +110,13 @@ internal sealed class PoolController : IAsyncDisposable
         {
             if (status?.Sequencer is { } sequencer && sequencer != _host.Self) (_checked, _tenure) = (view, null);
             Latest = null;
+            _announced.Clear();
             return null;
         }
 
         if (_tenure?.Keys.Cluster != cluster)
         {
-            _tenure = (new CatalogueKeys(_host, cluster), new Surveyor(_host, cluster));
+            _tenure = (new CatalogueKeys(_host, cluster), new Surveyor(_host, cluster, _announced));
             Creations.Reset();
         }
 
@@ -129,14 +144,14 @@ internal sealed class PoolController : IAsyncDisposable
         }
     }
 
-    // A cluster without spaces looks for a catalogue only once in each view.
+    // A cluster without spaces looks for a catalogue only once in each view, or when a node asks.
     private async Task<bool> IsInChargeAsync()
     {
-        if (_host.Catalogue.Current.Version == 0 && ReferenceEquals(_host.Default.View, _checked)) return false;
+        if (!HasWork && ReferenceEquals(_host.Default.View, _checked)) return false;
         await _turn.WaitAsync(Stopping);
         try
         {
-            return await LoadAsync() is not null && _host.Catalogue.Current.Version > 0;
+            return await LoadAsync() is not null && HasWork;
         }
         finally
         {
@@ -149,6 +164,7 @@ internal sealed class PoolController : IAsyncDisposable
     {
         var survey = await EditAsync(found =>
             [.. Creations.DeleteAbandoned(found), .. Reconciler.Decide(found, _host.Settings.Pool.AutoReplaceAfter)]);
+        if (survey.Orphans.Count > 0 && _tenure is { Surveyor.AwaitsProof: false }) FoundOrphans?.Invoke(survey);
         foreach (var (name, at) in _handedOverAt)
         {
             if (Stopwatch.GetElapsedTime(at) > HandoverInterval) _handedOverAt.Remove(name);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Server.Spaces.Hosting;
@@ -8,7 +9,11 @@ namespace RecoverKV.Server.Spaces.Control;
 
 /// <summary>Exchanges the catalogue with all nodes, and collects their reports. Gossip only suggests whom to ask. Not
 /// thread-safe.</summary>
-internal sealed class Surveyor(SpaceHost host, Guid cluster)
+/// <param name="host">This node.</param>
+/// <param name="cluster">The id of the default space.</param>
+/// <param name="announced">The addresses of the nodes that wait for a controller. One stays while it has orphaned
+/// replicas.</param>
+internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionary<string, string> announced)
 {
     // A node that is known to be down holds a round up only briefly. Its response counts for the next one.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3), Brief = TimeSpan.FromMilliseconds(200);
@@ -23,57 +28,91 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster)
         public Stopwatch Down { get; } = new();
     }
 
-    public async Task<PoolSurvey> RunAsync(CancellationToken stop)
+    /// <summary>Whether this cluster seems to be restored in the place of a former one, but has no proof yet.</summary>
+    public bool AwaitsProof { get; private set; }
+
+    /// <param name="adopts">See <see cref="NodeCall.Sync.Adopts"/>.</param>
+    /// <param name="stop">Ends the survey.</param>
+    public async Task<PoolSurvey> RunAsync(bool adopts, CancellationToken stop)
     {
         while (true)
         {
             var catalogue = host.Catalogue.Current;
-            var nodes = await Task.WhenAll([.. Nodes(catalogue).Select(node => AskAsync(catalogue, node, stop))]);
+            var nodes = await Task.WhenAll([.. Nodes(catalogue).Select(n => AskAsync(catalogue, n, adopts, stop))]);
             stop.ThrowIfCancellationRequested();
+            AwaitsProof = host.Catalogue.Current.Version == 0 && await TakeOverAsync(nodes) == false;
             // A node has had a later catalogue, which may name further nodes.
             if (ReferenceEquals(catalogue, host.Catalogue.Current)) return new PoolSurvey(catalogue, nodes);
         }
     }
 
+    // Continues the catalogue of the cluster in whose place this one runs. Null if it runs elsewhere, in which case it
+    // never contacts that catalogue's nodes.
+    private async Task<bool?> TakeOverAsync(SurveyedNode[] nodes)
+    {
+        var members = host.Default.View!.Nodes;
+        var offered = nodes.Select(node => _peers[node.Name].Last.Former).OfType<CatalogueDelta>()
+            .Select(Catalogue.Empty.With)
+            .Where(former => former.HasMajority(old => members.Any(member => member.Node == old.Name
+                && member.Endpoint.Equals(old.Address, StringComparison.OrdinalIgnoreCase))))
+            .ToList();
+        // The members come first, and know best which pool was the last.
+        if (offered.Where(former => former.Pool == offered[0].Pool).MaxBy(former => former.Version) is not { } latest)
+            return null;
+        if (!await host.Exchange.HasTakenOverAsync(latest, cluster)) return false;
+        await host.Catalogue.MergeAsync(latest.After(0), cluster);
+        return true;
+    }
+
     private IEnumerable<SurveyedNode> Nodes(Catalogue catalogue)
     {
         var node = host.Default.Current!;
-        return node.View!.AllNodes.Where(n => !n.IsUnnamed).Select(n => Of(n.Node, n.Endpoint, !n.IsObserver))
-            .Concat(node.Network.Pool.Where(n => n.IsSpare).Select(n => Of(n.Node, n.Address, true)))
-            .Concat(catalogue.Spaces.Values.SelectMany(space => space.Hosts).Distinct()
-                .Select(name => new SurveyedNode(catalogue.Nodes[name], false, null)))
+        var hosts = catalogue.ById.Values.SelectMany(space => space.Hosts).ToHashSet();
+        return node.View!.AllNodes.Where(n => !n.IsUnnamed)
+            .Select(n => Of(n.Node, n.Endpoint, n.IsObserver ? NodeRole.Outside : NodeRole.Member))
+            .Concat(node.Network.Pool.Where(n => n.IsSpare).Select(n => Of(n.Node, n.Address, NodeRole.Spare)))
+            .Concat(catalogue.Nodes.Values.Where(n => n.Role == NodeRole.Member)
+                .Select(n => Of(n.Name, n.Address, NodeRole.Outside)))
+            .Concat(hosts.Select(name => Of(name, catalogue.Nodes[name].Address, null)))
+            .Concat(announced.Select(n => Of(n.Key, n.Value, null)))
             .DistinctBy(n => n.Name);
 
-        SurveyedNode Of(string name, string address, bool takesReplicas) => new(
-            (catalogue.Nodes.GetValueOrDefault(name) ?? new NodeRecord(name, "", "")) with { Address = address },
-            takesReplicas, null);
+        SurveyedNode Of(string name, string address, NodeRole? role)
+        {
+            var known = catalogue.Nodes.GetValueOrDefault(name) ?? new NodeRecord(name, "", "");
+            var record = known with { Address = address, Role = role ?? known.Role };
+            return new SurveyedNode(record, role is NodeRole.Member or NodeRole.Spare, null);
+        }
     }
 
-    private async Task<SurveyedNode> AskAsync(Catalogue catalogue, SurveyedNode node, CancellationToken stop)
+    private async Task<SurveyedNode> AskAsync(
+        Catalogue catalogue, SurveyedNode node, bool adopts, CancellationToken stop)
     {
         if (!_peers.TryGetValue(node.Name, out var peer)) peer = _peers[node.Name] = new Peer();
         var call = peer.Call ??= host.CallAsync(
             Member.Parse($"{node.Name}@{node.Record.Address}")!,
-            new NodeCall.Sync(cluster, catalogue.After(peer.Version)),
+            new NodeCall.Sync(cluster, catalogue.After(peer.Version), adopts),
             Timeout, stop);
         await ((Task)(peer.Down.IsRunning ? call.WaitAsync(Brief, stop) : call))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (call.IsCompleted) (peer.Last, peer.Call) = (await call, null);
+        if (peer.Last.Report is not { Orphans: [_, ..] }) announced.TryRemove(node.Name, out _);
         if (peer.Last.Report is not { } report)
         {
             peer.Down.Start();
             // It may return with an empty disk.
             peer.Version = 0;
             // An address from gossip counts only once the node has responded there.
-            var known = catalogue.Nodes.GetValueOrDefault(node.Name, node.Record);
+            var known = catalogue.Nodes.GetValueOrDefault(node.Name, node.Record) with { Role = node.Record.Role };
             return node with { Record = known, Problem = peer.Last.Failure, DownFor = peer.Down.Elapsed };
         }
 
         peer.Down.Reset();
         peer.Version = report.Version;
-        // A spare may have been part of another pool, so only a member's catalogue can be the first.
-        if (catalogue.Version > 0 || host.Default.View!.Nodes.Any(member => member.Node == node.Name))
-            await host.Catalogue.MergeAsync(peer.Last.Delta);
-        return node with { Record = node.Record with { Zone = report.Zone }, Report = report };
+        // A node of 0.3.0 does not know which cluster its catalogue belongs to.
+        if (catalogue.Version > 0 || report.Default is not null || peer.Last.Delta?.Pool == cluster)
+            await host.Catalogue.MergeAsync(peer.Last.Delta, cluster);
+        return new SurveyedNode(
+            node.Record with { Zone = report.Zone }, node.TakesReplicas && !report.IsForeign, report);
     }
 }

@@ -19,6 +19,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly SpaceHost _host;
     private readonly NodeLogger _log;
+    private long _closedUntil;
 
     public HostedSpace(SpaceHost host, NodeStore store, NodeLogger log)
     {
@@ -45,7 +46,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     public SpaceRecord Record => _host.RecordOf(Id);
 
     /// <inheritdoc/>
-    public bool IsOpen => Record.Phase == SpacePhase.Open;
+    public bool IsOpen => Record.Phase == SpacePhase.Open && Environment.TickCount64 >= _closedUntil;
 
     /// <inheritdoc/>
     public RateLimits Limits => Record is var space ? new RateLimits(space.RateLimit, space.UserRateLimit) : default;
@@ -101,6 +102,18 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
 
     public async Task<ReplicaReport> ReportAsync() => ReplicaReport.Of(
         Id, await StatusAsync(), Node.Access.State.IsEnabled, _host.PortProblems.GetValueOrDefault(Id));
+
+    /// <summary>Turns clients away, and uploads all their writes. It stays closed for a few seconds more, in which it
+    /// is to be deleted.</summary>
+    /// <returns>What the archive lacks; null if it is complete.</returns>
+    public async Task<string?> CompleteArchiveAsync(TimeSpan limit)
+    {
+        if (Archiver is null) return $"its sequencer {_host.Self} has no recoverkv.archive.url";
+        _closedUntil = Environment.TickCount64 + (long)limit.TotalMilliseconds + 1000;
+        var missing = await Archiver.CompleteAsync(limit);
+        _closedUntil = missing is null ? Environment.TickCount64 + 15_000 : 0;
+        return missing;
+    }
 
     /// <summary>Uploads the last writes, hands over if it is the sequencer, and writes a last checkpoint.</summary>
     public async Task LeaveAsync()

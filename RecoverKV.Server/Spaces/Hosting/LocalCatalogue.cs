@@ -7,24 +7,39 @@ using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
 
-/// <summary>A node's copy of the catalogue, from which its spaces start and serve while the default space is down. The
-/// file <c>spaces/catalogue</c> has a line with the format and a CRC-32, and then JSON. Thread-safe.</summary>
+/// <summary>A node's copy of the catalogue, from which its spaces start and serve while the default space is down. A
+/// copy that belongs to another default space is set aside, and only describes the orphaned replicas.
+/// Thread-safe.</summary>
 internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> log)
 {
+    private const string FormerPrefix = "former-catalogue-";
+
     private readonly Lock _gate = new();
     private readonly RepeatedProblem _problems = new(LogEvents.CatalogueFailed, log);
-    private volatile Catalogue _current = Catalogue.Empty;
+    private volatile Copy _copy = new(Catalogue.Empty, Guid.Empty);
+    private volatile Catalogue[] _former = [];
     private long _saved;
 
     /// <summary>Raised after each change.</summary>
     public event Action? Changed;
 
-    public Catalogue Current => _current;
+    /// <summary>A catalogue, with the id of the default space whose controller may change it.</summary>
+    public sealed record Copy(Catalogue Catalogue, Guid Cluster)
+    {
+        public CatalogueDelta After(long version) => Catalogue.After(version) with { Cluster = Cluster };
+    }
+
+    public Copy Own => _copy;
+
+    public Catalogue Current => _copy.Catalogue;
+
+    /// <summary>The copies that were set aside, the latest first.</summary>
+    public IReadOnlyList<Catalogue> Former => _former;
 
     /// <summary>The directory of all key spaces. It exists only in a pool that has had one.</summary>
     public string Root { get; } = Path.Combine(settings.Data, DirectoryContents.Spaces);
 
-    private string FilePath => Path.Combine(Root, "catalogue");
+    private string FilePath => Path.Combine(Root, CatalogueFile.Name);
 
     /// <summary>The data directory of this node's replica of a space.</summary>
     public string DirectoryOf(SpaceRecord space) => Path.Combine(Root, space.Directory);
@@ -32,48 +47,93 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
     /// <summary>A node with its recorded address; null if there is none.</summary>
     public Member? Find(string node) => Current.Addresses.GetValueOrDefault(node);
 
-    /// <summary>Reads the file. If it is unusable, the node waits for the controller's copy.</summary>
-    public void Load()
+    /// <summary>The record of a space that this node has known.</summary>
+    public SpaceRecord RecordOf(Guid space) =>
+        Current.ById.GetValueOrDefault(space) ?? _former.First(old => old.ById.ContainsKey(space)).ById[space];
+
+    /// <summary>Reads the files. Without a usable copy, the node waits for the controller's.</summary>
+    /// <param name="cluster">The default space in the data directory. A spare has none, and only its address tells it
+    /// from a copy of itself.</param>
+    public void Load(Guid cluster)
     {
+        if (!Directory.Exists(Root)) return;
+        Try($"Cannot list {Root}", () =>
+        {
+            foreach (var file in Directory.GetFiles(Root, $"{FormerPrefix}*").OrderBy(File.GetLastWriteTimeUtc))
+                Try($"Cannot read {file}", () => _former = [CatalogueFile.Read(file).Catalogue, .. _former]);
+        });
         if (!File.Exists(FilePath)) return;
-        try
+        Try($"Cannot read {FilePath}, so key spaces start once the default space serves", () =>
         {
-            _current = CatalogueFile.Read(FilePath).Catalogue;
-            _saved = _current.Version;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            _problems.Report($"Cannot read {FilePath}, so key spaces start once the default space serves: {e.Message}");
-        }
+            var (catalogue, owner) = CatalogueFile.Read(FilePath);
+            var isOwn = cluster == Guid.Empty
+                ? catalogue.Addresses.GetValueOrDefault(settings.Self.Node.Name)?.IsWhere(settings.Self) == true
+                : cluster == owner;
+            if (isOwn) (_copy, _saved) = (new Copy(catalogue, owner), catalogue.Version);
+            else SetAside(new Copy(catalogue, owner));
+        });
     }
 
-    /// <summary>Takes changes, and stores them. A full disk does not hold them back, because they may free
-    /// it.</summary>
-    public async Task MergeAsync(CatalogueDelta? delta)
+    /// <summary>Takes the changes of its own default space, and stores them. A full disk does not hold them back,
+    /// because they may free it.</summary>
+    public Task MergeAsync(CatalogueDelta? delta, Guid cluster) =>
+        delta is null || delta.Version <= Volatile.Read(ref _saved) ? Task.CompletedTask : ChangeAsync(() =>
+        {
+            if (Current.Version == 0 || _copy.Cluster == cluster) Store(Current.With(delta), cluster);
+        });
+
+    /// <summary>Sets the copy aside, and takes that of another default space, which may be empty. Replicas that both
+    /// list keep running.</summary>
+    public Task ReplaceAsync(Catalogue catalogue, Guid cluster) => ChangeAsync(() =>
     {
-        if (delta is null || delta.Version <= Volatile.Read(ref _saved)) return;
+        if (Current.Version > 0) SetAside(_copy);
+        _saved = 0;
+        Store(catalogue, cluster);
+    });
+
+    private async Task ChangeAsync(Action change)
+    {
         await OwnThread.Run(() =>
         {
-            lock (_gate)
-            {
-                var merged = _current.With(delta);
-                if (merged.Version > _saved) Save(merged);
-                _current = merged;
-            }
+            lock (_gate) change();
         });
         Changed?.Invoke();
     }
 
-    private void Save(Catalogue catalogue)
+    private void SetAside(Copy copy)
+    {
+        _former = [copy.Catalogue, .. _former];
+        log(new LoggedEvent(
+            LogEvents.CatalogueSetAside,
+            $"The catalogue of key spaces from the cluster {copy.Cluster} is set aside, because the cluster or this "
+            + "node's address has changed. Its replicas are kept, and run if the controller lists them."));
+        Try($"Cannot rename {FilePath}", () =>
+        {
+            File.Move(FilePath, Path.Combine(Root, $"{FormerPrefix}{copy.Cluster:N}"), overwrite: true);
+            DurableFiles.FlushDirectory(Root);
+        });
+    }
+
+    private void Store(Catalogue catalogue, Guid cluster)
+    {
+        if (catalogue.Version > _saved)
+            Try($"Cannot write {FilePath} (will retry)", () =>
+            {
+                CatalogueFile.Write(Root, catalogue, cluster);
+                _saved = catalogue.Version;
+            });
+        _copy = new Copy(catalogue, cluster);
+    }
+
+    private void Try(string failure, Action work)
     {
         try
         {
-            CatalogueFile.Write(Root, catalogue, Guid.Empty);
-            _saved = catalogue.Version;
+            work();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _problems.Report($"Cannot write {FilePath} (will retry): {e.Message}");
+            _problems.Report($"{failure}: {e.Message}");
         }
     }
 }

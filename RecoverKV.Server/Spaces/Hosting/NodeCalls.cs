@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.Json;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
@@ -13,12 +12,15 @@ namespace RecoverKV.Server.Spaces.Hosting;
 /// <summary>Responds to the calls of other nodes. A failure is in the response. Thread-safe.</summary>
 internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
 {
+    /// <summary>For how long a sequencer tries to complete the archive of a space.</summary>
+    public static readonly TimeSpan ArchiveTime = TimeSpan.FromSeconds(10);
+
+    // One at a time, because each loads a replica into memory.
+    private readonly Lock _inspecting = new();
+
     // A new controller asks again while the work for the previous one may still run.
     private readonly ConcurrentDictionary<Guid, Lazy<Task>> _foundings = [];
     private long _defaultBytes;
-
-    /// <summary>When a controller last called, as a timestamp of <see cref="Stopwatch"/>.</summary>
-    public long SyncedAt { get; private set; }
 
     public async Task<byte[]> ServeAsync(ReadOnlyMemory<byte> json)
     {
@@ -60,7 +62,16 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             case NodeCall.Sync sync:
                 return await SyncAsync(sync);
             case NodeCall.Fetch fetch:
-                return new NodeResponse { Delta = host.Catalogue.Current.After(fetch.Since) };
+                return new NodeResponse { Delta = host.Catalogue.Own.After(fetch.Since) };
+            case NodeCall.Announce announce when Member.Parse(announce.Node) is { } node:
+                host.Announced?.Invoke(node);
+                break;
+            case NodeCall.Inspect inspect:
+                return await InspectAsync(inspect);
+            case NodeCall.CompleteArchive complete:
+                return new NodeResponse(host.Find(complete.Space) is { } closing
+                    ? await closing.CompleteArchiveAsync(ArchiveTime)
+                    : $"its replica on {host.Self} has stopped");
             case NodeCall.Locate locate:
                 return new NodeResponse { Service = host.Find(locate.Space)?.Service ?? Service.None };
             case NodeCall.ListNodes list when host.Find(list.Space) is { } replica:
@@ -95,20 +106,41 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         }
     }
 
+    private async Task<NodeResponse> InspectAsync(NodeCall.Inspect call)
+    {
+        for (; host.Runs(call.Space.Id) || host.Catalogue.Current.IsCurrent(call.Space); await Task.Delay(20, stop))
+        {
+            if (host.Catalogue.Current.IsCurrent(call.Space))
+                throw new SpaceException(SpaceError.InUse, $"{host.Self} still runs its replica");
+        }
+
+        return await OwnThread.Run(() =>
+        {
+            var data = host.Catalogue.DirectoryOf(call.Space);
+            lock (_inspecting) return new NodeResponse { Remains = SpaceFiles.Inspect(data, call.View) };
+        });
+    }
+
+    private OrphanReport[] FindOrphans(Catalogue own, bool follows)
+    {
+        var known = host.Catalogue.Former.Prepend(own).SelectMany(catalogue => catalogue.ById.Values)
+            .ToLookup(space => space.Directory);
+        return
+        [
+            .. SpaceFiles.List(host.Catalogue.Root).Select(found => known[found.Directory].FirstOrDefault(found))
+                .Where(space => !follows || !own.Decides(space)).Select(space => new OrphanReport(space, !follows)),
+        ];
+    }
+
     private async Task<NodeResponse> SyncAsync(NodeCall.Sync sync)
     {
+        var follows = await host.Exchange.TakeAsync(sync);
         var (own, settings) = (host.Catalogue.Current, host.Settings);
-        // Two pools may share a secret, and a node of one may get an address that the other remembers.
-        var isForeign = own.Version > 0 && sync.Delta.Version > 0
-            ? own.Pool != sync.Delta.Pool
-            : host.Default.View is { Cluster: var cluster } && cluster != Guid.Empty && cluster != sync.Cluster;
-        if (isForeign)
-            throw new SpaceException(SpaceError.Unavailable, $"the data of {host.Self} belongs to another pool");
-        await host.Catalogue.MergeAsync(sync.Delta);
-        (own, SyncedAt) = (host.Catalogue.Current, Stopwatch.GetTimestamp());
-        var replicas = await Task.WhenAll(host.Runners.Select(async runner => runner.Replica is { } replica
-            ? await replica.ReportAsync()
-            : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
+        var replicas = await Task.WhenAll((follows ? host.Runners : []).Select(async runner =>
+            runner.Replica is { } replica
+                ? await replica.ReportAsync()
+                : new ReplicaReport(runner.Record.Id) { Problem = runner.Problem }));
+        var former = !follows ? own : host.Catalogue.Former is [var latest, ..] ? latest : null;
         var first = await host.DefaultSpace.ReportAsync();
         if (first.Epoch > 0) _defaultBytes = first.UsedBytes;
         (bool IsOpen, int Port)[] ports =
@@ -119,12 +151,15 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         ];
         return new NodeResponse
         {
-            Delta = own.After(sync.Delta.Version),
+            Delta = follows ? own.After(sync.Delta.Version) : null,
+            Former = sync.Delta.Version == 0 ? former?.After(0) : null,
             Report = new NodeReport(
-                own.Version, settings.Pool.Zone, host.CapacityBeside(_defaultBytes), settings.Etcd.SpacePortOffset,
-                [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas)
+                follows ? own.Version : 0, settings.Pool.Zone, host.CapacityBeside(_defaultBytes),
+                settings.Etcd.SpacePortOffset, [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas)
             {
                 Default = first,
+                IsForeign = !follows,
+                Orphans = await OwnThread.Run(() => FindOrphans(own, follows)),
                 DiskCapacity = SpaceDisk.CapacityOf(settings, first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
             },
         };

@@ -35,15 +35,18 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     /// <summary>Why it is not running.</summary>
     public string Problem { get; private set; } = "it is starting";
 
+    /// <summary>Whether it has failed at least once.</summary>
+    public bool HasFailed { get; private set; }
+
     public SpaceRecord Record => host.RecordOf(id);
 
     private string Data => host.Catalogue.DirectoryOf(Record);
 
-    /// <summary>Ends when the replica is deleted, or the node stops.</summary>
+    /// <summary>Ends when the replica is deleted or orphaned, or the node stops.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         var failures = new RepeatedProblem(LogEvents.SpaceFailed, _log);
-        while (!stop.IsCancellationRequested)
+        while (!stop.IsCancellationRequested && host.Catalogue.Current.Decides(Record))
         {
             var pause = Idle;
             try
@@ -53,7 +56,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
             }
             catch (Exception e)
             {
-                Problem = FailureText.Describe(e);
+                (Problem, HasFailed) = (FailureText.Describe(e), true);
                 if (!stop.IsCancellationRequested) failures.Report($"{Problem} (will retry)");
             }
 
@@ -62,6 +65,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
 
         if (_replica is { } replica && host.StopsGracefully)
             await replica.LeaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        else if (!stop.IsCancellationRequested && _replica?.Archiver is { } archiver)
+            await archiver.FlushAsync();
         await StopAsync();
     }
 

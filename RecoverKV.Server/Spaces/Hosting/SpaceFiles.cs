@@ -1,6 +1,9 @@
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Hosting;
@@ -13,6 +16,17 @@ internal static class SpaceFiles
 
     /// <summary>Whether anything of a replica is on the disk.</summary>
     public static bool Exist(string data) => Directory.Exists(data) || Directory.Exists(ScratchOf(data));
+
+    /// <summary>The spaces that have a replica in a directory, as far as the names tell.</summary>
+    public static IEnumerable<SpaceRecord> List(string root)
+    {
+        foreach (var path in Directory.Exists(root) ? Directory.GetDirectories(root) : [])
+        {
+            if (Path.GetFileName(path).Split('.') is [not SpaceName.Default and var name, { Length: 12 } start]
+                && SpaceName.IsValid(name) && Guid.TryParseExact(start.PadRight(32, '1'), "N", out var id))
+                yield return new SpaceRecord(id, name, SpacePhase.Open, 0, []);
+        }
+    }
 
     public static void Delete(string data)
     {
@@ -53,6 +67,47 @@ internal static class SpaceFiles
             throw new SpaceException(SpaceError.Invalid, e.Message.Replace(path, "the file", StringComparison.Ordinal));
         }
 
+        PutInPlace(data, settings);
+    }
+
+    /// <summary>Reads a stopped replica, including what it has quarantined. Null if nothing is usable.</summary>
+    public static Remains? Inspect(string data, byte[]? view)
+    {
+        var newest = Decode(view);
+        return SourcesIn(data).Select(Read).OfType<Remains>().MaxBy(found => (found.Uid, found.Epoch));
+
+        Remains? Read(string path)
+        {
+            using var source = RescueSource.Open(path);
+            var found = source.Read(ScratchOf(data), newest);
+            if (found is not { Core: { } core, View.Epoch.Value: > 0 and var epoch, Member: { } member }) return null;
+            var current = newest ?? found.View;
+            return new Remains(
+                epoch, FactCodec.Encode(new ViewAccepted(found.View, [], Uid.Zero)), found.View.Members.Length,
+                found.Usable.Value, found.IsWhole && !found.IsOfOtherHistory && !current.IsJoint
+                    && current.HasMember(member),
+                core.Space.Usage.Memory);
+        }
+    }
+
+    /// <summary>Like <see cref="Restore"/>, with the data of a stopped replica, which is not changed.</summary>
+    public static void RescueFrom(string source, byte[]? view, string data, NodeSettings settings, long bump)
+    {
+        if (Directory.Exists(data)) return;
+        Delete(data);
+        Rescue.Run(ScratchOf(data), SourcesIn(source), [$"{settings.Self}"], static _ => { }, bump, Decode(view));
+        PutInPlace(data, settings);
+    }
+
+    private static View? Decode(byte[]? view) => view is null ? null : ((ViewAccepted)FactCodec.Decode("V", view)).View;
+
+    private static string[] SourcesIn(string data) => Directory.Exists(data)
+        ? [.. Directory.GetDirectories(data).Prepend(data).Where(RescueSource.IsDataDirectory)]
+        : [];
+
+    private static void PutInPlace(string data, NodeSettings settings)
+    {
+        var scratch = ScratchOf(data);
         Directory.Move(Path.Combine(scratch, settings.Self.Node.Name), data);
         DurableFiles.FlushDirectory(Path.GetDirectoryName(data)!);
         Directory.Delete(scratch, recursive: true);

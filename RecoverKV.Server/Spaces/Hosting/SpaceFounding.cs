@@ -25,11 +25,15 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         if (Space.Phase == SpacePhase.Open) return;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(TimeFor(Space));
-        if (Space.Phase == SpacePhase.Restoring)
-            await OwnThread.Run(() => SpaceFiles.Restore(host.Catalogue.DirectoryOf(Space), host.Settings, call.Bump));
+        var data = host.Catalogue.DirectoryOf(Space);
+        if (call.Source is var (old, view))
+            await OwnThread.Run(
+                () => SpaceFiles.RescueFrom(host.Catalogue.DirectoryOf(old), view, data, host.Settings, call.Bump));
+        else if (Space.Phase == SpacePhase.Restoring)
+            await OwnThread.Run(() => SpaceFiles.Restore(data, host.Settings, call.Bump));
         while (host.Find(Space.Id)?.Service != Service.Full) await Task.Delay(Poll, limit.Token);
         var replica = host.Find(Space.Id)!;
-        if ((await replica.ReportAsync()).UsedBytes is var used && used > Space.Quota)
+        if ((await replica.ReportAsync()).UsedBytes is var used && used > Math.Max(Space.Quota, Space.Overuse))
             throw new SpaceException(SpaceError.NoCapacity, $"the data needs a quota of {(used >> 20) + 1}MiB");
 
         // Not the store's forwarder, whose thread and connections an unused space would keep.

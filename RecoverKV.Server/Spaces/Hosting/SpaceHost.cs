@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.Json;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 using RecoverKV.Server.Store;
@@ -16,7 +16,7 @@ namespace RecoverKV.Server.Spaces.Hosting;
 internal sealed class SpaceHost : IAsyncDisposable
 {
     private const long MinDefaultQuota = 16 * 1024 * 1024;
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), FetchInterval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), Interval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Guid, (ReplicaRunner Runner, Task Run)> _runners = [];
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -27,13 +27,14 @@ internal sealed class SpaceHost : IAsyncDisposable
     private readonly NodeLogger _log;
     private readonly Task _running;
     private volatile SpaceRecord _defaultRecord;
+    private volatile Rebuilds? _rebuilds;
 
     public SpaceHost(NodeStore node, NodeLogger log)
     {
         (_log, Catalogue) = (log, new LocalCatalogue(node.Settings, log.For("spaces")));
         DefaultSpace = new HostedSpace(this, node, log);
         _defaultRecord = new SpaceRecord(Guid.Empty, SpaceName.Default, SpacePhase.Open, 0, [Self]);
-        _calls = new NodeCalls(this, _stop.Token);
+        (_calls, Exchange) = (new NodeCalls(this, _stop.Token), new CatalogueExchange(this));
         _links = new(() => new SpaceLinks(
             new ListenerContext(Settings, node.Credentials), (space, envelope) => Find(space)?.Node.Deliver(envelope),
             _calls.ServeAsync));
@@ -56,6 +57,11 @@ internal sealed class SpaceHost : IAsyncDisposable
     public string Self => Settings.Self.Node.Name;
 
     public LocalCatalogue Catalogue { get; }
+
+    public CatalogueExchange Exchange { get; }
+
+    /// <summary>Takes the nodes that wait for a controller.</summary>
+    public Action<Member>? Announced { get; set; }
 
     /// <summary>Completes when the catalogue has been read from the disk.</summary>
     public Task Loaded => _loaded.Task;
@@ -102,15 +108,28 @@ internal sealed class SpaceHost : IAsyncDisposable
 
     /// <summary>The record of a hosted space. That of the default space has a quota of 0 for the configured
     /// one.</summary>
-    public SpaceRecord RecordOf(Guid space) => space == Guid.Empty ? _defaultRecord : Catalogue.Current.ById[space];
+    public SpaceRecord RecordOf(Guid space) => space == Guid.Empty ? _defaultRecord : Catalogue.RecordOf(space);
+
+    /// <summary>Whether the replica of a space is running, starting or stopping.</summary>
+    public bool Runs(Guid space) => _runners.TryGetValue(space, out var entry) && !entry.Run.IsCompleted;
+
+    /// <summary>How far this node's replicas are since its start.</summary>
+    /// <param name="hasCatalogue">Whether its replica of the default space has a catalogue.</param>
+    public RebuildState Rebuild(bool hasCatalogue) =>
+        !Loaded.IsCompleted || Default.View is not { Epoch: > 0 } && !Settings.Pool.IsSpare ? RebuildState.NoCatalogue
+        : Catalogue.Current.Version > 0 ? _rebuilds is { AreDone: true } ? RebuildState.Done : RebuildState.InProgress
+        : hasCatalogue || !Exchange.IsSynced && (Catalogue.Former.Count > 0 || Default.View is { Epoch: 0 })
+            ? RebuildState.NoCatalogue
+        : RebuildState.Done;
 
     /// <summary>Calls a node of the catalogue.</summary>
     public Task<NodeResponse> CallAsync(string node, NodeCall call, CancellationToken stop) =>
-        CallAsync(Catalogue.Find(node)!, call, CallTimeout, stop);
+        CallAsync(Catalogue.Find(node), call, CallTimeout, stop);
 
     /// <summary>Calls a node, which may be this one. A failure is in the response.</summary>
-    public async Task<NodeResponse> CallAsync(Member node, NodeCall call, TimeSpan timeout, CancellationToken stop)
+    public async Task<NodeResponse> CallAsync(Member? node, NodeCall call, TimeSpan timeout, CancellationToken stop)
     {
+        if (node is null) return new NodeResponse("the catalogue has no address of that node", SpaceError.Unavailable);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(timeout);
         try
@@ -151,45 +170,38 @@ internal sealed class SpaceHost : IAsyncDisposable
     {
         // The default space locks the data directory first.
         await Default.Started.WaitAsync(stop);
-        Catalogue.Load();
+        Catalogue.Load(Default.Current!.Cluster);
         _loaded.SetResult();
-        for (var (seen, fetchedAt) = (0L, 0L); ;)
+        var (seen, announcing) = (new LocalCatalogue.Copy(Planning.Catalogue.Empty, Guid.Empty), Task.CompletedTask);
+        while (true)
         {
-            // Also before the first start, because a space may have been deleted while this node was away.
-            if (Stopwatch.GetElapsedTime(Math.Max(fetchedAt, _calls.SyncedAt)) >= FetchInterval || fetchedAt == 0)
-            {
-                fetchedAt = Stopwatch.GetTimestamp();
-                await FetchAsync(stop);
-            }
-
-            var catalogue = Catalogue.Current;
-            if (catalogue.Version > 0) Follow(catalogue, seen, stop);
-            seen = catalogue.Version;
-            await _wakeup.PauseAsync(seen == 0 ? Timeout.InfiniteTimeSpan : FetchInterval, stop);
+            await Exchange.FetchAsync(stop);
+            var copy = Catalogue.Own;
+            var since = (copy.Cluster, copy.Catalogue.Pool) == (seen.Cluster, seen.Catalogue.Pool)
+                ? seen.Catalogue.Version
+                : 0;
+            Follow(copy.Catalogue, since, stop);
+            if (since == 0) _rebuilds = copy.Catalogue.Version == 0 ? null : new Rebuilds(this, stop);
+            seen = copy;
+            // A cluster that has never had a key space opens no link.
+            var isInPool = copy.Catalogue.Version > 0 || Settings.Pool.IsSpare || Directory.Exists(Catalogue.Root);
+            if (isInPool && announcing.IsCompleted) announcing = Exchange.AnnounceAsync(stop);
+            await _wakeup.PauseAsync(isInPool ? Interval : Timeout.InfiniteTimeSpan, stop);
         }
-    }
-
-    private async Task FetchAsync(CancellationToken stop)
-    {
-        var catalogue = Catalogue.Current;
-        // A node without replicas may have left the pool long ago.
-        var hosts = catalogue.Spaces.Values.SelectMany(space => space.Nodes).ToHashSet();
-        var peers = catalogue.Nodes.Keys.Except([Self]).Shuffle().OrderByDescending(hosts.Contains).Take(8);
-        await Task.WhenAll(peers.Select(async node => await Catalogue.MergeAsync((await CallAsync(
-            Catalogue.Find(node)!, new NodeCall.Fetch(catalogue.Version), TimeSpan.FromSeconds(2), stop)).Delta)));
     }
 
     private void Follow(Catalogue catalogue, long seen, CancellationToken stop)
     {
-        foreach (var (id, _) in _runners.Where(entry => entry.Value.Run.IsCompleted)) _runners.TryRemove(id, out _);
-        foreach (var space in catalogue.ById.Values)
+        var ended = _runners.Where(entry => entry.Value.Run.IsCompleted).Select(entry => entry.Key).ToList();
+        foreach (var id in ended) _runners.TryRemove(id, out _);
+        if (ended.Count == 0 && seen == catalogue.Version && seen > 0) return;
+        foreach (var runner in Runners.Where(r => r.Record.Version > seen || !catalogue.IsCurrent(r.Record)))
+            runner.Wakeup.Signal();
+        foreach (var space in catalogue.ById.Values.Where(s => catalogue.Decides(s) && !_runners.ContainsKey(s.Id)))
         {
-            if (_runners.TryGetValue(space.Id, out var entry))
-            {
-                if (space.Version > seen) entry.Runner.Wakeup.Signal();
-            }
-            else if (space.Nodes.Contains(Self)
-                || space.Version > seen && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
+            var mayHaveFiles = space.Version > seen || ended.Contains(space.Id);
+            if (space.Nodes.Contains(Self) || space.Leaving.Contains(Self)
+                || mayHaveFiles && SpaceFiles.Exist(Catalogue.DirectoryOf(space)))
             {
                 var runner = new ReplicaRunner(this, space.Id, _log.ForSpace(space.Name));
                 var run = Task.Run(() => runner.RunAsync(stop), CancellationToken.None);
@@ -198,7 +210,7 @@ internal sealed class SpaceHost : IAsyncDisposable
             }
         }
 
-        if (!Settings.HasAutoQuota) return;
+        if (!Settings.HasAutoQuota || catalogue.Version == 0) return;
         var reserved = catalogue.Spaces.Values.Where(space => space.Hosts.Contains(Self)).Sum(space => space.Cost);
         _defaultRecord = _defaultRecord with { Quota = Math.Max(MinDefaultQuota, Settings.Quota.Memory - reserved) };
     }

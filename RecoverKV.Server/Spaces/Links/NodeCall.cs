@@ -14,6 +14,9 @@ namespace RecoverKV.Server.Spaces.Links;
 [JsonDerivedType(typeof(Upload), "upload")]
 [JsonDerivedType(typeof(Prepare), "prepare")]
 [JsonDerivedType(typeof(Backup), "backup")]
+[JsonDerivedType(typeof(Announce), "announce")]
+[JsonDerivedType(typeof(Inspect), "inspect")]
+[JsonDerivedType(typeof(CompleteArchive), "completeArchive")]
 internal abstract record NodeCall
 {
     /// <summary>For calls, and for the catalogue on disk.</summary>
@@ -26,7 +29,21 @@ internal abstract record NodeCall
 
     /// <summary>From the controller of this default space: takes its changes, and responds with a report and any later
     /// changes.</summary>
-    public sealed record Sync(Guid Cluster, CatalogueDelta Delta) : NodeCall;
+    /// <param name="Cluster">The id of the default space.</param>
+    /// <param name="Delta">The changes.</param>
+    /// <param name="Adopts">Whether the operator asks the node to leave a pool that is gone.</param>
+    public sealed record Sync(Guid Cluster, CatalogueDelta Delta, bool Adopts = false) : NodeCall;
+
+    /// <summary>From a node, as NAME@HOST:PORT, that no controller has called for some time.</summary>
+    public sealed record Announce(string Node) : NodeCall;
+
+    /// <summary>Asks what is left in the stopped replica of a space.</summary>
+    /// <param name="Space">The space.</param>
+    /// <param name="View">The newest <see cref="Remains.View"/> of any replica; null if it is not known yet.</param>
+    public sealed record Inspect(SpaceRecord Space, byte[]? View) : NodeCall;
+
+    /// <summary>To the sequencer of a space that is about to be deleted. It fails with what is missing.</summary>
+    public sealed record CompleteArchive(Guid Space) : NodeCall;
 
     /// <summary>Asks for the changes after a version.</summary>
     public sealed record Fetch(long Since) : NodeCall;
@@ -53,8 +70,21 @@ internal abstract record NodeCall
     /// <param name="NeedsAuth">Whether the space must have authentication enabled.</param>
     /// <param name="Creator">The administrator if one is needed and none is named.</param>
     public sealed record Prepare(
-        Guid Space, long Bump, string? Administrator, byte[]? Hash, bool NeedsAuth, string? Creator) : NodeCall;
+        Guid Space, long Bump, string? Administrator, byte[]? Hash, bool NeedsAuth, string? Creator) : NodeCall
+    {
+        /// <summary>For a rescue, the replica that takes the place of a backup.</summary>
+        public Inspect? Source { get; init; }
+    }
 }
+
+/// <summary>What is left in a stopped replica.</summary>
+/// <param name="Epoch">That of the newest view that it has accepted.</param>
+/// <param name="View">That view, as an event of the journal.</param>
+/// <param name="Members">The number of members in that view.</param>
+/// <param name="Uid">The last of its usable writes.</param>
+/// <param name="IsIntact">Whether it is an undamaged member of the newest view, which is not joint.</param>
+/// <param name="UsedBytes">The memory that its data needs.</param>
+internal sealed record Remains(long Epoch, byte[] View, int Members, long Uid, bool IsIntact, long UsedBytes);
 
 /// <summary>How well a node serves a space. The numbers are part of the wire format.</summary>
 internal enum Service
@@ -72,6 +102,11 @@ internal sealed record NodeResponse(string? Failure = null, SpaceError Error = S
     public NodeReport? Report { get; init; }
 
     public CatalogueDelta? Delta { get; init; }
+
+    /// <summary>For a controller without a catalogue: the node's copy of that of another default space.</summary>
+    public CatalogueDelta? Former { get; init; }
+
+    public Remains? Remains { get; init; }
 
     public Service Service { get; init; }
 

@@ -41,7 +41,7 @@ internal static class NodeJson
             case SpaceRecord space:
                 CheckAll(space.Name, space.Nodes, space.Leaving, space.Target);
                 if (SpaceName.Check(space.Name) is { } problem) throw new JsonException(problem);
-                if (space.Quota is < 0 or > CatalogueEditor.MaxQuota)
+                if (space is { Quota: < 0 or > CatalogueEditor.MaxQuota } or { Overuse: > 2 * CatalogueEditor.MaxQuota })
                     throw new JsonException($"the quota of the key space {space.Name} is out of range");
                 break;
             case NodeCall.Sync sync:
@@ -56,14 +56,30 @@ internal static class NodeJson
             case NodeCall.Backup backup:
                 Check(backup.Data);
                 break;
+            case NodeCall.Announce announce:
+                Check(announce.Node);
+                break;
+            case NodeCall.Inspect inspect:
+                Check(inspect.Space);
+                break;
+            case NodeCall.Prepare { Source: { } source }:
+                Check(source);
+                break;
+            case OrphanReport orphan:
+                Check(orphan.Space);
+                break;
             case NodeResponse response:
+                if (response.Former is not null) Check(response.Former);
+                if (response.Remains is not null) Check(response.Remains.View);
                 if (response.Report is not null) Check(response.Report);
                 if (response.Delta is not null) Check(response.Delta);
                 if (response.Nodes is not null) Check(response.Nodes);
                 break;
             case NodeReport report:
-                CheckAll(report.Zone, report.Ports, report.Replicas);
-                if (report.Replicas.CountBy(replica => replica.Space).Any(count => count.Value > 1))
+                CheckAll(report.Zone, report.Ports, report.Replicas, report.Orphans);
+                var replicas = report.Default is { } first ? [first, .. report.Replicas] : report.Replicas;
+                Check(replicas);
+                if (replicas.CountBy(replica => replica.Space).Any(count => count.Value > 1))
                     throw new JsonException("a node reports a key space twice");
                 break;
             case ReplicaReport replica:

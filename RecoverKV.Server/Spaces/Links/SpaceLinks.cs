@@ -67,6 +67,9 @@ internal sealed class SpaceLinks : IDisposable
         throw new IOException($"the connection reached {identity.Member}");
     }
 
+    /// <summary>What the node at an address says about itself; null if none responds.</summary>
+    public Task<NodeIdentity?> ProbeAsync(Member at) => _connector.TryProbeAsync(new ContactPoint(at.Host, at.Port));
+
     public void Accept(string from, PeerConnection connection)
     {
         var (socket, stream, reader) = connection;

@@ -47,6 +47,15 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>Its cluster id, which names its archive; empty until the controller has recorded it.</summary>
     public Guid Cluster { get; init; }
 
+    /// <summary>The space that is deleted when this one opens; empty if there is none.</summary>
+    public Guid Replaces { get; init; }
+
+    /// <summary>Whether its data comes from a replica of that space, and not from a backup.</summary>
+    public bool IsRescued { get; init; }
+
+    /// <summary>The memory that it uses, while that exceeds a lowered quota; otherwise 0.</summary>
+    public long Overuse { get; init; }
+
     public int EtcdPort { get; init; }
 
     public int RateLimit { get; init; }
@@ -66,7 +75,10 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     internal string Directory => $"{Name}.{Id.ToString("N")[..12]}";
 
     /// <summary>What a replica reserves of its node's memory.</summary>
-    internal long Cost => Quota + Overhead;
+    internal long Cost => Math.Max(Quota, Overuse) + Overhead;
+
+    /// <summary>The record that reserves at least so much, in whole MiB so that it changes seldom.</summary>
+    internal SpaceRecord Using(long bytes) => this with { Overuse = bytes > Quota ? ((bytes >> 20) + 1) << 20 : 0 };
 
     /// <summary>The record that takes its place when it is deleted.</summary>
     internal SpaceRecord Delete() => new(Id, Name, SpacePhase.Deleted, 0, []) { Cluster = Cluster };
@@ -95,7 +107,7 @@ internal sealed record NodeRecord(string Name, string Address, string Zone, bool
 /// <summary>The records of a catalogue that have changed after one version.</summary>
 internal sealed record CatalogueDelta(Guid Pool, long Since, long Version, CatalogueRecord[] Records)
 {
-    /// <summary>In a node's file: the default space whose controller it obeys. Empty in a file of 0.3.0.</summary>
+    /// <summary>In a node's copy: the default space whose controller it obeys. Empty in a copy of 0.3.0.</summary>
     public Guid Cluster { get; init; }
 }
 
@@ -105,12 +117,12 @@ internal sealed record Catalogue
 {
     public static Catalogue Empty { get; } = new();
 
-    /// <summary>The id of the cluster in which it was begun. It outlasts a restore of the default space.</summary>
+    /// <summary>The id of the cluster in which it was begun. It outlasts a restore in place.</summary>
     public Guid Pool { get; private init; }
 
     public long Version { get; private init; }
 
-    /// <summary>The spaces that are not deleted, by name.</summary>
+    /// <summary>The spaces that are neither deleted nor being replaced, by name.</summary>
     public ImmutableSortedDictionary<string, SpaceRecord> Spaces { get; private init; } =
         ImmutableSortedDictionary.Create<string, SpaceRecord>(StringComparer.Ordinal);
 
@@ -121,6 +133,20 @@ internal sealed record Catalogue
 
     /// <summary>The nodes with their parsed addresses, which every message between replicas needs.</summary>
     public ImmutableDictionary<string, Member?> Addresses { get; private init; } = [];
+
+    /// <summary>The members of the default space; in a catalogue of 0.3.0, all nodes.</summary>
+    public List<NodeRecord> Members => Nodes.Values.Where(node => node.Role == NodeRole.Member).ToList()
+        is [_, ..] members ? members : [.. Nodes.Values];
+
+    /// <summary>Whether a name leads to this space.</summary>
+    public bool IsCurrent(SpaceRecord space) => Spaces.GetValueOrDefault(space.Name)?.Id == space.Id;
+
+    /// <summary>Whether the replicas of a space are to run or to be deleted. Otherwise they are orphaned.</summary>
+    public bool Decides(SpaceRecord space) =>
+        IsCurrent(space) || ById.GetValueOrDefault(space.Id)?.Phase == SpacePhase.Deleted;
+
+    /// <summary>Whether something holds for a majority of the <see cref="Members"/>.</summary>
+    public bool HasMajority(Func<NodeRecord, bool> holds) => Members is var all && 2 * all.Count(holds) > all.Count;
 
     public CatalogueDelta After(long version) => new(
         Pool, version, Version,
@@ -137,17 +163,18 @@ internal sealed record Catalogue
     public Catalogue With(CatalogueDelta delta)
     {
         if (delta.Since > Version || delta.Version <= Version || Version > 0 && delta.Pool != Pool) return this;
-        var (spaces, byId, nodes) = (Spaces.ToBuilder(), ById.ToBuilder(), Nodes.ToBuilder());
+        var (spaces, byId, nodes) = (Empty.Spaces.ToBuilder(), ById.ToBuilder(), Nodes.ToBuilder());
         foreach (var record in delta.Records.OrderBy(record => record.Version))
         {
             if (record is NodeRecord node && !(nodes.GetValueOrDefault(node.Name)?.Version > node.Version))
                 nodes[node.Name] = node;
-            if (record is not SpaceRecord space || byId.GetValueOrDefault(space.Id)?.Version > space.Version) continue;
-            byId[space.Id] = space;
-            if (space.Phase != SpacePhase.Deleted) spaces[space.Name] = space;
-            else if (spaces.GetValueOrDefault(space.Name)?.Id == space.Id) spaces.Remove(space.Name);
+            if (record is SpaceRecord space && !(byId.GetValueOrDefault(space.Id)?.Version > space.Version))
+                byId[space.Id] = space;
         }
 
+        // A replacement takes the name, and gives it back if it is deleted before it opens.
+        foreach (var space in byId.Values.Where(space => space.Phase != SpacePhase.Deleted).OrderBy(s => s.Version))
+            spaces[space.Name] = space;
         return new Catalogue
         {
             Pool = delta.Pool,

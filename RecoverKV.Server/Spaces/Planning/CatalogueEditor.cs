@@ -8,17 +8,22 @@ namespace RecoverKV.Server.Spaces.Planning;
 /// no clock or I/O.</summary>
 internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 {
-    public const long MaxQuota = 1024 * 1024 * MiB;
+    public const long MinQuota = 16 * MiB, DefaultQuota = 1024 * MiB, MaxQuota = 1024 * 1024 * MiB;
 
-    private const long MiB = 1024 * 1024, MinQuota = 16 * MiB, DefaultQuota = 1024 * MiB;
+    private const long MiB = 1024 * 1024;
 
-    private readonly Placement _placement = new(survey, command.Action == PoolAction.Drain ? command.Node : null);
+    private readonly Placement _placement =
+        new(survey, command.Action == PoolAction.Drain ? [command.Node ?? ""] : command.Nodes ?? []);
+
     private readonly SpaceOptions _options = command.Options ?? new SpaceOptions();
 
     public List<SpaceMove> Moves => _placement.Moves;
 
     /// <summary>The space that the command names.</summary>
     public SpaceRecord Space => Find(survey.Catalogue, command);
+
+    /// <summary>The nodes that it names.</summary>
+    public string[] Nodes => Array.ConvertAll(command.Nodes ?? [], name => NodeOf(name).Name);
 
     private string Name => Checked(command.Space);
 
@@ -49,11 +54,13 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         {
             PoolAction.Create => [Create(SpacePhase.Founding)],
             PoolAction.BeginRestore => [Create(SpacePhase.Restoring)],
+            PoolAction.BeginReplace => [Replace(OpenSpace)],
             PoolAction.Update => [Update(OpenSpace)],
             PoolAction.Move => Move(OpenSpace),
             PoolAction.Delete => Delete(),
             PoolAction.Drain => Drain(NodeOf(command.Node)),
             PoolAction.Undrain => [NodeOf(command.Node).Record with { IsDrained = false }],
+            PoolAction.Vacate => Vacate(Nodes),
             PoolAction.Rebalance => Rebalance(),
             _ => throw new SpaceException(SpaceError.NeedsUpgrade, "the sequencer does not know this command"),
         };
@@ -61,9 +68,37 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             record => record is SpaceRecord space ? space with { ChangedBy = command.Token } : record);
     }
 
+    /// <summary>Checks that no space and no orphaned one has a name.</summary>
+    public static void RequireFree(PoolSurvey survey, string name, bool ignoresOrphans = false)
+    {
+        if (survey.Catalogue.Spaces.TryGetValue(name, out var other))
+            throw new SpaceException(SpaceError.InUse, $"the key space {RequireOpen(other).Name} already exists");
+        if (!ignoresOrphans && survey.Orphans.FirstOrDefault(orphan => orphan.Space.Name == name) is { } found)
+            throw new SpaceException(
+                SpaceError.InUse,
+                $"an orphaned key space {name} has replicas on {string.Join(", ", found.Holders)}; use "
+                + "`recoverkv pool adopt`, or delete it");
+    }
+
+    /// <summary>A node of 0.3.0 would keep running a space that is being replaced.</summary>
+    public static void RequireUpgraded(PoolSurvey survey)
+    {
+        if (survey.Nodes.Values.FirstOrDefault(node => node.Report is { Default: null }) is { } older)
+            throw new SpaceException(SpaceError.NeedsUpgrade, $"{older.Name} runs an older release; upgrade it first");
+    }
+
+    /// <summary>The command's new space, with the settings of one that it replaces, and no nodes yet.</summary>
+    public SpaceRecord SuccessorOf(SpaceRecord old) => WithOptions(New(SpacePhase.Restoring, old.Quota) with
+    {
+        Replaces = old.Id,
+        EtcdPort = old.EtcdPort,
+        RateLimit = old.RateLimit,
+        UserRateLimit = old.UserRateLimit,
+    });
+
     private static SpaceException Invalid(string text) => new(SpaceError.Invalid, text);
 
-    private static SpaceRecord RequireOpen(SpaceRecord space) => space.Phase == SpacePhase.Open
+    public static SpaceRecord RequireOpen(SpaceRecord space) => space.Phase == SpacePhase.Open
         ? space
         : throw new SpaceException(
             SpaceError.Unavailable,
@@ -71,17 +106,31 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private static string Show(long bytes) => $"{Math.Max(bytes, 0) / MiB} MiB";
 
+    private string Needs(SpaceRecord space) =>
+        $"{Show(survey.CostOf(space).Memory)} of unreserved memory and {Show(survey.CostOf(space).Disk)} of disk";
+
     private SurveyedNode NodeOf(string? name) => survey.Nodes.GetValueOrDefault(name ?? "") ?? throw Invalid(
         $"the pool has no node \"{LogSanitizer.Clean(name ?? "", 40)}\"; see `recoverkv pool list`");
 
+    private SpaceRecord New(SpacePhase phase, long quota) =>
+        command.SpaceId == Guid.Empty ? throw Invalid("a new space needs an id")
+        : survey.Catalogue.ById.ContainsKey(command.SpaceId)
+            ? throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created")
+        : new SpaceRecord(command.SpaceId, Name, phase, quota, []) { ChangedBy = command.Token };
+
+    private SpaceRecord Replace(SpaceRecord old)
+    {
+        RequireUpgraded(survey);
+        var space = SuccessorOf(old);
+        _placement.Release(old);
+        string[] kept = [.. old.Target.Where(node => survey.Nodes[node].IsCandidate && _placement.Fits(space, node))];
+        return space with { Nodes = [.. Resize(space with { Nodes = kept }, _options.Replicas ?? old.Target.Length)] };
+    }
+
     private SpaceRecord Create(SpacePhase phase)
     {
-        if (command.SpaceId == Guid.Empty) throw Invalid("a new space needs an id");
-        if (survey.Catalogue.Spaces.TryGetValue(Name, out var other))
-            throw new SpaceException(SpaceError.InUse, $"the key space {RequireOpen(other).Name} already exists");
-        if (survey.Catalogue.ById.ContainsKey(command.SpaceId))
-            throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created");
-        var space = WithOptions(new SpaceRecord(command.SpaceId, Name, phase, DefaultQuota, []));
+        RequireFree(survey, Name);
+        var space = WithOptions(New(phase, DefaultQuota));
         // Nodes that are down count, so that an outage does not lower the default.
         var size = survey.Nodes.Values.Count(node => node.TakesReplicas);
         // The first of them becomes the sequencer.
@@ -91,15 +140,22 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private SpaceRecord Update(SpaceRecord old)
     {
-        var space = WithOptions(old);
-        foreach (var node in space.Quota > old.Quota ? space.Hosts : [])
+        var reserved = old.Cost - SpaceRecord.Overhead;
+        var space = WithOptions(old).Using(survey.LeaderOf(old)?.Report.UsedBytes ?? reserved);
+        var (before, after) = (survey.CostOf(old), survey.CostOf(space));
+        foreach (var node in space.Quota > reserved ? space.Hosts : [])
         {
             if (!survey.Responds(node))
                 throw new SpaceException(SpaceError.Unavailable, $"{node} is down, so its memory cannot be checked");
-            if (_placement.FreeOn(node) < space.Quota - old.Quota)
+            if (_placement.FreeOn(node) < after.Memory - before.Memory)
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{node} has the memory for a quota of {Show(old.Quota + _placement.FreeOn(node))} at most");
+                    $"{node} has the memory for a quota of {Show(reserved + _placement.FreeOn(node))} at most");
+            if (_placement.FreeDiskOn(node) < after.Disk - before.Disk)
+                throw new SpaceException(
+                    SpaceError.NoCapacity,
+                    $"that quota needs {Show(after.Disk - before.Disk)} more of the disk of {node}, which has "
+                    + $"{Show(_placement.FreeDiskOn(node))} unreserved");
         }
 
         return _options.Replicas is { } count && count != space.Target.Length
@@ -114,7 +170,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         if (_options.QuotaBytes is < MinQuota or > MaxQuota)
             throw Invalid($"expected a quota from 16MiB to 1TiB, got {_options.QuotaBytes} bytes");
         if (_options.RateLimit < 0 || _options.UserRateLimit < 0) throw Invalid("a rate limit cannot be negative");
-        if (_options.EtcdPort is not (null or 0)) CheckPort(space, _options.EtcdPort.Value);
+        if (_options.EtcdPort is not 0 and { } port && PortProblem(space, port) is { } problem) throw problem;
         return space with
         {
             Quota = _options.QuotaBytes ?? space.Quota,
@@ -124,24 +180,26 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         };
     }
 
-    // Nodes on one machine use consecutive ports, with room for further nodes. An overlap would lead the clients of one
-    // space to another.
-    private void CheckPort(SpaceRecord space, int port)
+    /// <summary>Why a space cannot have a port; null if it can. Nodes on one machine use consecutive ports, with room
+    /// for further nodes. An overlap would lead the clients of one space to another.</summary>
+    public SpaceException? PortProblem(SpaceRecord space, int port)
     {
         var reports = survey.Nodes.Values.Select(node => node.Report).OfType<NodeReport>().ToList();
         var width = reports.Max(report => report.PortOffset) is > 0 and var offset ? offset / 10 * 10 + 10 : 1;
         if (port < 1024 || port > 65536 - width)
-            throw Invalid($"expected a port from 1024 to {65536 - width}, got {port}");
+            return Invalid($"expected a port from 1024 to {65536 - width}, got {port}");
         if (reports.SelectMany(report => report.Ports).Any(own => own >= port && own < port + width))
-            throw new SpaceException(SpaceError.InUse, $"port {port} collides with one of the nodes' own ports");
-        if (survey.Catalogue.Spaces.Values.FirstOrDefault(s => s.Id != space.Id && Math.Abs(s.EtcdPort - port) < width)
-            is { } other)
+            return new SpaceException(SpaceError.InUse, $"port {port} collides with one of the nodes' own ports");
+        if (survey.Catalogue.Spaces.Values.FirstOrDefault(
+            s => s.Name != space.Name && Math.Abs(s.EtcdPort - port) < width) is { } other)
         {
-            throw new SpaceException(
+            return new SpaceException(
                 SpaceError.InUse,
                 $"the key space {other.Name} has port {other.EtcdPort}"
                 + (width > 1 ? $", and ports must be {width} apart because nodes share a machine" : ""));
         }
+
+        return null;
     }
 
     private List<string> Resize(SpaceRecord space, int count)
@@ -152,7 +210,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         {
             nodes.Add(_placement.Choose(space, nodes) ?? throw new SpaceException(
                 SpaceError.NoCapacity,
-                $"{count} replicas need {count} nodes with {Show(space.Cost)} of unreserved memory each, but the pool "
+                $"{count} replicas need {count} nodes with {Needs(space)} each, but the pool "
                 + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); "
                 + "see `recoverkv pool list`"));
         }
@@ -175,16 +233,24 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             if (!_placement.Fits(space, to.Name))
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{to.Name} has {Show(_placement.FreeOn(to.Name))} unreserved; {Name} needs {Show(space.Cost)}");
+                    $"{to.Name} has no room for {Name}, which needs {Needs(space)}; see `recoverkv pool list`");
         }
 
         return _placement.TryMove(space, from, command.To) ? [.. _placement.Changed] : throw NoNodeFor(space);
     }
 
-    private List<CatalogueRecord> Delete() =>
-        command.SpaceId != Guid.Empty && (Space.Id != command.SpaceId || Space.Phase == SpacePhase.Open)
-            ? []
-            : [Space.Delete()];
+    private List<CatalogueRecord> Delete()
+    {
+        if (command.SpaceId != Guid.Empty)
+            return Space.Id != command.SpaceId || Space.Phase == SpacePhase.Open ? [] : [Space.Delete()];
+        if (survey.Catalogue.Spaces.ContainsKey(Name)
+            || survey.Orphans.FirstOrDefault(found => found.Space.Name == Name) is not { } orphan)
+            return [Space.Delete()];
+        return orphan.IsRunning || orphan.IsBeingReplaced
+            ? throw new SpaceException(SpaceError.InUse, $"the orphaned key space {Name} is in use; adopt it first")
+            // Its archive belongs to its former pool.
+            : [orphan.Space.Delete() with { Cluster = Guid.Empty }];
+    }
 
     private List<CatalogueRecord> Drain(SurveyedNode node)
     {
@@ -197,13 +263,31 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         return [node.Record with { IsDrained = true }, .. _placement.Changed];
     }
 
+    // A replica that cannot move may stay, if its space has a quorum without it.
+    private List<CatalogueRecord> Vacate(string[] nodes)
+    {
+        var movable = survey.Catalogue.Spaces.Values
+            .Where(space => space.Phase == SpacePhase.Open && survey.LeaderOf(space) is not null).ToList();
+        foreach (var space in movable.OrderBy(space => (space.Target.Length, -space.Quota)))
+        {
+            foreach (var node in space.Target.Intersect(nodes)) _placement.TryMove(space, node);
+        }
+
+        return Impact.OfRemoving(survey, nodes, _placement.Changed.Concat(movable)) is [_, ..] risks
+            ? throw new SpaceException(
+                SpaceError.NoCapacity,
+                $"the replicas of key spaces cannot move off {string.Join(", ", nodes)}: {Impact.Describe(risks)}. "
+                + "Add a node, or use `recoverkv space set --replicas`; rescue or delete a space without a quorum")
+            : [.. _placement.Changed];
+    }
+
     private List<CatalogueRecord> Rebalance()
     {
         _placement.Rebalance();
         return [.. _placement.Changed];
     }
 
-    private static SpaceException NoNodeFor(SpaceRecord space) => new(
+    private SpaceException NoNodeFor(SpaceRecord space) => new(
         SpaceError.NoCapacity,
-        $"no other node can take a replica of {space.Name}, which needs {Show(space.Cost)}; add a node to the pool");
+        $"no other node can take a replica of {space.Name}, which needs {Needs(space)}; add a node to the pool");
 }

@@ -10,17 +10,21 @@ internal sealed class Placement
     private readonly Node[] _candidates;
     private readonly Dictionary<Guid, SpaceRecord> _changed = [];
     private readonly Catalogue _catalogue;
+    private readonly PoolSurvey _survey;
 
     /// <param name="survey">The pool.</param>
-    /// <param name="excluded">A node that gets nothing.</param>
-    public Placement(PoolSurvey survey, string? excluded = null)
+    /// <param name="excluded">Nodes that get nothing.</param>
+    public Placement(PoolSurvey survey, params string[] excluded)
     {
-        _catalogue = survey.Catalogue;
+        (_survey, _catalogue) = (survey, survey.Catalogue);
         _nodes = survey.Nodes.Values.ToDictionary(
-            node => node.Name, node => new Node(node.Name, node.Record.Zone, node.Report?.Capacity ?? 0));
+            node => node.Name, node => new Node(node.Name, node.Record.Zone, node.Report?.Capacity ?? 0)
+            {
+                FreeDisk = node.Report?.DiskCapacity ?? long.MaxValue,
+            });
         _candidates =
         [
-            .. _nodes.Values.Where(node => node.Name != excluded && survey.Nodes[node.Name].IsCandidate)
+            .. _nodes.Values.Where(node => !excluded.Contains(node.Name) && survey.Nodes[node.Name].IsCandidate)
                 .OrderBy(node => node.Name, StringComparer.Ordinal),
         ];
         foreach (var space in _catalogue.Spaces.Values) Count(space, 1);
@@ -33,6 +37,8 @@ internal sealed class Placement
 
         /// <summary>What it will have once all moves are done.</summary>
         public long Load { get; set; }
+
+        public long FreeDisk { get; set; }
 
         public double ShareWith(long bytes) => (double)(Load + bytes) / Math.Max(Capacity, 1);
     }
@@ -47,14 +53,21 @@ internal sealed class Placement
 
     public long FreeOn(string node) => _nodes[node].Capacity - _nodes[node].Reserved;
 
-    public bool Fits(SpaceRecord space, string node) => FreeOn(node) >= space.Cost || space.Hosts.Contains(node);
+    public long FreeDiskOn(string node) => _nodes[node].FreeDisk;
 
-    /// <summary>The best node beside those that stay; null if none has the memory.</summary>
+    public bool Fits(SpaceRecord space, string node) => Fits(space, node, _survey.CostOf(space));
+
+    /// <summary>Frees what a space reserves, for its replacement.</summary>
+    public void Release(SpaceRecord space) => Count(space, -1);
+
+    /// <summary>The best node beside those that stay; null if none has the room.</summary>
     public string? Choose(SpaceRecord space, IReadOnlyCollection<string> staying)
     {
         var zones = staying.Select(node => _nodes[node].Zone).ToArray();
+        var cost = _survey.CostOf(space);
         return _candidates
-            .Where(node => !staying.Contains(node.Name) && !space.Target.Contains(node.Name) && Fits(space, node.Name))
+            .Where(node => !staying.Contains(node.Name) && !space.Target.Contains(node.Name)
+                && Fits(space, node.Name, cost))
             .MinBy(node => (Crowding(node, zones), node.ShareWith(space.Cost)))?.Name;
     }
 
@@ -100,9 +113,18 @@ internal sealed class Placement
     private int Crowding(string node, IEnumerable<string> others) =>
         Crowding(_nodes[node], [.. others.Select(other => _nodes[other].Zone)]);
 
+    private bool Fits(SpaceRecord space, string node, (long Memory, long Disk) cost) =>
+        FreeOn(node) >= cost.Memory && FreeDiskOn(node) >= cost.Disk || space.Hosts.Contains(node);
+
     private void Count(SpaceRecord space, int sign)
     {
-        foreach (var node in space.Hosts) _nodes[node].Reserved += sign * space.Cost;
+        var (memory, disk) = _survey.CostOf(space);
+        foreach (var node in space.Hosts)
+        {
+            _nodes[node].Reserved += sign * memory;
+            _nodes[node].FreeDisk -= sign * disk;
+        }
+
         foreach (var node in space.Target) _nodes[node].Load += sign * space.Cost;
     }
 }

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -17,6 +18,11 @@ internal sealed record NodeReport(
 
     /// <summary>The disk space that it has for key spaces; null if that is not known.</summary>
     public long? DiskCapacity { get; init; }
+
+    public OrphanReport[] Orphans { get; init; } = [];
+
+    /// <summary>Whether it still follows the catalogue of another pool.</summary>
+    public bool IsForeign { get; init; }
 }
 
 /// <summary>A node as the controller has found it.</summary>
@@ -37,12 +43,24 @@ internal sealed record SurveyedNode(
 internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode> nodes)
 {
     private readonly ILookup<Guid, (string Node, ReplicaReport Report)> _replicas = nodes
-        .SelectMany(node => (node.Report?.Replicas ?? []).Select(report => (node.Name, Report: report)))
+        .SelectMany(node => (node.Report?.Replicas ?? []).Append(node.Report?.Default).OfType<ReplicaReport>()
+            .Select(report => (node.Name, Report: report)))
         .ToLookup(replica => replica.Report.Space);
 
     public Catalogue Catalogue => catalogue;
 
     public IReadOnlyDictionary<string, SurveyedNode> Nodes { get; } = nodes.ToDictionary(node => node.Name);
+
+    /// <summary>The spaces of which nodes have replicas, but which the catalogue does not list.</summary>
+    public IReadOnlyList<Orphan> Orphans => field ??= Orphan.Collect(catalogue, nodes);
+
+    /// <summary>All spaces but the default one by name, an orphaned one after its namesake.</summary>
+    public List<SpaceInfo> DescribeAll() =>
+    [
+        .. catalogue.Spaces.Values.Select(this.Describe)
+            .Concat(Orphans.Where(orphan => !orphan.IsBeingReplaced).Select(orphan => orphan.Describe()))
+            .OrderBy(space => space.Name, StringComparer.Ordinal),
+    ];
 
     /// <summary>The sequencer of a space; null if none has reported.</summary>
     public (string Node, ReplicaReport Report)? LeaderOf(SpaceRecord space) => _replicas[space.Id]
@@ -64,7 +82,7 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
     /// quota.</summary>
     public (long Memory, long Disk) CostOf(SpaceRecord space)
     {
-        var (memory, disk) = (space.Quota, 0L);
+        var (memory, disk) = (space.Cost - SpaceRecord.Overhead, 0L);
         foreach (var (_, report) in _replicas[space.Id])
             (memory, disk) = (Math.Max(memory, report.UsedBytes), Math.Max(disk, report.DiskBytes));
         return (memory + SpaceRecord.Overhead, Math.Max(disk, SpaceDisk.For(memory)));

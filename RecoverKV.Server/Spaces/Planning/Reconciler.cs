@@ -9,8 +9,8 @@ internal static class Reconciler
     /// <summary>How many spaces move at once, and how many sequencers in one round.</summary>
     public const int MaxMoves = 4;
 
-    /// <summary>The next changes of the catalogue: it ends finished moves, plans those off dead and drained nodes, and
-    /// starts planned ones.</summary>
+    /// <summary>The next changes of the catalogue: it ends finished moves, plans those off dead, drained and removed
+    /// nodes, and starts planned ones.</summary>
     /// <param name="survey">The pool.</param>
     /// <param name="replaceAfter">When a node counts as dead; null for never.</param>
     public static List<SpaceRecord> Decide(PoolSurvey survey, TimeSpan? replaceAfter)
@@ -28,8 +28,8 @@ internal static class Reconciler
         {
             var isMoving = moving.Contains(space.Id);
             var next = !isMoving && space.Leaving.Length > 0 ? space with { Leaving = [] } : space;
-            if (survey.LeaderOf(space)!.Value.Report.Cluster is var cluster && cluster != space.Cluster)
-                next = next with { Cluster = cluster };
+            var leader = survey.LeaderOf(space)!.Value.Report;
+            next = next.Using(leader.UsedBytes) with { Cluster = leader.Cluster };
             var hasTurn = isMoving && space.Nodes.All(survey.Responds);
             if ((hasTurn || free > 0) && PlanOf(space) is { } planned)
             {
@@ -38,7 +38,7 @@ internal static class Reconciler
                 if (!hasTurn) free--;
             }
 
-            if (!ReferenceEquals(next, space)) changes.Add(next);
+            if (next != space) changes.Add(next);
         }
 
         return changes;
@@ -51,7 +51,8 @@ internal static class Reconciler
                 // The space's own sequencer knows better than the controller whether a node is down.
                 var isDead = node.Report is null && node.DownFor >= replaceAfter
                     && !survey.LeaderOf(space)!.Value.Report.InSync.Contains(node.Name);
-                if (isDead || node.Record.IsDrained) moved |= placement.TryMove(space, node.Name);
+                if (isDead || node.Record is { IsDrained: true } or { Role: NodeRole.Outside })
+                    moved |= placement.TryMove(space, node.Name);
             }
 
             return moved ? placement.Changed.First(other => other.Id == space.Id).Planned : space.Planned;
@@ -85,9 +86,12 @@ internal static class Reconciler
         if (view.Learners.FirstOrDefault(n => !space.Nodes.Contains(n.Node) || space.Nodes.Contains(n.Replaces)
             || n.IsObserver) is { } unwanted)
             return Change(MembershipAction.Remove, unwanted.Node);
-        if (view.AllNodes.FirstOrDefault(n => space.Nodes.Contains(n.Node) && (!n.InSync || view.Nodes.Count == 1)
-            && !n.Endpoint.Equals(catalogue.Nodes[n.Node].Address, StringComparison.OrdinalIgnoreCase)) is { } moved)
-            return Change(MembershipAction.Update, moved.Node);
+        var moved = view.AllNodes.Where(n => catalogue.Nodes.ContainsKey(n.Node) && !IsAtAddressOf(n, n)).ToList();
+        if (moved.Find(n => !view.AllNodes.Any(other => IsAtAddressOf(other, n))) is { } free)
+            return Change(MembershipAction.Update, free.Node);
+        // Nodes have exchanged their addresses, and a roster cannot have one twice.
+        if (moved.Find(n => moved.Exists(other => IsAtAddressOf(n, other))) is { } blocking)
+            return Change(MembershipAction.Update, blocking.Node) with { Address = $"v{view.Epoch}.invalid:1" };
         if (view.Learners.Count > 0) return null;
 
         var surplus = view.Nodes.Where(node => !space.Nodes.Contains(node.Node)).MinBy(node => node.InSync);
@@ -99,6 +103,9 @@ internal static class Reconciler
         return surplus is { InSync: false } || view.Nodes.Count == Actors.Protocol.RosterEditor.MaxNodes
             ? Change(MembershipAction.Replace, missing) with { Replaces = surplus!.Node }
             : Change(MembershipAction.Add, missing);
+
+        bool IsAtAddressOf(NodeAddress node, NodeAddress owner) =>
+            node.Endpoint.Equals(catalogue.Nodes[owner.Node].Address, StringComparison.OrdinalIgnoreCase);
 
         MembershipRequest Change(MembershipAction action, string node) => new(0, action)
         {

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host;
-using RecoverKV.Server.Http;
+using RecoverKV.Server.Monitoring;
 using RecoverKV.Specs.Host;
 
 namespace RecoverKV.Specs.Monitoring;
@@ -76,5 +76,5 @@ public sealed class ProbesSpec
     public void Every_mode_but_ALIVE_has_a_reason(
         NodeMode mode, string? sequencer, long gap, string? reason, string? expected) => Assert.Equal(
         expected,
-        Probes.WhyNotReady(new NodeStatus(1, "a", "host", 1, 1, mode, 1, false, sequencer, 0, 0, gap, 0, reason)));
+        Readiness.WhyNotReady(new NodeStatus(1, "a", "host", 1, 1, mode, 1, false, sequencer, 0, 0, gap, 0, reason)));
 }

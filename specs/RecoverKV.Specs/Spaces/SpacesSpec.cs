@@ -74,11 +74,8 @@ public sealed class SpacesSpec
         await System.IO.Compression.ZipFile.ExtractToDirectoryAsync(
             Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Spaces", "format-1.zip"), folder.Path);
         var data = $"data = \"{folder.Path.Replace('\\', '/')}\"";
-        var file = new Server.Spaces.Hosting.LocalCatalogue(
-            Actors.Configuration.NodeSettings.FromText($"recoverkv {{ node = n, members = [\"n@127.0.0.1:1\"], {data} }}"),
-            problem => Assert.Fail($"{problem}"));
-        file.Load();
-        Assert.Equal(["a", "deleted"], file.Current.ById.Values.Select(space => space.Name).Order());
+        var file = Server.Spaces.Hosting.CatalogueFile.Read(folder.File("spaces", "catalogue"));
+        Assert.Equal(["a", "deleted"], file.Catalogue.ById.Values.Select(space => space.Name).Order());
 
         await using var pool = await TestPool.StartAsync(1, 0, data);
 

@@ -13,6 +13,7 @@ internal sealed class TestPool : IAsyncDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = Ports.Next(40);
     private readonly Func<string, string> _settings;
+    private readonly Dictionary<string, int> _moved = [];
     private readonly int _members;
 
     private TestPool(int members, Func<string, string> settings, TlsOptions? tls) => (_members, _settings, Options) =
@@ -48,6 +49,34 @@ internal sealed class TestPool : IAsyncDisposable
         await AddNode().StartAsync();
         await UntilAllHaveJoinedAsync();
     }
+
+    /// <summary>The address that a node has at its next <see cref="RestartAsync"/>.</summary>
+    public string AddressOf(string node) =>
+        $"127.0.0.1:{_moved.GetValueOrDefault(node, _port + int.Parse(node[4..], provider: null) - 1)}";
+
+    /// <summary>Gives a node a new address, or a certain port.</summary>
+    public string Move(string node, int? port = null)
+    {
+        _moved[node] = port ?? Ports.Next();
+        return AddressOf(node);
+    }
+
+    /// <summary>Starts nodes with their present addresses and settings. The next name in line adds a node.</summary>
+    public async Task RestartAsync(params string[] nodes)
+    {
+        foreach (var i in nodes.Select(node => int.Parse(node[4..], provider: null) - 1))
+        {
+            if (i == Nodes.Count) AddNode();
+            else await Nodes[i].StopAsync();
+            Nodes[i] = NewNode(i);
+        }
+
+        await Task.WhenAll(nodes.Select(node => this[node].StartAsync()));
+    }
+
+    /// <summary>Replaces <see cref="Admin"/>, for a cluster that is new or has moved.</summary>
+    public async Task ReconnectAsync() => _clients.Insert(0, await RecoverKvClient.ConnectAsync(
+        Nodes.Take(_members).Select(node => node.Server.Endpoint), Options));
 
     /// <summary>A client that the pool disposes. It starts from one node, or from all.</summary>
     public async Task<RecoverKvClient> ConnectAsync(
@@ -96,11 +125,17 @@ internal sealed class TestPool : IAsyncDisposable
 
     private RecoverKvTestNode AddNode()
     {
-        var (i, name) = (Nodes.Count, $"node{Nodes.Count + 1}");
-        var members = Enumerable.Range(0, _members).Select(n => $"\"node{n + 1}@127.0.0.1:{_port + n}\"");
-        Nodes.Add(new RecoverKvTestNode(Actors.Configuration.NodeSettings.FromText($$"""
+        Nodes.Add(NewNode(Nodes.Count));
+        return Nodes[^1];
+    }
+
+    private RecoverKvTestNode NewNode(int i)
+    {
+        var name = $"node{i + 1}";
+        var members = Enumerable.Range(1, _members).Select(n => $"\"node{n}@{AddressOf($"node{n}")}\"");
+        return new RecoverKvTestNode(Actors.Configuration.NodeSettings.FromText($$"""
             recoverkv {
-              node = {{name}}, address = "127.0.0.1:{{_port + i}}", members = [{{string.Join(',', members)}}]
+              node = {{name}}, address = "{{AddressOf(name)}}", members = [{{string.Join(',', members)}}]
               spare = {{i >= _members}}, data = "{{_folder.File(name).Replace('\\', '/')}}"
               secret = "{{Path.GetFileName(_folder.Path)}}"
               durability = os, tolerated-delay = 1s, memory-limit = 1GiB, log-level = ERROR
@@ -108,7 +143,6 @@ internal sealed class TestPool : IAsyncDisposable
               http.port = {{_port + 20 + i}}, actors.port = {{_port + 30 + i}}
               {{_settings(name)}}
             }
-            """)));
-        return Nodes[i];
+            """));
     }
 }

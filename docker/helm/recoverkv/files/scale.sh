@@ -30,6 +30,20 @@ if ! list=$(recoverkv member list --timeout 20); then
 fi
 is_listed() { echo "$list" | grep -q "^node$1 "; }
 
+# The key spaces move off all leaving pods in one step, so that a refusal changes nothing.
+is_leaving() {
+  case $1 in node[0-9]*) [ "${1#node}" -ge "$REPLICAS" ] ;; spare[0-9]*) [ "${1#spare}" -ge "$SPARES" ] ;; *) false ;; esac
+}
+leaving_among() { grep -oE '(node|spare)[0-9]+' | sort -u | while read -r n; do ! is_leaving "$n" || echo "$n"; done; }
+if pool=$(recoverkv pool list --json --timeout 20 2>&1); then
+  leaving=$(echo "$pool" | grep -v '"replicas":0,' | grep -o '"node":"[^"]*"' | leaving_among)
+  # shellcheck disable=SC2086
+  [ -z "$leaving" ] || recoverkv pool vacate $leaving --timeout 60
+elif [ -n "$(recoverkv status --timeout 20 | grep -o '^spare[0-9]* ' | leaving_among)" ]; then
+  # For members, `member remove` makes the check too.
+  fail "cannot check the key spaces on the spares: $pool"
+fi
+
 # Removing a working member may be refused until one that is down has been removed.
 refused=
 for i in $(seq 8 -1 "$REPLICAS"); do

@@ -45,6 +45,8 @@ spec:
           env:
             - name: REPLICAS
               value: {{ $values.replicaCount | quote }}
+            - name: SPARES
+              value: {{ $values.spareCount | default 0 | quote }}
             {{- if .api }}
             {{- include "recoverkv.apiVariables" .root | nindent 12 }}
             {{- end }}

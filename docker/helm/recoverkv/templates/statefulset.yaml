@@ -98,7 +98,7 @@ spec:
             - name: SERVICE
               value: {{ include "recoverkv.service" . }}
             - name: READY_URL
-              value: {{ lower $scheme }}://127.0.0.1:14061/{{ ternary "livez" "readyz" $isSpare }}
+              value: {{ lower $scheme }}://127.0.0.1:14061/readyz{{ if $isSpare }}?spare{{ end }}
             - name: RECOVERKV_SECRET
               valueFrom:
                 secretKeyRef:
@@ -131,7 +131,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # A node is ready while it serves, in-sync or not. An election is over before three probes have failed.
+          # A node is ready while it serves, in-sync or not, once it has its replicas of key spaces. An election is over
+          # before three probes have failed.
           readinessProbe:
             exec:
               command: {{- include "recoverkv.script" (.Files.Get "files/ready.sh") | nindent 16 }}

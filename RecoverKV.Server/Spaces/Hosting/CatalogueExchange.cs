@@ -1,0 +1,122 @@
+using System.Diagnostics;
+using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Server.Spaces.Hosting;
+
+/// <summary>Decides whose catalogue this node follows, and looks for changes while no controller calls. A restored copy
+/// has the pool's credentials, so a node changes over only by what it has found out itself. Thread-safe.</summary>
+internal sealed class CatalogueExchange(SpaceHost host)
+{
+    private static readonly TimeSpan FetchInterval = TimeSpan.FromSeconds(15), Silence = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    private long _syncedAt, _fetchedAt;
+
+    /// <summary>Whether a controller has sent all that it has.</summary>
+    public bool IsSynced { get; private set; }
+
+    /// <summary>Takes a controller's changes. Returns false if this node stays with its former pool for now.</summary>
+    /// <exception cref="SpaceException">The node belongs to another pool, which may be running.</exception>
+    public async Task<bool> TakeAsync(NodeCall.Sync sync)
+    {
+        var ((own, owner), delta) = (host.Catalogue.Own, sync.Delta);
+        var cluster = host.Default.Current!.Cluster;
+        if (cluster != Guid.Empty && cluster != sync.Cluster) throw Foreign();
+        var follows = own.Version == 0 || owner == sync.Cluster && (delta.Version == 0 || delta.Pool == own.Pool);
+        if (follows)
+        {
+            await host.Catalogue.MergeAsync(delta, sync.Cluster);
+        }
+        else if ((cluster == sync.Cluster || await MayLeaveAsync(own, owner, sync))
+            && delta.Since == 0 && (delta.Version > 0 || sync.Adopts))
+        {
+            var isLater = delta.Pool == own.Pool && own.Version > delta.Version;
+            await host.Catalogue.ReplaceAsync(isLater ? own : Catalogue.Empty.With(delta), sync.Cluster);
+            follows = true;
+        }
+
+        (_syncedAt, IsSynced) = (Stopwatch.GetTimestamp(), follows && host.Catalogue.Current.Version >= delta.Version);
+        return follows;
+    }
+
+    /// <summary>Whether a cluster runs under the names and at the addresses of a majority of a catalogue's members.
+    /// That proves that the catalogue's own default space is gone.</summary>
+    public async Task<bool> HasTakenOverAsync(Catalogue catalogue, Guid cluster) =>
+        await ProbeAsync(catalogue) is var found && catalogue.HasMajority(node => found[node.Name] == cluster);
+
+    /// <summary>Asks other nodes for changes if no controller has called, and before the first replica starts: a space
+    /// may have been deleted or replaced while this node was away.</summary>
+    public async Task FetchAsync(CancellationToken stop)
+    {
+        if (_fetchedAt != 0 && Stopwatch.GetElapsedTime(Math.Max(_fetchedAt, _syncedAt)) < FetchInterval) return;
+        _fetchedAt = Stopwatch.GetTimestamp();
+        var copy = host.Catalogue.Own;
+        var (own, owner) = copy;
+        // A node without replicas may have left the pool long ago.
+        var hosts = own.Spaces.Values.SelectMany(space => space.Nodes).ToHashSet();
+        var peers = own.Nodes.Values.Where(node => node.Name != host.Self).Shuffle()
+            .OrderByDescending(node => (node.Role == NodeRole.Member, hosts.Contains(node.Name))).Take(12);
+        var deltas = (await Task.WhenAll(peers.Select(async node => (node.Name,
+            (await host.CallAsync(own.Addresses[node.Name], new NodeCall.Fetch(own.Version), Timeout, stop)).Delta))))
+            .ToDictionary();
+        if (ReferenceEquals(copy, host.Catalogue.Own) && own.HasMajority(
+            node => deltas.GetValueOrDefault(node.Name) is { Version: > 0 } delta && !IsOwn(delta)))
+            await host.Catalogue.ReplaceAsync(Catalogue.Empty, Guid.Empty);
+        foreach (var delta in deltas.Values.OfType<CatalogueDelta>().Where(IsOwn))
+            await host.Catalogue.MergeAsync(delta, owner);
+
+        bool IsOwn(CatalogueDelta delta) =>
+            delta.Pool == own.Pool && (delta.Cluster == owner || delta.Cluster == Guid.Empty);
+    }
+
+    /// <summary>Tells the members that this node waits for a controller. One without a catalogue calls nobody by
+    /// itself.</summary>
+    public async Task AnnounceAsync(CancellationToken stop)
+    {
+        if (_syncedAt != 0 && Stopwatch.GetElapsedTime(_syncedAt) < Silence) return;
+        var (catalogue, node) = (host.Catalogue.Current, host.Default.Current!);
+        if (!host.Runners.Any() && (IsSynced && catalogue.Version == 0
+            ? !Directory.Exists(host.Catalogue.Root)
+            : catalogue.Version > 0))
+            return;
+        var members = node.View is { Epoch: > 0 } view
+            ? view.Nodes.Select(member => Member.Parse($"{member.Node}@{member.Endpoint}"))
+            : node.Network.Pool.Where(member => !member.IsSpare)
+                .Select(member => Member.Parse($"{member.Node}@{member.Address}"))
+                .Union(catalogue.Members.Select(member => catalogue.Addresses[member.Name]));
+        await Task.WhenAll(
+            members.Select(to => host.CallAsync(to, new NodeCall.Announce($"{host.Settings.Self}"), Timeout, stop)));
+    }
+
+    private SpaceException Foreign() => new(SpaceError.Unavailable, $"the data of {host.Self} belongs to another pool");
+
+    private async Task<bool> MayLeaveAsync(Catalogue own, Guid owner, NodeCall.Sync sync)
+    {
+        var found = await ProbeAsync(own);
+        if (own.HasMajority(node => found[node.Name] == sync.Cluster)) return true;
+        // Without that proof, this node's own contacts must have led it to the new cluster.
+        if (host.Default.Current!.Pool!.Membership.Cluster != sync.Cluster || found.ContainsValue(owner))
+            throw Foreign();
+        return sync.Adopts || sync.Delta.Pool == own.Pool || sync.Delta.Records.OfType<SpaceRecord>()
+            .Any(space => space.Phase != SpacePhase.Deleted && own.Spaces.ContainsKey(space.Name));
+    }
+
+    // The cluster of each member at its recorded address; empty if it is not there.
+    private async Task<Dictionary<string, Guid>> ProbeAsync(Catalogue catalogue)
+    {
+        return (await Task.WhenAll(catalogue.Members.Select(async node =>
+            (node.Name, catalogue.Addresses[node.Name] is { } at ? await ClusterAtAsync(at) : Guid.Empty))))
+            .ToDictionary();
+
+        async Task<Guid> ClusterAtAsync(Member at) => await host.Links.ProbeAsync(at) switch
+        {
+            { IsInCluster: true } identity when identity.Member.Node == at.Node => identity.Cluster,
+            // A single node without a secret accepts no probe.
+            null when at == host.Settings.Self => host.Default.Current!.Cluster,
+            _ => Guid.Empty,
+        };
+    }
+}
