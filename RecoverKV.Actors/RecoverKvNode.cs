@@ -346,7 +346,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
             folder.Journal, settings.Durability,
             newState: () => ReplicaCore.NewState(
                 settings.WithLimits(folder.HasSmallLimits).ProtocolOptions(Guid.Empty, 1, 0)),
-            walQuota: DiskQuota.ShareOf(folder.Path, settings.Quota.Disk));
+            walQuota: DiskQuota.ShareOf(folder.Path, settings.Space is null ? settings.Quota.Disk : SpaceDisk.Least));
         storage.OfType<CheckpointSetup>().Single().LoadAhead();
         var config = settings.Space is null ? AkkaConfig.Of(settings) : AkkaConfig.OfSpace(settings);
         var setup = ActorSystemSetup.Create(

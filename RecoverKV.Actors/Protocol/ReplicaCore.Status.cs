@@ -95,6 +95,13 @@ public sealed partial class ReplicaCore
     /// <summary>Whether the disk has no space, or too little for a recent write.</summary>
     internal bool IsDiskFull => _parts.Quota.IsDiskFull;
 
+    /// <inheritdoc cref="Quota.IsLimitedByShare"/>
+    internal bool IsLimitedByShare
+    {
+        get => _parts.Quota.IsLimitedByShare;
+        set => _parts.Quota.IsLimitedByShare = value;
+    }
+
     /// <summary>Why the journal waits for the disk; null if it does not.</summary>
     internal string? JournalTrouble => _parts.Service.DiskTrouble;
 

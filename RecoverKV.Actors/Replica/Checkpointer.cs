@@ -15,7 +15,7 @@ namespace RecoverKV.Actors.Replica;
 /// actor uses it.
 /// </summary>
 /// <remarks>A checkpoint normally runs throttled, one part at a time. It catches up, with no pauses and several parts
-/// in flight, when it is overdue or when a client or a shutdown waits for it.</remarks>
+/// in flight, when it is overdue or the disk is full, or when a client or a shutdown waits for it.</remarks>
 /// <param name="core">The replica.</param>
 /// <param name="folder">The replica's data directory.</param>
 /// <param name="settings">The writes and bytes between two checkpoints.</param>
@@ -46,7 +46,7 @@ internal sealed class Checkpointer(
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
 
-    // The minimum time between checkpoints on a full disk.
+    // The minimum time between checkpoints that free little of a full disk.
     private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(2);
 
     // The client that was just answered may be a backup. It gets this long to start reading the checkpoint before
@@ -61,6 +61,9 @@ internal sealed class Checkpointer(
 
     // The last checkpoint left its write-ahead log at full length, for the next one to reuse.
     private bool _hasKeptWal;
+
+    // The last checkpoint may have left entries in the journal for peers. On a full disk the next one drops them.
+    private bool _hasKeptEntries = last > Uid.Zero;
 
     // The existing checkpoint is damaged; the checkpoint in progress replaces a damaged one.
     private bool _isDamaged, _isAnew;
@@ -100,6 +103,7 @@ internal sealed class Checkpointer(
     public void Tick(TimeSpan now)
     {
         _policy.Measure(now, core.Applied);
+        _shrink.IsEager = core.IsLimitedByShare && core.IsDiskFull && !_hasKeptEntries;
         if (_asking.Count > 0 && (_current is null || _isBlocked) && core.RepairSource.IsCheckpointInUse(now))
         {
             // A new checkpoint would abort the transfer.
@@ -144,7 +148,8 @@ internal sealed class Checkpointer(
     // Compacted changes count like writes, because a restart would read them from the checkpoint for nothing.
     private bool IsDue(TimeSpan now) => _policy.IsDue(
         Math.Max(Writes, core.State.History.First - _lastChange), Bytes, core.KeyCount,
-        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull);
+        IsBeingRead(now) ? _fileBytes : null, core.IsDiskFull)
+        || core.IsDiskFull && _hasKeptEntries && !IsBeingRead(now);
 
     private bool IsBeingRead(TimeSpan now) => IsHeldForArchive || core.RepairSource.IsCheckpointInUse(now);
 
@@ -204,7 +209,7 @@ internal sealed class Checkpointer(
     {
         if (_current is not { } current) return;
         _isBlocked = false;
-        var catchesUp = IsOverdue || _stopAction is not null || _waiting.Count + _asking.Count > 0;
+        var catchesUp = IsOverdue || core.IsDiskFull || _stopAction is not null || _waiting.Count + _asking.Count > 0;
         // At most two parts per call, so that the replica is never blocked for long.
         var wanted = catchesUp ? Math.Min(PartsAhead, _inFlight + 2) : 1;
         for (; _inFlight < wanted && current.State.Next(PartRecords, PartBytes) is { } part; _inFlight++)
@@ -253,7 +258,8 @@ internal sealed class Checkpointer(
         if (!_isDamaged) Trouble = null;
         (_lastUid, _lastChange) = (done.Head.Base.Applied, done.Head.Totals.FirstChange);
         (_lastBytes, _fileBytes, _policy.SavedKeys) = (_currentBytes, done.Bytes, done.Head.Totals.Keys);
-        if (core.IsDiskFull) _notBefore = now + FullDiskInterval;
+        if (core.IsDiskFull && !_hasKeptEntries && _policy.OverdueShare(Writes, Bytes) < 0)
+            _notBefore = now + FullDiskInterval;
         if (_waiting.Count > 0 && _asking.Count > 0) _claimedUntil = now + BackupGrace;
         Answer(_waiting, true, $"{done.Head.Totals.Keys} keys at uid {done.Head.Base.Applied}, {done.Bytes} bytes");
         // This checkpoint may have begun long before the stop, in which case another one is worthwhile.
@@ -312,7 +318,7 @@ internal sealed class Checkpointer(
 
         _waiting.AddRange(_asking);
         _asking.Clear();
-        (_currentBytes, _inFlight) = (core.State.AppliedBytes, 1);
+        (_currentBytes, _inFlight, _hasKeptEntries) = (core.State.AppliedBytes, 1, !core.IsDiskFull);
         (_isAnew, _isDamaged) = (_isDamaged, false);
         writer.Tell(new CheckpointWriter.Begin(_current.State.IsAll ? null : _lastUid, _isAnew, shrinks));
     }

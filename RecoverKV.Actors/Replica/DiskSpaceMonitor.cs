@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Storage;
@@ -14,11 +15,17 @@ internal sealed class DiskSpaceMonitor(
     ReplicaCore core, Checkpointer checkpoints, DataFolder folder, DiskQuota room, IActorRef self,
     ILoggingAdapter log)
 {
+    // A key space can write its whole share within an interval, so it also checks after each such part of it.
+    private const int ChecksPerShare = 64;
+
+    private static readonly TimeSpan ShortInterval = TimeSpan.FromSeconds(0.25);
+
     // Each check takes a thread, so the many key spaces of a node check less often than the keeper of the reserve.
-    private readonly TimeSpan _interval = TimeSpan.FromSeconds(room.KeepsReserve ? 0.25 : 2);
+    private readonly TimeSpan _interval = room.KeepsReserve ? ShortInterval : TimeSpan.FromSeconds(2);
     private readonly TimeSpan _idleInterval = TimeSpan.FromSeconds(room.KeepsReserve ? 2 : 30);
 
     private TimeSpan _begunAt = Times.Never;
+    private long _dueAtBytes = long.MaxValue;
     private bool _isLooking;
     private string? _full;
     private string? _failure;
@@ -34,13 +41,19 @@ internal sealed class DiskSpaceMonitor(
     /// <summary>Begins a check if one is due and none is in progress; <see cref="Seen"/> follows.</summary>
     public void Tick(TimeSpan now, bool isIdle)
     {
-        if (_isLooking || now < _begunAt + (isIdle ? _idleInterval : _interval)) return;
+        var interval = isIdle ? _idleInterval : core.IsDiskFull ? ShortInterval : _interval;
+        if (_isLooking || now < _begunAt + interval && core.State.AppliedBytes < _dueAtBytes) return;
         (_isLooking, _begunAt) = (true, now);
+        // No quota counts the sessions, and no client can delete them. They are in the checkpoint and in its log.
+        long? share = room.KeepsReserve
+            ? null
+            : SpaceDisk.For(Math.Max(core.Space.MemoryQuota, core.State.Bytes)) + 2 * core.State.Sessions.Bytes;
+        _dueAtBytes = core.State.AppliedBytes + share / ChecksPerShare ?? long.MaxValue;
         var (bytes, hasCheckpoint) = (core.State.FileBytes, core.Checkpoints.SavedUid > Uid.Zero);
         OwnThread.Run(() => folder.Use(() => folder.Deleted() is { } file
                 ? new Seen(null, file)
                 : new Seen(
-                    room.Look(bytes), MaxBytes: room.MaxBytes, Size: room.Size,
+                    room.Look(bytes, share), MaxBytes: room.MaxBytes, Size: room.Size,
                     LacksCheckpoint: hasCheckpoint && DataFolder.IsDeleted(folder.Store))) ?? new Seen(null))
             .PipeTo(self, failure: e => new Seen(null, Failure: e));
     }
@@ -68,7 +81,7 @@ internal sealed class DiskSpaceMonitor(
             log.Write(LogEvents.DiskFull, $"The disk is full; writes that add data are rejected: {full}");
         if (seen.Full is null && _full is not null)
             log.Write(LogEvents.DiskSpaceAvailable, "Disk space is available again");
-        (_full, Size) = (seen.Full, seen.Size);
+        (_full, Size, core.IsLimitedByShare) = (seen.Full, seen.Size, room.IsLimitedByShare);
         core.DiskRoom(now, seen.Full, seen.MaxBytes);
     }
 }

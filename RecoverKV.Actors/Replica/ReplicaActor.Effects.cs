@@ -95,7 +95,8 @@ internal sealed partial class ReplicaActor
                     Persistence.Instance.Apply(Context.System).JournalFor(JournalPluginId)
                         .Tell(
                             new ReplicaJournal.Truncate(
-                                PersistenceId, forget.Before, forget.To.Value, _checkpoint.Bytes),
+                                PersistenceId, forget.Before, forget.To.Value,
+                                _core.IsDiskFull ? 0 : _checkpoint.Bytes),
                             Self);
                     break;
                 case Effect.StartOver over:

@@ -25,9 +25,13 @@ internal sealed class ShrinkPolicy
     // would be rewritten again and again.
     private long _excess;
 
+    /// <summary>Whether a key space has used up its share of a volume that has space. Its quota may have been lowered,
+    /// and unused pages must not keep it full.</summary>
+    public bool IsEager { get; set; }
+
     /// <summary>Whether a file of this size should be replaced.</summary>
     public bool IsDue(TimeSpan now, long fileBytes, KeyValueState state) =>
-        now >= _notBefore && fileBytes > 2 * (Estimate(state) + _excess) + MinUnusedBytes;
+        now >= _notBefore && fileBytes > (IsEager ? 1.25 : 2) * (Estimate(state) + _excess) + MinUnusedBytes;
 
     /// <summary>A checkpoint is about to begin. Returns whether it should go to a new file.</summary>
     public bool Begin(TimeSpan now, long fileBytes, KeyValueState state)

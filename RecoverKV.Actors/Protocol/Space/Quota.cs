@@ -8,6 +8,9 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
 {
     private static readonly TimeSpan TooTightFor = TimeSpan.FromSeconds(1);
 
+    // A member that stays full for longer than this lacks space on its volume, and not in its share.
+    private static readonly TimeSpan ShareFreedWithin = TimeSpan.FromMinutes(1);
+
     private readonly RecentWrites _recentWrites = new();
     private string? _diskFull;
     private long _maxCheckpoint = long.MaxValue;
@@ -20,10 +23,18 @@ internal sealed class Quota(ProtocolContext context, IStateMachine machine)
     /// what they can.</summary>
     public bool IsDiskFull => _diskFull is not null || context.Now < _tooTightUntil;
 
+    /// <summary>Whether this is a key space whose volume has space. Its share of the disk holds its whole quota, so
+    /// checkpoints always free it.</summary>
+    public bool IsLimitedByShare { get; set; }
+
     /// <summary>The space now.</summary>
     public SpaceReport Report => new(
         context.Self.Node, machine.Usage, Memory, _maxCheckpoint, _diskFull,
-        _recentWrites.MayFreeSpace(context.Now), context.Options.HistoryBesideQuota);
+        MayFreeDisk, context.Options.HistoryBesideQuota);
+
+    private bool MayFreeDisk => IsLimitedByShare
+        ? IsDiskFull || _recentWrites.MayFreeSpace(context.Now, ShareFreedWithin)
+        : _recentWrites.MayFreeSpace(context.Now);
 
     /// <summary>The host has measured the disk.</summary>
     /// <param name="full">Why it has no space; null if it has.</param>

@@ -33,5 +33,5 @@ internal sealed class RecentWrites
     }
 
     /// <summary>Whether heavy writing is so recent that a checkpoint may still free its space.</summary>
-    public bool MayFreeSpace(TimeSpan now) => now - _heavyAt < Window;
+    public bool MayFreeSpace(TimeSpan now, TimeSpan? window = null) => now - _heavyAt < (window ?? Window);
 }

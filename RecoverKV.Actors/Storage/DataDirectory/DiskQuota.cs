@@ -1,4 +1,5 @@
 using System.Globalization;
+using RecoverKV.Actors.Storage.Disk;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -15,15 +16,18 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
     /// <summary>The name of the reserve file.</summary>
     internal const string ReserveName = "reserve";
 
-    private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024;
+    private const long MinReserve = 1024 * 1024, MaxReserve = 64 * 1024 * 1024, ForCatalogue = 4 * 1024 * 1024;
 
-    // If the directory is a mount point, the other nodes on the machine are assumed to use other volumes.
-    private readonly int _sharers = IsVolume(directory) ? 1 : sharers;
+    private readonly int _sharers = SharersOf(directory, sharers);
     private readonly string _reserve = Path.Combine(directory, ReserveName);
     private string? _full;
+    private long _preallocatedAt = -1;
 
     /// <summary>False for a key space, which shares the reserve file of its node.</summary>
     public bool KeepsReserve { get; init; } = true;
+
+    /// <summary>Whether this is a key space whose volume had space at the last check.</summary>
+    public bool IsLimitedByShare { get; private set; }
 
     /// <summary>The largest checkpoint file that the space allowed at the last check.</summary>
     public long MaxBytes { get; private set; } = long.MaxValue;
@@ -40,26 +44,36 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
 
     /// <summary>Checks the space. Returns a short reason if it is insufficient, otherwise null.</summary>
     /// <param name="most">The estimated maximum size of the checkpoint file.</param>
+    /// <param name="share">For a key space, its present share of the disk, in place of the quota. Quarantined files do
+    /// not count against it, because its tenant cannot remove them.</param>
     /// <exception cref="IOException">The volume cannot be queried.</exception>
-    public string? Look(long most)
+    public string? Look(long most, long? share = null)
     {
-        var volume = new DriveInfo(directory);
-        var reserve = Math.Clamp(Math.Min(quota ?? long.MaxValue, volume.TotalSize) / 64, MinReserve, MaxReserve);
+        var (volume, limit) = (new DriveInfo(directory), share ?? quota ?? long.MaxValue);
+        var reserve = Math.Clamp(Math.Min(limit, volume.TotalSize) / 64, MinReserve, MaxReserve);
         var free = KeepsReserve ? KeepReserve(reserve, volume.AvailableFreeSpace) : volume.AvailableFreeSpace;
-        var (used, file, log) = Used();
+        var (used, file, log, quarantined) = Used();
         // A checkpoint may write the whole state to its write-ahead log, and then grow the file.
         var needed = reserve + Math.Max(0, most - log) + Math.Max(0, most - file);
         // Hysteresis: a full disk counts as full until it is well above the threshold, so the status does not flap.
         if (_full is not null) needed += reserve;
-        var left = (quota ?? long.MaxValue) - used;
+        var (left, name) = share is null
+            ? (limit - used, "recoverkv.quota.disk")
+            : (limit - used + quarantined, "the key space's share");
         // New data is stored three times: in the checkpoint, its write-ahead log and the journal.
         var available = Math.Min(left, free / _sharers) - needed;
         (MaxBytes, Size) = (most + available / 3, (used, used + Math.Max(0, available)));
-        var full = left < needed ? Words(left, "recoverkv.quota.disk", needed)
+        IsLimitedByShare = share is not null && free >= _sharers * needed;
+        var full = left < needed ? Words(left, name, needed)
             : free < _sharers * needed ? Words(free, "the volume", _sharers * needed)
             : null;
+        if (KeepsReserve && free > 2 * ForCatalogue) KeepForCatalogue();
         return _full = full;
     }
+
+    /// <summary>How many of a machine's nodes write to a directory's volume. If it is a mount point, the others are
+    /// assumed to use other volumes.</summary>
+    public static int SharersOf(string directory, int nodes) => nodes > 1 && IsVolume(directory) ? 1 : nodes;
 
     private static bool IsVolume(string directory)
     {
@@ -107,22 +121,33 @@ internal sealed class DiskQuota(string directory, long? quota, int sharers)
         return free;
     }
 
-    // Includes retired and quarantined files.
-    private (long All, long File, long Log) Used()
+    // Whoever fills the volume can also take the released reserve, but not blocks that the journal already has. With
+    // them, the deletion of a key space can still be committed.
+    private void KeepForCatalogue()
     {
-        long all = 0, store = 0, log = 0;
+        if (Directory.Exists(Path.Combine(directory, DirectoryContents.Spaces))
+            && new FileInfo(Path.Combine(directory, JournalFile.Name + "-wal")) is { Exists: true } log
+            && log.Length != _preallocatedAt && Preallocation.TryAhead(log.FullName, ForCatalogue))
+            _preallocatedAt = log.Length;
+    }
+
+    // Includes retired and quarantined files.
+    private (long All, long File, long Log, long Quarantined) Used()
+    {
+        long all = 0, store = 0, log = 0, quarantined = 0;
         foreach (var file in DirectoryContents.AllFiles(directory))
         {
             if (file.FullName == _reserve) continue;
             // A file may be deleted during the scan.
             var length = file.Exists ? file.Length : 0;
             all += length;
-            if (file.DirectoryName != directory) continue;
-            if (file.Name == CheckpointFile.Name) store = length;
+            if (file.DirectoryName != directory || file.Name.Contains(".damaged", StringComparison.Ordinal))
+                quarantined += length;
+            else if (file.Name == CheckpointFile.Name) store = length;
             else if (file.Name == CheckpointFile.Name + "-wal") log = length;
         }
 
-        return (all, store, log);
+        return (all, store, log, quarantined);
     }
 
     private static string Words(long left, string of, long needed) => string.Create(

@@ -28,6 +28,9 @@ internal sealed class ReplicaJournalSetup(string path, Durability durability, st
     public JournalTable OpenTable(bool hadIoError, Action<SqliteException> report)
     {
         var connection = Connect();
+        // A log from a run with a higher limit would keep its length.
+        if (walQuota < WriteAheadLog.MaxBytes)
+            JournalFile.Execute(connection, $"PRAGMA journal_size_limit = {walQuota}");
         var log = new WriteAheadLog(connection, Connect, walQuota, report);
         if (hadIoError) log.Distrust();
         return new JournalTable(connection, log, new JournalCount(JournalCount.PathOf(path)));
@@ -73,7 +76,7 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
 
     /// <summary>
     /// R10: truncate the facts below <c>Before</c>, because a durable checkpoint has all entries up to the uid
-    /// <c>To</c>. About <c>Next</c> bytes will be written before the next checkpoint.
+    /// <c>To</c>. About <c>Next</c> bytes will be written before the next checkpoint; 0 on a full disk.
     /// </summary>
     public sealed record Truncate(string PersistenceId, long Before, long To, long Next);
 
@@ -241,6 +244,14 @@ internal sealed class ReplicaJournal(Config config) : SqlWriteJournal(config)
         {
             _truncate = null;
             _table?.MoveLog();
+            return;
+        }
+
+        // Clients are waiting for the space.
+        if (truncation.Next == 0)
+        {
+            _table?.MoveLog();
+            Self.Tell(TruncateStep.Instance);
             return;
         }
 

@@ -2,6 +2,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Specs.Monitoring;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Storage;
@@ -82,6 +83,19 @@ public sealed class DiskQuotaSpec : IDisposable
         Assert.StartsWith("1 MiB of recoverkv.quota.disk are left", room.Look(0), StringComparison.Ordinal);
         File("journal.db", 62 * MiB);
         Assert.Null(room.Look(0));
+    }
+
+    [LinuxFact]
+    public async Task The_journal_of_a_node_with_key_spaces_has_blocks_beyond_its_end()
+    {
+        Directory.CreateDirectory(_folder.File("spaces"));
+        File("journal.db-wal", 100);
+
+        new DiskQuota(_folder.Path, 64 * MiB, 1).Look(0);
+
+        var (_, output) = await Programs.RunAsync(new("stat", ["-c", "%s %b", _folder.File("journal.db-wal")]));
+        // 4 MiB are 8,192 blocks.
+        Assert.Matches(@"^100 8\d{3}\b", output);
     }
 
     [Fact]
