@@ -22,6 +22,9 @@ internal sealed class ClientListener
     /// next request.</summary>
     private const long Idle = 5_000;
 
+    // The fronts of other nodes still reach a key space whose clients have used up its connections.
+    private const int ForFronts = 64;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private readonly ExtendedActorSystem _system;
     private readonly ListenerContext _context;
@@ -51,6 +54,18 @@ internal sealed class ClientListener
     /// <summary>Whether the memory limit allows no more connections.</summary>
     internal bool IsFull => _connections.Count >= _context.Settings.Memory.Connections;
 
+    /// <summary>Whether a key space may have another connection, if need be in place of an idle one of its
+    /// own.</summary>
+    /// <param name="freeDescriptors">The file descriptors that are left for clients.</param>
+    /// <param name="isFront">Whether it says that it is a node's front, which it has not proven yet.</param>
+    internal bool Admits(long freeDescriptors, bool isFront)
+    {
+        var extra = isFront ? ForFronts : 0;
+        return _connections.Count - extra < _context.Settings.Memory.Connections
+            && ConnectionShares.OfProcess.Admits(_context.Settings.Space!.Name, freeDescriptors + extra)
+            || TryEvict();
+    }
+
     /// <summary>Reads the frames of a connection that is new.</summary>
     internal FrameReader NewReader() => new(HandshakeRequest.MaxLength, _incoming);
 
@@ -65,6 +80,7 @@ internal sealed class ClientListener
         var connection = new ClientConnection(
             _system.Provider, this, link, $"{socket.RemoteEndPoint}", credentials,
             isFront ? null : NodeMetrics.Of(_system));
+        if (_context.Settings.Space is { } space) ConnectionShares.OfProcess.Add(space.Name);
         _connections.TryAdd(connection, 0);
         if (_closed) link.Close();
         Errors.Observe("a new connection", BeginAsync(connection));
@@ -73,7 +89,13 @@ internal sealed class ClientListener
     internal Task<Login> LoginAsync(ClientCredentials credentials, LoginRequest request) =>
         credentials.LoginAsync(request, _context, NodeAccess.Of(_system));
 
-    internal void Leave(ClientConnection connection) => _connections.TryRemove(connection, out _);
+    /// <summary>Stops counting a connection; false if that has been done.</summary>
+    internal bool Leave(ClientConnection connection)
+    {
+        if (!_connections.TryRemove(connection, out _)) return false;
+        if (_context.Settings.Space is { } space) ConnectionShares.OfProcess.Remove(space.Name);
+        return true;
+    }
 
     /// <summary>Whether responses to reads may use this many more bytes. A quarter is kept for others.</summary>
     internal bool HasRoom(long bytes) => _outgoing.Taken + bytes <= _outgoing.MaxBytes / 4 * 3;
@@ -84,7 +106,7 @@ internal sealed class ClientListener
         while (_outgoing.Taken + bytes > _outgoing.MaxBytes)
         {
             var fattest = _connections.Keys.MaxBy(c => c.Pending);
-            if (fattest is null || fattest.Pending == 0 || !_connections.TryRemove(fattest, out _)) return;
+            if (fattest is null || fattest.Pending == 0 || !Leave(fattest)) return;
             fattest.GiveUp();
         }
     }
@@ -96,7 +118,7 @@ internal sealed class ClientListener
         foreach (var connection in _connections.Keys)
             if (idlest is null || connection.HeardAt < idlest.HeardAt) idlest = connection;
         if (idlest is null || Environment.TickCount64 - idlest.HeardAt < Idle) return false;
-        if (_connections.TryRemove(idlest, out _)) idlest.Close();
+        if (Leave(idlest)) idlest.Close();
         return true;
     }
 
@@ -123,7 +145,7 @@ internal sealed class ClientListener
     internal void Close()
     {
         _closed = true;
-        foreach (var connection in _connections.Keys) connection.Close();
+        foreach (var connection in _connections.Keys.Where(Leave)) connection.Close();
     }
 
     // A client that connects while the node is starting waits for the gateway.

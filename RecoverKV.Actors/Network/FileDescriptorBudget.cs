@@ -48,6 +48,9 @@ internal sealed class FileDescriptorBudget(int limit)
     /// <summary>Whether a connection may be kept beside all that is open.</summary>
     internal bool MayKeep(Socket connection, bool isPeer) => NumberOf(connection) < limit - (isPeer ? Last : Kept);
 
+    /// <summary>At most how many were left for clients when this connection was accepted.</summary>
+    internal long FreeAfter(Socket connection) => limit - Kept - NumberOf(connection);
+
     /// <summary>Whether a process that listens by this socket can hold connections at all.</summary>
     /// <exception cref="TooFewDescriptorsException">It cannot.</exception>
     internal void Check(Socket server)

@@ -63,9 +63,7 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
         if (!Host.Catalogue.Current.Spaces.TryGetValue(name, out var space))
             return new SpaceRoute(null, Host.Loaded.IsCompleted ? $"{SpaceName.Unknown} {name}" : NodeStatus.Starting);
         if (Host.Find(space.Id) is { Store.IsRunning: true, Node: { View.Epoch: > 0, Clients: { } clients } })
-            return clients.IsFull && !request.IsFront && !clients.TryEvict()
-                ? new SpaceRoute(null, $"the key space {name} has too many connections for its quota")
-                : new SpaceRoute(clients);
+            return new SpaceRoute(clients);
         return new SpaceRoute(null, $"{Host.Self} runs no replica of {name}", Redirect(request, space));
     }
 

@@ -54,7 +54,7 @@ internal sealed class BoundedListeners(SilentConnections silent) : IConnectionLi
                 var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
                 // Closing a silent connection frees a descriptor for the client's next attempt.
                 if (!SilentConnections.Files.MayKeep(socket, isPeer: false)) silent.CloseOldest();
-                else if (silent.TryAdd(connection)) return connection;
+                else if (silent.TryAdd(connection, SilentConnections.Files.FreeAfter(socket))) return connection;
                 connection.Abort();
                 await connection.DisposeAsync();
             }

@@ -22,15 +22,19 @@ internal sealed class SilentConnections(int maxConnections)
     private readonly Lock _gate = new();
     private readonly LinkedList<ConnectionContext> _silent = new();
     private readonly HashSet<ConnectionContext> _open = [];
+    private readonly ConnectionShares _shares = new();
 
     /// <summary>Counts a new connection. On a full port it takes the place of the oldest silent one; false if there is
     /// none.</summary>
-    public bool TryAdd(ConnectionContext connection)
+    public bool TryAdd(ConnectionContext connection, long freeDescriptors)
     {
         lock (_gate)
         {
             if (_open.Count >= maxConnections && !CloseOldest()) return false;
+            // They belong to no key space yet, and like one they leave half of the descriptors to other ports.
+            if (_silent.Count > Math.Max(_maxSilent, freeDescriptors)) CloseOldest();
             _open.Add(connection);
+            connection.Features.Set(new ConnectionOwner(_shares, CountFree, freeDescriptors));
             connection.Features.Set(_silent.AddLast(connection));
             return true;
         }
@@ -40,6 +44,7 @@ internal sealed class SilentConnections(int maxConnections)
     public async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var entry = connection.Features.Get<LinkedListNode<ConnectionContext>>()!;
+        using var owner = connection.Features.Get<ConnectionOwner>();
         try
         {
             await using var timer = new Timer(_ => CloseIfExcess(entry), null, Grace, Timeout.InfiniteTimeSpan);
@@ -68,6 +73,11 @@ internal sealed class SilentConnections(int maxConnections)
             oldest.Value.Abort();
             return true;
         }
+    }
+
+    private int CountFree()
+    {
+        lock (_gate) return maxConnections - _open.Count + _silent.Count;
     }
 
     // Those before the entry have had their grace period too.

@@ -22,6 +22,7 @@ internal sealed class SpaceConsoles(NodeSettings settings, Routes routes, KeySpa
         var parts = http.Request.Path.Value![Prefix.Length..].Split('/', 2);
         if (SpaceName.Check(parts[0]) is { } problem)
             return http.WriteTextAsync(StatusCodes.Status404NotFound, problem);
+        if (!spaces.Calls.TryClaim(parts[0], http.Features)) http.Response.Headers.Connection = "close";
         if (parts is not [var name, var rest])
         {
             // The page's URLs are relative.

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;
@@ -31,7 +33,6 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     private const long SearchTime = 5000;
 
     private readonly ConditionalWeakTable<NodeStore, Apis> _apis = [];
-    private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<Guid, Route> _routes = [];
     private readonly Lazy<TunnelClient> _client = new(() => new TunnelClient(host));
     private readonly Lock _gate = new();
@@ -63,6 +64,13 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     public async Task ServeAsync(string name, SpaceApi api, HttpContext http)
     {
         await host.Loaded.WaitAsync(http.RequestAborted);
+        if (!TryClaim(name, http.Features))
+        {
+            http.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().RequestClose();
+            await RefuseAsync(http, ConnectionShares.Refusal(name));
+            return;
+        }
+
         var waiting = WaitingCall.Keep(http);
         for (var end = Environment.TickCount64 + SearchTime; ; await Task.Delay(50, http.RequestAborted))
         {
@@ -85,6 +93,11 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         }
     }
 
+    /// <summary>Counts a client's connection for a space; false if the space has used up its share.</summary>
+    public bool TryClaim(string name, IFeatureCollection connection, bool isOwnPort = false) =>
+        name == SpaceName.Default || connection.GetRequiredFeature<ConnectionOwner>().TryClaim(
+            name, host.Settings.Memory.ForQuota(host.Resolve(name)?.Quota ?? 0).Connections, isOwnPort);
+
     /// <summary>Takes the connection of a node that forwards calls.</summary>
     public void Accept(PeerConnection connection)
     {
@@ -95,10 +108,8 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
         if (_client.IsValueCreated) _client.Value.Dispose();
         if (_server is not null) await _server.DisposeAsync();
-        _stopping.Dispose();
     }
 
     private static Task RefuseAsync(HttpContext http, string reason)
@@ -126,8 +137,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     }
 
     private Task ServeForwardedAsync(Guid space, SpaceApi api, HttpContext http) =>
-        space == Guid.Empty ? ServeAsync(host.Default, api, http, _stopping.Token)
-        : host.Find(space) is { } replica ? ServeAsync(replica.Store, api, http, replica.Stopping)
+        host.Find(space) is { } replica ? ServeAsync(replica.Store, api, http, replica.Stopping)
         : RefuseAsync(http, $"{host.Self} no longer has this key space");
 
     private Task ServeAsync(NodeStore store, SpaceApi api, HttpContext http, CancellationToken stopping)

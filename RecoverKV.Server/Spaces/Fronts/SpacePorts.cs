@@ -58,7 +58,9 @@ internal sealed class SpacePorts : IAsyncDisposable
         {
             Port = Math.Min(space.EtcdPort + _host.Settings.Etcd.SpacePortOffset, ushort.MaxValue),
             Remedy = $"port with `recoverkv space set {space.Name} --etcd-port`",
-            OnConnection = HalfClose.RunAsync,
+            OnConnection = (connection, next) => _calls.TryClaim(space.Name, connection.Features, isOwnPort: true)
+                ? HalfClose.RunAsync(connection, next)
+                : Task.CompletedTask,
         });
         try
         {
