@@ -62,7 +62,7 @@ internal sealed class NodeFronts : IAsyncDisposable
     {
         _ = Store.Credentials?.WatchAsync(_log.For(nameof(NodeCredentials)), _disposed.Task);
         _running.Push(Spaces = new KeySpaces(Store, _log));
-        if (_meter is not null) _export = new MetricsExport(Store, _meter, Spaces.Host);
+        if (_meter is not null) _export = new MetricsExport(Store, _meter, Spaces);
         var (grpc, actors, etcd, http) = (_settings.Grpc, _settings.ActorApi, _settings.Etcd, _settings.Http);
         if (grpc.Enabled) await StartGrpcAsync(grpc);
         if (actors.Enabled) await StartAsync("the actor API", actors.IsOptional, StartActorApiAsync);

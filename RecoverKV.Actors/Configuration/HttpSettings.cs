@@ -50,6 +50,9 @@ internal sealed record HttpSettings
     /// <summary>Further host names under which browsers may open the console.</summary>
     public required IReadOnlyList<string> AllowedHosts { get; init; }
 
+    /// <summary>The names of the client certificates that get the metrics of all key spaces.</summary>
+    public required IReadOnlyList<string> MetricsClients { get; init; }
+
     /// <exception cref="InvalidSettingsException">One of the settings is invalid.</exception>
     internal static HttpSettings Read(SettingsReader read, bool nodeHasTls)
     {
@@ -65,6 +68,7 @@ internal sealed record HttpSettings
             IsOptional = read.Choice("http.port-in-use", SettingsReader.FailWarn),
             Console = read.Choice("http.console", Accesses),
             AllowedHosts = [.. read.List("http.allowed-hosts", "a list of host names").Select(AllowedHost)],
+            MetricsClients = [.. read.List("http.metrics-clients", "a list of certificate names")],
         };
     }
 

@@ -40,10 +40,34 @@ public sealed class SpaceInfo
 
     /// <summary>Whether a replica with data has responded. Otherwise its figures and
     /// <see cref="IsAuthEnabled"/> are unknown.</summary>
-    public bool HasFigures { get; init; }
+    public bool HasFigures
+    {
+        // A node of 0.3.0 sends only the figures.
+        get => field || Revision > 0;
+        init;
+    }
 
     /// <summary>How much of its quota it uses.</summary>
     public long UsedBytes { get; init; }
+
+    /// <summary>The size of its largest replica on the disk; null if that is unknown.</summary>
+    public long? DiskBytes { get; init; }
+
+    /// <summary>The disk space that each replica reserves; null if that is unknown.</summary>
+    public long? DiskReservedBytes { get; init; }
+
+    /// <summary>The 99th percentile of the reads of the last one to two minutes, at the slowest replica; null if none
+    /// was measured.</summary>
+    public TimeSpan? ReadLatency { get; init; }
+
+    /// <summary>The same as <see cref="ReadLatency"/> for writes.</summary>
+    public TimeSpan? WriteLatency { get; init; }
+
+    /// <summary>Whether its sequencer reports that the archive has no restorable point in the last minute.</summary>
+    public bool IsArchiveBehind { get; init; }
+
+    /// <summary>How many fewer replicas serve than it should have.</summary>
+    public int MissingReplicas => Math.Max(0, (Options.Replicas ?? 0) - Replicas.Count(replica => replica.IsServing));
 
     /// <summary>The number of its keys.</summary>
     public long Keys { get; init; }
@@ -94,6 +118,12 @@ public sealed class PoolNodeInfo
 
     /// <summary>The quotas of its replicas, with their overhead.</summary>
     public long ReservedBytes { get; init; }
+
+    /// <summary>The disk space that it has for key spaces; null if that is unknown.</summary>
+    public long? DiskCapacityBytes { get; init; }
+
+    /// <summary>The disk space that its replicas reserve; null if that is unknown.</summary>
+    public long? DiskReservedBytes { get; init; }
 
     /// <summary>The number of its replicas, without that of the default space.</summary>
     public int Replicas { get; init; }

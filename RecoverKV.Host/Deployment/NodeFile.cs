@@ -65,6 +65,7 @@ internal sealed record NodeFile(Member Self, NodeRole Role, string Zone)
           bind.host = "{{ListenHost}}"
           etcd { enabled = on, host = "{{ListenHost}}" }
           http { enabled = on, host = "{{ListenHost}}", console = read-only }
+          http.metrics-clients = [{{ClusterDirectory.Prometheus}}]
         }
 
         """.ReplaceLineEndings("\n");

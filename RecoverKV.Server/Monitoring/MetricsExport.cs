@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,7 +8,8 @@ using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Spaces;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Monitoring;
@@ -22,15 +24,16 @@ internal sealed class MetricsExport : IDisposable
     // Bounds the last export, which a node that stops waits for.
     private const int ShutdownMilliseconds = 1000;
 
+    private readonly NodeStore _node;
     private readonly NodeGauges _gauges;
     private readonly SpaceGauges? _spaces;
     private readonly MeterProvider _provider;
     private RequestDelegate? _scrape;
 
-    public MetricsExport(NodeStore node, Meter meter, SpaceHost? spaces = null)
+    public MetricsExport(NodeStore node, Meter meter, KeySpaces? spaces = null)
     {
         var settings = node.Settings;
-        _gauges = new NodeGauges(node, meter);
+        (_node, _gauges) = (node, new NodeGauges(node, meter));
         if (spaces is not null) _spaces = new SpaceGauges(spaces, meter);
         var builder = Sdk.CreateMeterProviderBuilder()
             .SetResourceBuilder(ResourceBuilder.CreateEmpty()
@@ -56,14 +59,7 @@ internal sealed class MetricsExport : IDisposable
     }
 
     /// <summary>Serves <c>/metrics</c>.</summary>
-    public async Task ScrapeAsync(HttpContext http)
-    {
-        await RefreshAsync();
-        // The exporter offers its handler only as a middleware.
-        _scrape ??= new ApplicationBuilder(new ServiceCollection().BuildServiceProvider())
-            .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, null, null, null).Build();
-        await _scrape(http);
-    }
+    public Task ScrapeAsync(HttpContext http) => ScrapeAsync(http, isForTenants: false);
 
     /// <summary>Serves <c>/metrics</c> as plain text, with the line that <c>etcdctl check datascale</c> reads. It
     /// cannot parse the empty list of labels that the exporter would write.</summary>
@@ -71,7 +67,7 @@ internal sealed class MetricsExport : IDisposable
     {
         const string name = "process_resident_memory_bytes";
         http.Request.Headers.Accept = http.Request.Headers.AcceptEncoding = default;
-        await ScrapeAsync(http);
+        await ScrapeAsync(http, isForTenants: true);
         await http.Response.WriteAsync($"# TYPE {name} gauge\n{name} {Environment.WorkingSet}\n", http.RequestAborted);
     }
 
@@ -80,6 +76,35 @@ internal sealed class MetricsExport : IDisposable
     {
         _provider.Shutdown(ShutdownMilliseconds);
         _provider.Dispose();
+    }
+
+    private async Task ScrapeAsync(HttpContext http, bool isForTenants)
+    {
+        await RefreshAsync();
+        // The exporter offers its handler only as a middleware.
+        _scrape ??= new ApplicationBuilder(new ServiceCollection().BuildServiceProvider())
+            .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, null, null, null).Build();
+        await (ShowsSpaces(http, isForTenants) ? _scrape(http) : WithoutSpacesAsync(http, _scrape));
+    }
+
+    private bool ShowsSpaces(HttpContext http, bool isForTenants)
+    {
+        if (_node.Settings.Http.MetricsClients is [_, ..] names)
+            return http.Connection.ClientCertificate is { } shown && names.Contains(Principal.Of(shown).Name);
+        // A spare, or a node that is not in sync, cannot tell whether authentication is enabled.
+        return !isForTenants || _gauges.Status is { IsServing: true } or { Mode: NodeMode.Ready }
+            && !_node.Current!.Access.State.IsEnabled;
+    }
+
+    // Concurrent scrapes share one collection, so only its text can differ by client.
+    private static async Task WithoutSpacesAsync(HttpContext http, RequestDelegate scrape)
+    {
+        using var all = new MemoryStream();
+        var inner = new DefaultHttpContext { Response = { Body = all } };
+        await scrape(inner);
+        (http.Response.StatusCode, http.Response.ContentType) = (inner.Response.StatusCode, inner.Response.ContentType);
+        var lines = Encoding.UTF8.GetString(all.ToArray()).Split('\n').Where(line => !SpaceGauges.NamesTenant(line));
+        await http.Response.WriteAsync(string.Join('\n', lines), http.RequestAborted);
     }
 
     private Task RefreshAsync() => Task.WhenAll(_gauges.RefreshAsync(), _spaces?.RefreshAsync() ?? Task.CompletedTask);

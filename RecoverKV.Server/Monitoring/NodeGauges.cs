@@ -30,6 +30,9 @@ internal sealed class NodeGauges
             "When this node's certificate expires, in Unix time.");
     }
 
+    /// <summary>Null if the replica has not responded.</summary>
+    public NodeStatus? Status => _status;
+
     /// <summary>Asks the node for its status.</summary>
     public async Task RefreshAsync() => _status = _node.IsRunning ? await _node.Gateway.StatusAsync() : null;
 

@@ -1,26 +1,35 @@
 using System.Diagnostics.Metrics;
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Monitoring;
 
 /// <summary>A few series for each key space of which this node should run a replica, as of the last
-/// <see cref="RefreshAsync"/>. The replicas have no meter, so they add nothing to other series. Thread-safe.</summary>
+/// <see cref="RefreshAsync"/>. The controller adds some for every space of the pool, because the nodes of a space may
+/// all be down. Thread-safe.</summary>
 internal sealed class SpaceGauges
 {
-    private const string Prefix = "recoverkv.space.";
+    private const string Prefix = "recoverkv.space.", Label = "space";
 
-    private readonly SpaceHost _host;
+    private readonly KeySpaces _spaces;
     private volatile Sample[] _samples = [];
+    private volatile IGrouping<string, SpaceInfo>[] _pool = [];
 
-    public SpaceGauges(SpaceHost host, Meter meter)
+    public SpaceGauges(KeySpaces spaces, Meter meter)
     {
-        _host = host;
+        _spaces = spaces;
         Gauge("serving", null, "Whether the replica serves.", s => s.Status?.IsServing is true ? 1 : 0);
         Gauge("sequencer", null, "Whether the replica is the sequencer.", s => s.Status?.IsSequencer is true ? 1 : 0);
         Gauge("members.in_sync", null, "The in-sync members.", s => s.Figures?.Members.Count(m => m.IsInSync));
         Gauge("used", "By", "How much of its quota the space uses.", s => s.Figures?.MemoryBytes);
-        Gauge("quota", "By", "The quota of the space.", s => s.Quota);
+        Gauge("quota", "By", "The quota of the space.", s => s.Quota > 0 ? s.Quota : s.Figures?.MemoryQuota);
+        Gauge("disk.used", "By", "The size of the replica's files.",
+            s => s.Figures is { DiskQuota: > 0 } figures ? figures.DiskBytes : null);
+        Gauge("read.p99", "s", "The 99th percentile of recent reads.", s => s.Latency.Read?.TotalSeconds);
+        Gauge("write.p99", "s", "The 99th percentile of recent writes.", s => s.Latency.Write?.TotalSeconds);
         Gauge("keys", null, "The number of keys.", s => s.Figures is null ? null : s.Status?.Keys);
         Gauge("revision", null, "The revision.", s => s.Figures is null ? null : s.Status?.Revision);
         Gauge("archive.age", "s", "The age of the newest restorable point. Only the sequencer reports it.",
@@ -28,6 +37,15 @@ internal sealed class SpaceGauges
         Counter("requests", "Reads and writes.", s => s.Figures?.Reads.Count + s.Figures?.Writes.Count);
         Counter("requests.failed", "Reads and writes that were refused or failed.",
             s => s.Figures?.Reads.Failed + s.Figures?.Writes.Failed);
+        OfPool("available", "Whether the space has a sequencer with a quorum.",
+            s => s.IsOrphaned ? null : s.State == SpaceState.Unavailable ? 0 : 1);
+        OfPool("replicas.missing", "How many fewer replicas serve than the space should have.",
+            s => s.IsOrphaned ? null : s.MissingReplicas);
+        OfPool("orphaned", "Whether replicas of this name are not in the catalogue.", s => s.IsOrphaned ? 1 : 0);
+
+        // An orphan may have the name of another space.
+        void OfPool(string name, string help, Func<SpaceInfo, double?> read) => meter.CreateObservableGauge(
+            Prefix + name, () => _pool.SelectMany(named => Measure(named.Key, named.Max(read))), null, help);
 
         void Gauge(string name, string? unit, string help, Func<Sample, double?> read) =>
             meter.CreateObservableGauge(Prefix + name, () => Observe(read), unit, help);
@@ -36,25 +54,37 @@ internal sealed class SpaceGauges
             meter.CreateObservableCounter(Prefix + name, () => Observe(read), null, help);
     }
 
-    /// <summary>Asks the replicas for their status, for at most a second.</summary>
-    public async Task RefreshAsync() => _samples = await Task.WhenAll(_host.Runners
-        // A deleted space may still run beside a new one of the same name.
-        .Where(runner => _host.Catalogue.Current.Spaces.TryGetValue(runner.Record.Name, out var current)
-            && current.Id == runner.Record.Id)
-        .Select(async runner => new Sample(
-            runner.Record.Name, runner.Record.Quota,
-            runner.Replica is { Store.IsRunning: true } replica ? await replica.StatusAsync() : null)));
+    /// <summary>Whether a line of Prometheus's text format is of a space other than the default one.</summary>
+    public static bool NamesTenant(string line) => line.Contains($"{Label}=\"", StringComparison.Ordinal)
+        && line.StartsWith("recoverkv_", StringComparison.Ordinal)
+        && !line.Contains($"{Label}=\"{SpaceName.Default}\"", StringComparison.Ordinal);
 
-    private IEnumerable<Measurement<double>> Observe(Func<Sample, double?> read)
+    /// <summary>Asks the replicas for their status, for at most a second.</summary>
+    public async Task RefreshAsync()
     {
-        foreach (var sample in _samples)
-        {
-            if (read(sample) is { } value)
-                yield return new Measurement<double>(value, new KeyValuePair<string, object?>("space", sample.Space));
-        }
+        var host = _spaces.Host;
+        // The catalogue also has the replicas that cannot start. A spare has none of the default space.
+        var spaces = host.Catalogue.Current.Spaces.Values
+            .Where(space => space.Nodes.Contains(host.Self) || host.Find(space.Id) is not null)
+            .Concat(host.Settings.Pool.IsSpare && !host.DefaultSpace.IsMember ? [] : [host.DefaultSpace.Record]);
+        _samples = await Task.WhenAll(spaces.Select(space => SampleAsync(space, host.Find(space.Id))));
+        _pool = [.. (_spaces.Overview ?? []).Where(s => s.State != SpaceState.Creating).GroupBy(s => s.Name)];
     }
 
-    private sealed record Sample(string Space, long Quota, NodeStatus? Status)
+    private static async Task<Sample> SampleAsync(SpaceRecord space, HostedSpace? replica)
+    {
+        var status = replica is { Store.IsRunning: true } ? await replica.StatusAsync() : null;
+        return new Sample(space.Name, space.Quota, status, replica?.Store.Latency.Of(status?.Figures) ?? default);
+    }
+
+    private static Measurement<double>[] Measure(string space, double? value) =>
+        value is { } known ? [new(known, new KeyValuePair<string, object?>(Label, space))] : [];
+
+    private IEnumerable<Measurement<double>> Observe(Func<Sample, double?> read) =>
+        _samples.SelectMany(sample => Measure(sample.Space, read(sample)));
+
+    private sealed record Sample(
+        string Space, long Quota, NodeStatus? Status, (TimeSpan? Read, TimeSpan? Write) Latency)
     {
         public NodeFigures? Figures => Status?.Figures;
     }

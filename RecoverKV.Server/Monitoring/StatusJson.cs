@@ -45,7 +45,15 @@ internal static class StatusJson
         if (spaces is { All.Count: > 0 })
         {
             json["spaces"] = JsonSerializer.SerializeToNode(
-                spaces.All.Select(space => new { space.Name, State = SpaceSummary.Name(space.State) }), Indented);
+                spaces.All.Select(space => new
+                {
+                    space.Name,
+                    State = SpaceSummary.Name(space.State),
+                    space.IsOrphaned,
+                    space.MissingReplicas,
+                    space.IsArchiveBehind,
+                }),
+                Indented);
         }
 
         return Serialize(json);

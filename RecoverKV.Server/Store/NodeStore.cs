@@ -6,6 +6,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Store;
@@ -30,6 +31,9 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
 
     /// <summary>What the node and its fronts count.</summary>
     public NodeMetrics Metrics { get; } = metrics ?? new NodeMetrics();
+
+    /// <summary>How long those requests have taken of late.</summary>
+    public RecentLatency Latency { get; } = new(TimeProvider.System);
 
     /// <summary>The memory that the calls of all fronts may hold.</summary>
     public CallBudget Budget { get; } = new(settings.Memory);

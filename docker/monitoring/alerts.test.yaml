@@ -433,3 +433,44 @@ tests:
           - { labels: '{alertname="RecoverKVSpaceReplicaDown", space="down"}', value: 1 }
           - { labels: '{alertname="RecoverKVSpaceNearQuota", space="full"}', value: 1 }
           - { labels: '{alertname="RecoverKVSpaceArchiveStale", space="stale"}', value: 1 }
+
+  - name: alerts about spaces on dead nodes outlast a change of the controller, and skip the default space
+    interval: 30s
+    input_series:
+      - series: recoverkv_archive_enabled{job="recoverkv", instance="a"}
+        values: 1x40
+      - series: recoverkv_space_serving{job="recoverkv", instance="a", space="default"}
+        values: 0x40
+      - series: recoverkv_space_sequencer{job="recoverkv", instance="a", space="default"}
+        values: 1x40
+      - series: recoverkv_space_used_bytes{job="recoverkv", instance="a", space="default"}
+        values: 90x40
+      - series: recoverkv_space_quota_bytes{job="recoverkv", instance="a", space="default"}
+        values: 100x40
+      - series: recoverkv_space_available{job="recoverkv", instance="a", space="dead"}
+        values: 0x32 stale
+      - series: recoverkv_space_available{job="recoverkv", instance="b", space="dead"}
+        values: _x35 0x5
+      - series: recoverkv_space_replicas_missing{job="recoverkv", instance="a", space="dead"}
+        values: 3x32 stale
+      - series: recoverkv_space_replicas_missing{job="recoverkv", instance="b", space="dead"}
+        values: _x35 3x5
+      - series: recoverkv_space_available{job="recoverkv", instance="a", space="short"}
+        values: 1x32 stale
+      - series: recoverkv_space_available{job="recoverkv", instance="b", space="short"}
+        values: _x35 1x5
+      - series: recoverkv_space_replicas_missing{job="recoverkv", instance="a", space="short"}
+        values: 1x32 stale
+      - series: recoverkv_space_replicas_missing{job="recoverkv", instance="b", space="short"}
+        values: _x35 1x5
+      - series: recoverkv_space_orphaned{job="recoverkv", instance="a", space="lost"}
+        values: 1x32 stale
+      - series: recoverkv_space_orphaned{job="recoverkv", instance="b", space="lost"}
+        values: _x35 1x5
+    promql_expr_test:
+      - expr: sum by (alertname, space) (count_over_time(ALERTS{alertstate="firing", space!=""}[290s]))
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVSpaceUnavailable", space="dead"}', value: 10 }
+          - { labels: '{alertname="RecoverKVSpaceDegraded", space="short"}', value: 10 }
+          - { labels: '{alertname="RecoverKVSpaceOrphaned", space="lost"}', value: 10 }

@@ -212,10 +212,14 @@ groups:
           action: Find them with `recoverkv archive list`. Raise `log.keep` to outlast longer outages of the bucket.
           runbook: docs/operate/backup.md#when-the-bucket-fails
 
+  # The rules above cover the default space. Only its sequencer reports the availability, the missing replicas and the
+  # orphans of the others, so their last values bridge an election.
   - name: recoverkv-spaces
     rules:
       - alert: RecoverKVSpaceUnavailable
-        expr: max by (job, space) (recoverkv_space_serving) == 0
+        expr: >-
+          max by (job, space) (recoverkv_space_serving{space!="default"}) == 0
+          or max by (job, space) (last_over_time(recoverkv_space_available[90s])) == 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -223,8 +227,28 @@ groups:
           action: Start its nodes, or read the cause in their logs.
           runbook: docs/operate/monitoring.md#key-spaces
 
+      - alert: RecoverKVSpaceOrphaned
+        expr: min by (job, space) (last_over_time(recoverkv_space_orphaned[90s])) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The key space {{ $labels.space }} of {{ $labels.job }} has replicas that the catalogue does not list.
+          action: Find them with `recoverkv space list`, and adopt them with `recoverkv pool adopt`.
+          runbook: docs/operate/monitoring.md#key-spaces
+
+      - alert: RecoverKVSpaceDegraded
+        expr: >-
+          min by (job, space) (last_over_time(recoverkv_space_replicas_missing[90s])) > 0
+          and max by (job, space) (max_over_time(recoverkv_space_available[90s])) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The key space {{ $labels.space }} of {{ $labels.job }} lacks {{ $value }} of its replicas.
+          action: Find their nodes with `recoverkv space show`. Start them, or move the replicas.
+          runbook: docs/operate/monitoring.md#key-spaces
+
       - alert: RecoverKVSpaceReplicaDown
-        expr: recoverkv_space_serving == 0
+        expr: recoverkv_space_serving{space!="default"} == 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -233,7 +257,7 @@ groups:
           runbook: docs/operate/monitoring.md#key-spaces
 
       - alert: RecoverKVSpaceNearQuota
-        expr: max by (job, space) (recoverkv_space_used_bytes / recoverkv_space_quota_bytes) > 0.8
+        expr: max by (job, space) (recoverkv_space_used_bytes{space!="default"} / recoverkv_space_quota_bytes) > 0.8
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -243,7 +267,7 @@ groups:
 
       - alert: RecoverKVSpaceArchiveStale
         expr: >-
-          max by (job, space) (recoverkv_space_sequencer) == 1
+          max by (job, space) (recoverkv_space_sequencer{space!="default"}) == 1
           and on (job) recoverkv_archive_enabled == 1
           unless on (job, space) recoverkv_space_archive_age_seconds < 60
         for: 5m

@@ -10,6 +10,8 @@ namespace RecoverKV.Host.Commands;
 /// <summary>Key spaces, nodes and moves as text and as JSON.</summary>
 internal static class SpaceText
 {
+    private const string Unknown = "unknown";
+
     public static string Name(SpaceState state) => state.ToString().ToLowerInvariant();
 
     public static void Print(Terminal terminal, ParseResult parsed, SpaceInfo space)
@@ -17,36 +19,45 @@ internal static class SpaceText
         var options = space.Options;
         string[] lines =
         [
-            $"name             {space.Name}", $"state            {Name(space.State)}",
-            $"cluster          {space.Cluster}", $"keys             {space.Keys} at revision {space.Revision}",
-            $"memory           {Size(space.UsedBytes)} of {Size(options.QuotaBytes)}",
-            $"authentication   {(space.IsAuthEnabled ? "enabled" : "disabled")}",
+            $"name             {space.Name}", $"state            {SpaceSummary.Condition(space)}",
+            $"cluster          {(space.Cluster == Guid.Empty ? Unknown : space.Cluster)}",
+            $"keys             {Figure(space, $"{space.Keys} at revision {space.Revision}")}",
+            $"memory           {Figure(space, Size(space.UsedBytes))} of {Size(options.QuotaBytes)}",
+            $"disk             {Size(space.DiskBytes)} of {Size(space.DiskReservedBytes)}",
+            $"read p99         {Figure(space, Latency(space.ReadLatency))}",
+            $"write p99        {Figure(space, Latency(space.WriteLatency))}",
+            $"authentication   {Figure(space, space.IsAuthEnabled ? "enabled" : "disabled")}",
             $"etcd port        {OrNone(options.EtcdPort)}", $"rate limit       {OrNone(options.RateLimit)}",
             $"user rate limit  {OrNone(options.UserRateLimit)}",
             .. space.Replicas.Select(replica => $"replica          {replica.Node}, "
                 + (replica.IsSequencer ? "sequencer" : replica.IsServing ? "serving" : "not serving")
                 + (replica.IsLeaving ? ", leaving" : "")),
         ];
-        var notes = Notes(space.Replicas.Select(replica => (replica.Node, replica.Problem)));
+        var notes = Notes(space.Replicas.Select(replica => (replica.Node, replica.Problem)).Append(NoteOn(space)));
         Print(terminal, parsed, [space], $"{string.Join('\n', lines)}\n{notes}", Write);
 
         static string OrNone(int? number) => number > 0 ? $"{number}" : "none";
+
+        static string Latency(TimeSpan? time) => time is { TotalMilliseconds: var milliseconds }
+            ? string.Create(CultureInfo.InvariantCulture, $"{milliseconds:0.##} ms")
+            : "not measured recently";
     }
 
     public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<SpaceInfo> spaces) => Print(
         terminal, parsed, spaces,
         spaces.Count == 0 ? "There is only the default space.\n" : TextTable.Format(
             [
-                TextColumn.Words("space", spaces, s => s.Name), TextColumn.Words("state", spaces, s => Name(s.State)),
-                TextColumn.Numbers("keys", spaces, s => s.Keys),
-                TextColumn.Words("used", spaces, s => Size(s.UsedBytes)),
+                TextColumn.Words("space", spaces, s => s.Name),
+                TextColumn.Words("state", spaces, SpaceSummary.Condition),
+                TextColumn.Words("keys", spaces, s => Figure(s, $"{s.Keys}")) with { IsNumeric = true },
+                TextColumn.Words("used", spaces, s => Figure(s, Size(s.UsedBytes))),
                 TextColumn.Words("quota", spaces, s => Size(s.Options.QuotaBytes)),
-                TextColumn.Words("auth", spaces, s => s.IsAuthEnabled ? "on" : "off"),
+                TextColumn.Words("auth", spaces, s => Figure(s, s.IsAuthEnabled ? "on" : "off")),
                 TextColumn.Words(
                     "nodes", spaces,
                     s => string.Join(',', s.Replicas.Select(r => r.Node + (r.IsSequencer ? "*" : "")))),
             ],
-            "nodes", "auth", "quota", "used", "keys"),
+            "nodes", "auth", "quota", "used", "keys") + Notes(spaces.Select(NoteOn)),
         Write);
 
     public static void Print(Terminal terminal, ParseResult parsed, IReadOnlyList<PoolNodeInfo> nodes) => Print(
@@ -60,10 +71,11 @@ internal static class SpaceText
                 TextColumn.Numbers("sequencers", nodes, n => n.Sequencers),
                 TextColumn.Words("reserved", nodes, n => Size(n.ReservedBytes)),
                 TextColumn.Words("capacity", nodes, n => n.Problem is null ? Size(n.CapacityBytes) : "-"),
+                TextColumn.Words("disk", nodes, n => $"{Size(n.DiskReservedBytes)}/{Size(n.DiskCapacityBytes)}"),
             ],
-            "zone", "sequencers")
-        + Notes(nodes.Select(
-            n => (n.Name, n.Problem ?? (n.ReservedBytes > n.CapacityBytes ? "it is overcommitted" : null)))),
+            "zone", "sequencers", "disk")
+        + Notes(nodes.Select(n => (n.Name, n.Problem ?? (n.ReservedBytes > n.CapacityBytes ? "it is overcommitted"
+            : n.DiskReservedBytes > n.DiskCapacityBytes ? "its disk is overcommitted" : null)))),
         (json, node) =>
         {
             json.WriteString("node", node.Name);
@@ -73,6 +85,8 @@ internal static class SpaceText
             json.WriteNumber("sequencers", node.Sequencers);
             json.WriteNumber("reservedBytes", node.ReservedBytes);
             json.WriteNumber("capacityBytes", node.CapacityBytes);
+            WriteOrNull(json, "diskReservedBytes", node.DiskReservedBytes);
+            WriteOrNull(json, "diskCapacityBytes", node.DiskCapacityBytes);
             json.WriteBoolean("isDrained", node.IsDrained);
             json.WriteString("problem", node.Problem);
         });
@@ -102,6 +116,14 @@ internal static class SpaceText
         json.WriteNumber("etcdPort", space.Options.EtcdPort ?? 0);
         json.WriteNumber("rateLimit", space.Options.RateLimit ?? 0);
         json.WriteNumber("userRateLimit", space.Options.UserRateLimit ?? 0);
+        json.WriteBoolean("hasFigures", space.HasFigures);
+        json.WriteBoolean("isOrphaned", space.IsOrphaned);
+        json.WriteBoolean("isArchiveBehind", space.IsArchiveBehind);
+        json.WriteNumber("missingReplicas", space.MissingReplicas);
+        WriteOrNull(json, "diskBytes", space.DiskBytes);
+        WriteOrNull(json, "diskReservedBytes", space.DiskReservedBytes);
+        WriteOrNull(json, "readP99Seconds", space.ReadLatency?.TotalSeconds);
+        WriteOrNull(json, "writeP99Seconds", space.WriteLatency?.TotalSeconds);
         json.WriteObjects("replicas", space.Replicas, replica =>
         {
             json.WriteString("node", replica.Node);
@@ -119,11 +141,24 @@ internal static class SpaceText
         else foreach (var item in items) JsonOutput.Write(terminal, json => fields(json, item));
     }
 
+    private static void WriteOrNull(Utf8JsonWriter json, string name, double? number)
+    {
+        if (number is { } known) json.WriteNumber(name, known);
+        else json.WriteNull(name);
+    }
+
+    private static string Figure(SpaceInfo space, string text) => space.HasFigures ? text : Unknown;
+
+    private static (string, string?) NoteOn(SpaceInfo space) => (space.Name,
+        space.IsOrphaned ? "the catalogue does not list it; see `recoverkv pool adopt`"
+        : space.IsArchiveBehind ? "its archive lacks recent writes"
+        : null);
+
     private static string Notes(IEnumerable<(string Node, string? Problem)> nodes) => string.Concat(
         nodes.Where(node => node.Problem is not null).Select(
             (node, i) => (i == 0 ? "\n" : "") + TextTable.Wrap(FailureText.OneLine($"{node.Node}: {node.Problem}"))));
 
-    private static string Size(long? bytes) => bytes >= 1L << 30
+    private static string Size(long? bytes) => bytes is null ? Unknown : bytes >= 1L << 30
         ? string.Create(CultureInfo.InvariantCulture, $"{bytes / 1073741824.0:0.#}GiB")
         : string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:0.#}MiB");
 }

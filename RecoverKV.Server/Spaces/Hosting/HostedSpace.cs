@@ -101,7 +101,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     }
 
     public async Task<ReplicaReport> ReportAsync() => ReplicaReport.Of(
-        Id, await StatusAsync(), Node.Access.State.IsEnabled, _host.PortProblems.GetValueOrDefault(Id));
+        Id, await StatusAsync(), Store.Latency, Node.Access.State.IsEnabled, _host.PortProblems.GetValueOrDefault(Id));
 
     /// <summary>Turns clients away, and uploads all their writes. It stays closed for a few seconds more, in which it
     /// is to be deleted.</summary>

@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
@@ -21,25 +22,35 @@ internal sealed record ReplicaReport(Guid Space)
     public long Keys { get; init; }
     public long Revision { get; init; }
     public bool IsAuthEnabled { get; init; }
+    public TimeSpan? ReadLatency { get; init; }
+    public TimeSpan? WriteLatency { get; init; }
+    public bool IsArchiveBehind { get; init; }
     public string? Problem { get; init; }
 
-    public static ReplicaReport Of(Guid space, NodeStatus? status, bool isAuthEnabled, string? portProblem) =>
-        status?.Figures is not { } figures
-            ? new ReplicaReport(space) { Problem = status?.Reason ?? "the replica does not respond" }
-            : new ReplicaReport(space)
-            {
-                Cluster = status.Cluster,
-                Epoch = status.Epoch,
-                IsServing = status.IsServing,
-                Leads = status is { IsSequencer: true, IsServing: true },
-                Members = [.. figures.Members.Select(member => member.Node)],
-                InSync = [.. figures.Members.Where(member => member.IsInSync).Select(member => member.Node)],
-                Learners = figures.Learners.Count,
-                UsedBytes = figures.MemoryBytes,
-                DiskBytes = figures.DiskBytes,
-                Keys = status.Keys,
-                Revision = status.Revision,
-                IsAuthEnabled = isAuthEnabled,
-                Problem = status.Reason ?? figures.Archive?.Problem ?? portProblem,
-            };
+    public static ReplicaReport Of(
+        Guid space, NodeStatus? status, RecentLatency latency, bool isAuthEnabled, string? portProblem)
+    {
+        if (status?.Figures is not { } figures)
+            return new ReplicaReport(space) { Problem = status?.Reason ?? "the replica does not respond" };
+        var (read, write) = latency.Of(figures);
+        return new ReplicaReport(space)
+        {
+            Cluster = status.Cluster,
+            Epoch = status.Epoch,
+            IsServing = status.IsServing,
+            Leads = status is { IsSequencer: true, IsServing: true },
+            Members = [.. figures.Members.Select(member => member.Node)],
+            InSync = [.. figures.Members.Where(member => member.IsInSync).Select(member => member.Node)],
+            Learners = figures.Learners.Count,
+            UsedBytes = figures.MemoryBytes,
+            DiskBytes = figures.DiskBytes,
+            Keys = status.Keys,
+            Revision = status.Revision,
+            IsAuthEnabled = isAuthEnabled,
+            Problem = status.Reason ?? figures.Archive?.Problem ?? portProblem,
+            ReadLatency = read,
+            WriteLatency = write,
+            IsArchiveBehind = figures.Archive is { Age.TotalMinutes: >= 1 } or { Age: null, Problem: not null },
+        };
+    }
 }

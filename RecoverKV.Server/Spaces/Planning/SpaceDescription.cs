@@ -8,7 +8,8 @@ internal static class SpaceDescription
     public static SpaceInfo Describe(this PoolSurvey survey, SpaceRecord space)
     {
         var (reports, leader) = (survey.ReportsOf(space), survey.LeaderOf(space));
-        var best = leader?.Report ?? reports.Values.MaxBy(report => report.Revision) ?? new ReplicaReport(space.Id);
+        var best = leader?.Report ?? reports.Values.MaxBy(report => (report.Revision, report.Epoch))
+            ?? new ReplicaReport(space.Id);
         var replicas = space.Hosts.Order(StringComparer.Ordinal).Select(node => new SpaceReplicaInfo
         {
             Node = node,
@@ -38,6 +39,12 @@ internal static class SpaceDescription
             },
             HasFigures = best.Epoch > 0,
             UsedBytes = best.UsedBytes,
+            // A replica that has not measured its files reports 0.
+            DiskBytes = reports.Values.Max(report => report.DiskBytes > 0 ? report.DiskBytes : (long?)null),
+            DiskReservedBytes = survey.CostOf(space).Disk,
+            ReadLatency = reports.Values.Max(report => report.ReadLatency),
+            WriteLatency = reports.Values.Max(report => report.WriteLatency),
+            IsArchiveBehind = leader?.Report.IsArchiveBehind == true,
             Keys = best.Keys,
             Revision = best.Revision,
             IsAuthEnabled = best.IsAuthEnabled,
@@ -48,7 +55,7 @@ internal static class SpaceDescription
     public static List<PoolNodeInfo> DescribeNodes(this PoolSurvey survey)
     {
         var costs = survey.Catalogue.Spaces.Values
-            .SelectMany(space => space.Hosts.Select(node => (node, Cost: survey.CostOf(space).Memory)))
+            .SelectMany(space => space.Hosts.Select(node => (node, Cost: survey.CostOf(space))))
             .ToLookup(replica => replica.node, replica => replica.Cost);
         return
         [
@@ -58,7 +65,9 @@ internal static class SpaceDescription
                 Address = node.Record.Address,
                 Zone = node.Record.Zone,
                 CapacityBytes = node.Report?.Capacity ?? 0,
-                ReservedBytes = costs[node.Name].Sum(),
+                ReservedBytes = costs[node.Name].Sum(cost => cost.Memory),
+                DiskCapacityBytes = node.Report?.DiskCapacity,
+                DiskReservedBytes = costs[node.Name].Sum(cost => cost.Disk),
                 Replicas = costs[node.Name].Count(),
                 Sequencers = survey.SequencersOn(node.Name),
                 IsDrained = node.Record.IsDrained,

@@ -180,7 +180,7 @@ public class NodeSettingsSpec
             "tls.key", "tls.authority", "http.tls", "http.allowed-hosts", "otlp.endpoint", "address", "join",
             "archive.url", "archive.key-file", "archive.encryption", "archive.interval", "archive.retention",
             "archive.s3.endpoint", "archive.s3.region", "archive.s3.path-style", "archive.s3.credentials-file",
-            "archive.s3.metadata-credentials",
+            "archive.s3.metadata-credentials", "http.metrics-clients",
             "observer", "zone", "discovery.method", "discovery.service", "discovery.kubernetes.url",
             "discovery.kubernetes.namespace"]).Order());
 

@@ -24,8 +24,8 @@ public sealed partial class NodeMetricsSpec(MonitoredCluster cluster)
         var documented = page.Index().Where(line => line.Item.StartsWith("| Metric |", StringComparison.Ordinal))
             .SelectMany(header => page.Skip(header.Index + 2).TakeWhile(line => line.StartsWith('|')))
             .SelectMany(row => Code().Matches(row.Split('|')[1])).Select(name => name.Groups[1].Value)
-            // SpaceOperationsSpec covers these.
-            .Where(name => !name.StartsWith("space_", StringComparison.Ordinal));
+            // SpaceOperationsSpec covers those that need another space.
+            .Where(name => !name.StartsWith("space_", StringComparison.Ordinal) || scrape.Names.Contains(name));
 
         // HttpTlsSpec, StandingSpec and PrometheusSpec cover the metrics that need TLS, a learner or an archive.
         string[] others = ["certificate_expiry_timestamp_seconds", "learner_lag_writes", "archive_age_seconds"];

@@ -23,6 +23,8 @@ public sealed class SpaceActorsSpec : ActorApiKit
         await RefusedAsync(StoreOf(pool, "b"), new Put("k", "v"), FailureReason.Unavailable, "no key space b");
         await RefusedAsync(StoreOf(pool, "B"), new Put("k", "v"), FailureReason.Invalid, "not a valid name");
         await RefusedAsync(StoreOf(pool, ""), new Put("k", "v"), FailureReason.Invalid, "not a valid name");
+        // A wildcard would reveal the names.
+        await Assert.ThrowsAsync<ActorNotFoundException>(() => StoreOf(pool, "*").ResolveOne(TimeSpan.FromSeconds(1)));
         Assert.Null((await AskAsync<ValueRead>(StoreOf(pool, "default"), new Get("k"))).Text);
         await AskAsync<Written>(StoreOf(pool, "default", "node2"), new Put("k", "at the spare"));
         Assert.Equal("at the spare", (await pool.Admin.GetAsync("k")).Text);

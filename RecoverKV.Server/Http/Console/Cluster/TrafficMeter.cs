@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using static RecoverKV.Server.Monitoring.RecentLatency;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
@@ -45,20 +46,5 @@ internal sealed class TrafficMeter
         }
 
         return new Traffic(Math.Round(count / seconds, 1), Percentile(buckets, 0.5), Percentile(buckets, 0.99));
-    }
-
-    // Interpolates within the bucket. Requests beyond the last bound count as taking that long.
-    private static double? Percentile(long[] buckets, double fraction)
-    {
-        var rank = fraction * buckets.Sum();
-        if (rank == 0) return null;
-        var bounds = RequestTotals.Bounds;
-        for (var i = 0; i < bounds.Count; rank -= buckets[i++])
-        {
-            if (rank > buckets[i]) continue;
-            return Math.Round(1000 * double.Lerp(i == 0 ? 0 : bounds[i - 1], bounds[i], rank / buckets[i]), 4);
-        }
-
-        return 1000 * bounds[^1];
     }
 }

@@ -2,20 +2,42 @@
 
 import { latestOnly } from "./api.js";
 import { byId, emptyRow, html, update } from "./dom.js";
-import { bytes, integer } from "./format.js";
+import { bytes, duration, integer } from "./format.js";
 import { needsLogin } from "./login.js";
 import { space, spaceLink } from "./route.js";
 
 const call = latestOnly();
 
-const row = ({ name, state, replicas, keys, usedBytes, options }) => html("tr", {},
-  html("td", {}, html("a", { href: spaceLink(name) }, name)),
-  html("td", {}, state),
-  html("td", {}, replicas.map(({ node, problem }) => (problem ? `${node} (${problem})` : node)).join(", ")),
-  html("td", { class: "number" }, integer(keys)),
-  html("td", { class: "number" }, `${bytes(usedBytes)} of ${bytes(options.quotaBytes)}`));
+const tones = { degraded: "warning", unavailable: "bad" };
 
-const note = content => update(byId("spaces"), emptyRow(5, content));
+const badge = (text, tone) => html("div", {}, tone ? html("span", { class: "badge", "data-tone": tone }, text) : text);
+
+const size = value => (value === null ? "unknown" : bytes(value));
+
+// A duration arrives as "hh:mm:ss.fffffff".
+const latency = text =>
+  (text === null ? "–" : duration(1000 * text.split(":").reduce((sum, part) => 60 * sum + Number(part), 0)));
+
+function row(info) {
+  const { name, state, replicas, hasFigures, isOrphaned, missingReplicas } = info;
+  const figures = [
+    hasFigures ? integer(info.keys) : "unknown",
+    `${size(hasFigures ? info.usedBytes : null)} of ${size(info.options.quotaBytes)}`,
+    `${size(info.diskBytes)} of ${size(info.diskReservedBytes)}`,
+    hasFigures ? `${latency(info.readLatency)} / ${latency(info.writeLatency)}` : "unknown",
+  ];
+  return html("tr", {},
+    // The name of an orphan may lead to another space.
+    html("td", {}, isOrphaned ? name : html("a", { href: spaceLink(name) }, name)),
+    html("td", {},
+      badge(isOrphaned ? "orphaned" : state, tones[state]),
+      state === "moving" && missingReplicas > 0 ? badge("degraded", "warning") : "",
+      info.isArchiveBehind ? badge("archive behind", "bad") : ""),
+    html("td", {}, replicas.map(({ node, problem }) => (problem ? `${node} (${problem})` : node)).join(", ")),
+    ...figures.map(text => html("td", { class: "number" }, text)));
+}
+
+const note = content => update(byId("spaces"), emptyRow(7, content));
 
 export const resetSpaces = () => update(byId("spaces"));
 
