@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using RecoverKV.Host.Bench;
 using RecoverKV.Host.Commands;
+using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Host.Help;
 
 namespace RecoverKV.Host;
@@ -42,6 +43,9 @@ internal static class Cli
         root.Add(TxnCommand.Create(context));
         root.Add(BackupCommands.CreateVerify(terminal));
         root.Add(RestoreCommand.Create(terminal));
+        CommandTree.Find(root, "space").Add(SpaceRestoreCommand.Create(terminal));
+        CommandTree.Find(root, "pool").Add(PoolBackupCommand.Create(context));
+        CommandTree.Find(root, "pool").Add(PoolRestoreCommand.Create(terminal));
         root.Add(ArchiveCommands.Create(terminal));
         root.Add(RescueCommand.Create(terminal));
         root.Add(ImportCommand.Create(terminal));

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures key spaces on three nodes, on loopback. It needs Linux.
 
-Usage: specs/space-figures.py RECOVERKV many|etcd|flood|default [RECOVERKV_WITHOUT_SPACES]"""
+Usage: specs/space-figures.py RECOVERKV many|kill|restore|etcd|flood|default [RECOVERKV_WITHOUT_SPACES]"""
 import concurrent.futures
 import http.client
 import json
@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 
-PROGRAM, PORT, SPACES = sys.argv[1], 19300, 100
+PROGRAM, PORT, SPACES, KEYS = sys.argv[1], 19300, 100, 1_000_000
 work = pathlib.Path(tempfile.mkdtemp(prefix="recoverkv-figures-"))
 processes = []
 
@@ -31,17 +31,17 @@ def run(*arguments, port=PORT):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-def node(i, port=PORT, program=PROGRAM):
+def node(i, port=PORT, program=PROGRAM, settings=""):
     members, config = [f"n{n}@127.0.0.1:{port + n}" for n in range(3)], work / f"{port + i}.conf"
     domain = ", space-domain = kv.test" if program == PROGRAM else ""
     config.write_text(
         f'recoverkv {{ node = n{i}, members = {json.dumps(members)}, data = "{work}/{port + i}"\n'
-        f"etcd {{ enabled = on, port = {port + 5 + i}{domain} }} }}")
+        f"etcd {{ enabled = on, port = {port + 5 + i}{domain} }}\n{settings} }}")
     return spawn(program, "node", "--config", config)
 
 
-def pool(port=PORT, program=PROGRAM):
-    nodes = [node(i, port, program) for i in range(3)]
+def pool(port=PORT, program=PROGRAM, settings=""):
+    nodes = [node(i, port, program, settings) for i in range(3)]
     run("put", "ready", "yes", "--timeout", 60, port=port)
     time.sleep(2)
     return nodes
@@ -96,7 +96,7 @@ def create(space, quota="16MiB"):
     return time.monotonic() - begun
 
 
-def many():
+def many(with_idle=True):
     nodes, spaces = pool(), [f"s{i}" for i in range(SPACES)]
     times = [create(spaces[0])]
     victim = int(run("space", "list").split("*")[0][-1])
@@ -106,10 +106,58 @@ def many():
     time.sleep(2)
     times += [create(space) for space in spaces[1:]]
     print(f"create and write: median {statistics.median(times):.2f} s, maximum {max(times):.2f} s", flush=True)
-    idle(f"{SPACES} spaces", nodes)
+    if with_idle:
+        idle(f"{SPACES} spaces", nodes)
+    else:
+        time.sleep(10)
     print(run("pool", "list"))
     fail_over(nodes, 2, spaces)
-    idle("with a dead node", nodes[:2])
+    if with_idle:
+        idle("with a dead node", nodes[:2])
+
+
+def lose(nodes):
+    for i, process in enumerate(nodes):
+        process.kill()
+        process.wait()
+        shutil.rmtree(work / f"{PORT + i}")
+
+
+def restore_of(count, quota):
+    """Archives KEYS keys in so many spaces. Returns the times of the command, and until all spaces take writes."""
+    archive, spaces, data = work / f"archive{count}", [f"s{i}" for i in range(count)], work / "data.tsv"
+    archive.mkdir()
+    data.write_text("".join(f"key/{i:012}\t{os.urandom(50).hex()}\n" for i in range(KEYS // count)))
+    nodes = pool(settings=f'archive {{ url = "{archive}", key-file = "{work}/keys" }}')
+    for space in spaces:
+        run("space", "create", space, "--quota", quota)
+        run("load", data, "--space", space)
+    time.sleep(15)
+    lose(nodes)
+
+    members = ",".join(f"n{n}@127.0.0.1:{PORT + n}" for n in range(3))
+    command = [PROGRAM, "pool", "restore", archive, work, "--key-file", work / "keys", "--nodes", members, "--json"]
+    times = []
+    for _ in range(3):
+        begun = time.monotonic()
+        lines = subprocess.check_output(command).splitlines()
+        written = time.monotonic() - begun
+        assert [json.loads(line)["source"]["keys"] for line in lines[1:]] == [KEYS // count] * count
+        for i in range(3):
+            (work / f"n{i}").rename(work / f"{PORT + i}")
+        nodes = [node(i) for i in range(3)]
+        for space in spaces:
+            put(space)
+        times.append((written, time.monotonic() - begun))
+        print(f"{KEYS} keys in {count}: restored in {written:.1f} s, serving after {times[-1][1]:.1f} s", flush=True)
+        lose(nodes)
+    return map(statistics.median, zip(*times))
+
+
+def restore():
+    subprocess.check_call([PROGRAM, "archive", "keygen", work / "keys"])
+    ratios = [several / one for one, several in zip(restore_of(1, "1GiB"), restore_of(SPACES, "16MiB"))]
+    print(f"{SPACES} spaces against one: {ratios[0]:.2f} for the command, {ratios[1]:.2f} until all take writes")
 
 
 def etcd():
@@ -162,7 +210,8 @@ def default():
 
 
 try:
-    {"many": many, "etcd": etcd, "flood": flood, "default": default}[sys.argv[2]]()
+    {"many": many, "kill": lambda: many(with_idle=False), "restore": restore,
+     "etcd": etcd, "flood": flood, "default": default}[sys.argv[2]]()
 except Exception:
     print((work / "log").read_text()[-4000:], file=sys.stderr)
     raise

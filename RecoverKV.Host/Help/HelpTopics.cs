@@ -575,7 +575,8 @@ internal static class HelpTopics
         "verify" => new(
             """
             Reads the whole file, verifies its checksums and prints a summary. Exits with code 3 if the file is damaged
-            or incomplete. Does not need a running cluster.
+            or incomplete. Does not need a running cluster. A directory from `pool backup` must have a good file for
+            each key space.
             """,
             "recoverkv verify monday.rkv"),
         "restore" => new(
@@ -586,8 +587,8 @@ internal static class HelpTopics
             Use --bump-revision if applications keep revisions, uids or fencing tokens from the old cluster. A cluster
             from an archive is bumped by default, to 1000000000 above the last write in the archive.
 
-            With --into-space, the data becomes a new key space of a running pool. --space selects the space to read
-            from an archive.
+            It restores one key space, which --space selects from an archive; `pool restore` restores all. With
+            --into-space, the data becomes a new key space of a running pool, as with `space restore`.
             """,
             "recoverkv restore monday.rkv restored --bump-revision 1000000000",
             "recoverkv restore monday.rkv restored --nodes a@db1:4051,b@db2:4051",
@@ -595,7 +596,7 @@ internal static class HelpTopics
         "archive" => new(
             """
             With the setting recoverkv.archive.url, a cluster uploads snapshots and its log to S3 or to a directory.
-            `restore` and `dump --from` read any point of it. None of these commands needs a running cluster.
+            `restore` and `dump --from` read any point of it. Only `archive purge` needs a running cluster.
             """,
             "recoverkv archive list s3://backups/kv"),
         "archive list" => new(
@@ -609,7 +610,8 @@ internal static class HelpTopics
             Loads a snapshot into memory, replays the log after it, and compares the digests that the cluster recorded.
             It names each bad object and each hole, and the exit code is then 3.
             """,
-            "recoverkv archive verify s3://backups/kv --key-file archive.keys"),
+            "recoverkv archive verify s3://backups/kv --key-file archive.keys",
+            "recoverkv archive verify s3://backups/kv --all-spaces"),
         "archive keygen" => new(
             """
             The first key of the file encrypts, and the others still decrypt. Give all nodes the same file, as
@@ -732,6 +734,6 @@ internal static class HelpTopics
             """,
             "recoverkv completion bash > /etc/bash_completion.d/recoverkv",
             "recoverkv completion zsh > /usr/local/share/zsh/site-functions/_recoverkv"),
-        var other => SpaceTopics.Of(other),
+        var other => SpaceTopics.Of(other) ?? PoolDataTopics.Of(other),
     };
 }

@@ -17,6 +17,8 @@ internal sealed class ClusterArchive(IObjectStore store, string space, Guid clus
 {
     private readonly string _root = $"{space}/{cluster:D}/";
 
+    public string Space => space;
+
     public Guid Cluster => cluster;
 
     /// <inheritdoc cref="KeyRing.CurrentId"/>
@@ -39,6 +41,10 @@ internal sealed class ClusterArchive(IObjectStore store, string space, Guid clus
         .ListAsync($"{space}/", "", cancellation)
         .Select(entry => Guid.TryParseExact(entry.Name.TrimEnd('/'), "D", out var id) ? id : Guid.Empty)
         .Where(id => id != Guid.Empty).Order().ToListAsync(cancellation);
+
+    /// <summary>The clusters of any key space in the same store.</summary>
+    public async Task<List<ClusterArchive>> SiblingsAsync(string name, CancellationToken cancellation) =>
+        (await ClustersAsync(store, name, cancellation)).ConvertAll(id => new ClusterArchive(store, name, id, keys));
 
     /// <summary>The snapshots, oldest first.</summary>
     public ValueTask<List<SnapshotName>> SnapshotsAsync(CancellationToken cancellation) => store
@@ -120,6 +126,24 @@ internal sealed class ClusterArchive(IObjectStore store, string space, Guid clus
 
     public Task DeleteAsync(string path, CancellationToken cancellation) =>
         store.DeleteAsync(_root + path, cancellation);
+
+    /// <summary>Deletes all its objects. The snapshots go first, so that no remainder looks restorable.</summary>
+    public async Task<(int Objects, long Bytes)> PurgeAsync(CancellationToken cancellation)
+    {
+        var (count, bytes) = (0, 0L);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancellation };
+        foreach (var directory in (string[])[SnapshotName.Directory, SegmentName.Directory, SnapshotName.PartDirectory])
+        {
+            var objects = await store.ListAsync(_root + directory, "", cancellation).ToListAsync(cancellation);
+            await Parallel.ForEachAsync(
+                objects, parallel, async (entry, token) => await DeleteAsync(directory + entry.Name, token));
+            await DeleteAsync(directory, cancellation);
+            (count, bytes) = (count + objects.Count, bytes + objects.Sum(entry => entry.Bytes));
+        }
+
+        await DeleteAsync("", cancellation);
+        return (count, bytes);
+    }
 
     /// <summary>The error for one of its objects.</summary>
     public BadObjectException Bad(string path, string problem) => new(_root + path, problem);

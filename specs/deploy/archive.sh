@@ -38,7 +38,8 @@ drill() {
   # The delay that the page states.
   sleep 5
   at_home "$(commands "Restore drill" backup)"
-  has_all_files drill.tsv
+  has_all_files drill-default.tsv
+  has_all_files drill-team-a.tsv
 }
 
 lose_disks() {
@@ -52,11 +53,11 @@ lose_disks() {
 }
 
 restore() {
-  at_home "$(commands "Restore drill" backup 1; commands "Restore a lost cluster" backup 1)" |& grep 'has team-a'
+  at_home "$(commands "Restore drill" backup 1; commands "Restore a lost cluster" backup 1)" | grep '^team-a: '
   at_home "$(commands "Restore a lost cluster" backup 2)"
   wait_for alive 3
-  at_home "$(commands "Restore drill" backup 1; commands "Restore a lost cluster" backup 3)"
-  at_home recoverkv dump team-a.tsv --space team-a
+  at_home recoverkv dump team-a.tsv --space team-a --timeout 60
+  admin recoverkv space show team-a --json | grep '"quotaBytes":268435456'
   has_all_files team-a.tsv
   at_home recoverkv dump restored.tsv
   has_all_files restored.tsv

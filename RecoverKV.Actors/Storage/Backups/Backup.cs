@@ -166,31 +166,15 @@ internal static class Backup
     {
         var info = backup.Bumped(bump);
         CheckTargets(directory, nodes);
-        var cluster = Guid.NewGuid();
-        MemberId[] members = [.. nodes.Select(n => new MemberId(new NodeId(RestoredNodes.NameOf(n)), Guid.NewGuid()))];
-        var view = new View
-        {
-            Epoch = First,
-            Sequencer = members[0].Node,
-            Members = members,
-            InSync = [.. members.Select(m => m.Node)],
-            FirstUid = info.At.Next,
-            History = [new Tenure(First, info.At.Next)],
-            TrimmedAt = First,
-            Cluster = cluster,
-            Lease = TimeSpan.FromSeconds(1),
-            FrameSize = info.FrameSize,
-            Roster = RestoredNodes.RosterOf(nodes, info.Roster),
-        };
+        var view = FirstView(info, nodes);
         var made = new List<(string From, string To)>();
         var first = DurableFiles.FirstMissing(directory);
         try
         {
-            foreach (var member in members)
+            foreach (var member in view.Members)
             {
                 var target = Path.Combine(directory, member.Node.Name);
-                var temporary = Directory.Exists(target) ? Path.Combine(target, Unfinished) : $"{target}.{Unfinished}";
-                if (Directory.Exists(temporary)) Directory.Delete(temporary, recursive: true);
+                var temporary = NewStaging(target);
                 made.Add((temporary, target));
                 Restore(path, temporary, member, view, info);
                 check?.Invoke(Path.Combine(temporary, CheckpointFile.Name));
@@ -200,7 +184,7 @@ internal static class Backup
             CheckTargets(directory, nodes);
             foreach (var (from, to) in made) PutInPlace(from, to);
             DurableFiles.FlushDirectory(directory);
-            return (backup, cluster);
+            return (backup, view.Cluster);
         }
         catch
         {
@@ -211,9 +195,46 @@ internal static class Backup
         }
     }
 
-    // An existing directory is kept, because it may be a mount point or a link to one. The identity is moved last,
-    // because it marks the directory as complete.
-    private static void PutInPlace(string from, string to)
+    /// <summary>Writes the replicas of a new cluster to directories that the caller puts in place, and returns the
+    /// cluster's id. <paramref name="directoryOf"/> gets the id of a node.</summary>
+    public static Guid WriteReplicas(
+        string path, BackupInfo bumped, IReadOnlyList<string> nodes, Func<string, string> directoryOf)
+    {
+        var view = FirstView(bumped, nodes);
+        foreach (var member in view.Members) Restore(path, directoryOf(member.Node.Name), member, view, bumped);
+        return view.Cluster;
+    }
+
+    private static View FirstView(BackupInfo info, IReadOnlyList<string> nodes)
+    {
+        MemberId[] members = [.. nodes.Select(n => new MemberId(new NodeId(RestoredNodes.NameOf(n)), Guid.NewGuid()))];
+        return new View
+        {
+            Epoch = First,
+            Sequencer = members[0].Node,
+            Members = members,
+            InSync = [.. members.Select(m => m.Node)],
+            FirstUid = info.At.Next,
+            History = [new Tenure(First, info.At.Next)],
+            TrimmedAt = First,
+            Cluster = Guid.NewGuid(),
+            Lease = TimeSpan.FromSeconds(1),
+            FrameSize = info.FrameSize,
+            Roster = RestoredNodes.RosterOf(nodes, info.Roster),
+        };
+    }
+
+    /// <summary>The path at which to build a data directory. What an earlier attempt left there is deleted.</summary>
+    public static string NewStaging(string target)
+    {
+        var staging = Directory.Exists(target) ? Path.Combine(target, Unfinished) : $"{target}.{Unfinished}";
+        if (Directory.Exists(staging)) Directory.Delete(staging, recursive: true);
+        return staging;
+    }
+
+    /// <summary>An existing directory is kept, because it may be a mount point or a link to one. The identity is moved
+    /// last, because it marks the directory as complete.</summary>
+    public static void PutInPlace(string from, string to)
     {
         if (!Directory.Exists(to))
         {
@@ -221,6 +242,8 @@ internal static class Backup
             return;
         }
 
+        foreach (var child in Directory.GetDirectories(from))
+            Directory.Move(child, Path.Combine(to, Path.GetFileName(child)));
         foreach (var file in Directory.GetFiles(from).OrderBy(f => Path.GetFileName(f) == DataFolder.IdentityName))
             File.Move(file, Path.Combine(to, Path.GetFileName(file)), overwrite: false);
         Directory.Delete(from);

@@ -1,18 +1,18 @@
 using System.CommandLine;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Commands.Data;
+using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive;
 using RecoverKV.Server.Archive.Format;
-using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>archive list URL</c>, <c>archive verify URL</c> and <c>archive keygen FILE</c></summary>
 internal static class ArchiveCommands
 {
-    public static Command Create(Terminal terminal) => new("archive", "List and verify a continuous backup")
+    public static Command Create(Terminal terminal) => new("archive", "List, verify and purge a continuous backup")
     {
-        List(terminal), Verify(terminal), Keygen(terminal),
+        List(terminal), Verify(terminal), Keygen(terminal), ArchivePurgeCommand.Create(terminal, Url()),
     };
 
     private static Argument<string> Url() => Arguments.NeverEmpty(
@@ -24,7 +24,7 @@ internal static class ArchiveCommands
         var command = new Command("list", "Show the restorable ranges and the holes") { url, JsonOutput.NewOption() };
         var options = new ArchiveOptions(command);
         command.SetAction((parsed, cancellation) => options.UseAllAsync(
-            parsed, parsed.GetRequiredValue(url), async (archives, coverage) =>
+            parsed, parsed.GetRequiredValue(url), null, async (archives, coverage) =>
             {
                 foreach (var archive in archives) await PrintAsync(terminal, parsed, archive, coverage, cancellation);
                 if (coverage.Note is { } note && !JsonOutput.IsRequested(parsed))
@@ -77,39 +77,22 @@ internal static class ArchiveCommands
     private static Command Verify(Terminal terminal)
     {
         var (url, all) = (Url(), Arguments.Flag("--all", "Replay from every snapshot, not only from the newest."));
+        var allSpaces = Arguments.Flag("--all-spaces", "Verify every key space that `pool restore` would read.");
         var command = new Command("verify", "Replay an archive and compare its digests")
         {
-            url, all, JsonOutput.NewOption(),
+            url, all, allSpaces, JsonOutput.NewOption(),
         };
         var options = new ArchiveOptions(command);
         command.SetAction(async (parsed, cancellation) =>
         {
+            var isPool = parsed.GetValue(allSpaces);
+            if (isPool) SpaceOption.Refuse(parsed, "--all-spaces does not apply to a single key space");
             using var progress = new StepProgress(terminal);
-            return await options.UseAsync(parsed, parsed.GetRequiredValue(url), async (archive, coverage) =>
+            return await options.UseAsync(parsed, parsed.GetRequiredValue(url), (archive, coverage) =>
             {
-                var problems = await ArchiveCheck.RunAsync(
-                    archive, parsed.GetValue(all), progress.Show, (start, replay) => Print(coverage, start, replay),
-                    cancellation);
-                problems.ForEach(progress.Report);
-                coverage.Report(progress);
-                return problems.Count == 0 ? ExitCode.Done : ExitCode.NotDone;
+                var run = new ArchiveVerification(terminal, parsed, progress, coverage, parsed.GetValue(all));
+                return isPool ? run.OfPoolAsync(archive, cancellation) : run.OfSpaceAsync(archive, cancellation);
             }, cancellation);
-
-            void Print(ArchiveCoverage coverage, Point start, Replay replay)
-            {
-                progress.Clear();
-                var (keys, digest) = (replay.State.Count, $"{replay.State.Digest:x16}");
-                JsonOutput.Print(
-                    terminal, parsed,
-                    $"verified from revision {start.Revision} to {replay.Point}: {keys} keys, digest {digest}", json =>
-                    {
-                        ArchivePoint.Write(json, "from", start);
-                        ArchivePoint.Write(json, "to", replay.Point);
-                        json.WriteNumber("keys", keys);
-                        json.WriteString("digest", digest);
-                        coverage.Write(json);
-                    });
-            }
         });
         return command;
     }

@@ -19,7 +19,7 @@ internal sealed record ArchiveCoverage(string Space, IReadOnlyList<string>? Othe
             var others = (await ClusterArchive.SpacesAsync(store, cancellation)).FindAll(name => name != space);
             return new ArchiveCoverage(space, others, others.Count == 0 ? null
                 : $"this covers only the key space {space}. The archive also has {string.Join(", ", others)}; select "
-                    + "each with --space");
+                    + "each with --space, or use `pool restore` and `archive verify --all-spaces`");
         }
         catch (ArchiveException e)
         {

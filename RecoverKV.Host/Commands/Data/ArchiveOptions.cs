@@ -47,10 +47,12 @@ internal sealed class ArchiveOptions
     public static Option<string?> Text(string name, string value, string description) =>
         Arguments.NeverEmpty(new Option<string?>(name) { Description = description, HelpName = value });
 
-    /// <summary>Runs work on each cluster that the options select.</summary>
+    public bool NamesCluster(ParseResult parsed) => parsed.GetValue(_cluster) is not null;
+
+    /// <summary>Runs work on each cluster that the options select. They also name the space if it is null.</summary>
     /// <exception cref="CommandFailedException">There is none, or the archive cannot be read.</exception>
     public async Task<T> UseAllAsync<T>(
-        ParseResult parsed, string url, Func<List<ClusterArchive>, ArchiveCoverage, Task<T>> work,
+        ParseResult parsed, string url, string? space, Func<List<ClusterArchive>, ArchiveCoverage, Task<T>> work,
         CancellationToken cancellation)
     {
         var location = LocationOf(parsed, url);
@@ -58,7 +60,7 @@ internal sealed class ArchiveOptions
         {
             var keys = KeyRing.Load(parsed.GetValue(_keyFile) ?? Variable(KeyVariable));
             using var store = IObjectStore.Open(location);
-            var space = SpaceOption.Read(parsed) ?? Client.SpaceName.Default;
+            space ??= SpaceOption.Read(parsed) ?? Client.SpaceName.Default;
             var clusters = await ClusterArchive.ClustersAsync(store, space, cancellation);
             var coverage = await ArchiveCoverage.ReadAsync(store, space, cancellation);
             if (clusters.Count == 0 && coverage.Others is [_, ..] others)
@@ -85,10 +87,14 @@ internal sealed class ArchiveOptions
     /// <exception cref="UsageException">There are several.</exception>
     public Task<T> UseAsync<T>(
         ParseResult parsed, string url, Func<ClusterArchive, ArchiveCoverage, Task<T>> work,
-        CancellationToken cancellation) => UseAllAsync(parsed, url, (archives, coverage) =>
-        archives is [var only] ? work(only, coverage) : throw new UsageException(
+        CancellationToken cancellation) =>
+        UseAllAsync(parsed, url, null, (archives, coverage) => work(Only(archives), coverage), cancellation);
+
+    /// <exception cref="UsageException">There are several.</exception>
+    public static ClusterArchive Only(List<ClusterArchive> archives) =>
+        archives is [var only] ? only : throw new UsageException(
             $"the archive has the clusters {string.Join(", ", archives.Select(archive => archive.Cluster))}; choose "
-            + "one with --cluster (see `recoverkv archive list`)"), cancellation);
+            + "one with --cluster (see `recoverkv archive list`)");
 
     private static string? Variable(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;

@@ -18,13 +18,14 @@ internal sealed class ArchivePoint
         ArchiveOptions.Text("--revision", "N", "Read the archive as of this revision.");
 
     private readonly Option<string?> _uid = ArchiveOptions.Text("--uid", "N", "Read the archive as of this uid.");
-    private readonly ArchiveOptions _archive;
 
     public ArchivePoint(Command command)
     {
         foreach (var option in (Option[])[_time, _revision, _uid]) command.Add(option);
-        _archive = new ArchiveOptions(command);
+        Archive = new ArchiveOptions(command);
     }
+
+    public ArchiveOptions Archive { get; }
 
     /// <summary>Writes a point as a JSON object.</summary>
     public static void Write(Utf8JsonWriter json, string name, Point point)
@@ -37,34 +38,43 @@ internal sealed class ArchivePoint
 
     /// <summary>For a command that reads no archive.</summary>
     /// <exception cref="UsageException">One of the options is given.</exception>
-    public void RefuseAll(ParseResult parsed, string requirement)
+    public void RefuseAll(ParseResult parsed, string requirement, params Option[] further)
     {
-        Option[] all = [_time, _revision, _uid, .. _archive.All];
+        Option[] all = [_time, _revision, _uid, .. Archive.All, .. further];
         if (Array.Find(all, option => parsed.GetResult(option) is { Implicit: false }) is { } given)
             throw new UsageException($"{given.Name} requires {requirement}");
     }
 
     /// <inheritdoc cref="ArchiveReader.ReadAsync"/>
-    public async Task<(Replay Replay, long NewestUid, ArchiveCoverage Coverage)> ReadAsync(
-        ParseResult parsed, string url, StepProgress progress, CancellationToken cancellation)
+    public Task<(Replay Replay, long NewestUid, ArchiveCoverage Coverage)> ReadAsync(
+        ParseResult parsed, string url, StepProgress progress, ArchiveSelection? selection,
+        CancellationToken cancellation)
+    {
+        var target = TargetOf(parsed);
+        return Archive.UseAllAsync(parsed, url, selection?.Space, async (archives, coverage) =>
+        {
+            var chosen = selection is null || Archive.NamesCluster(parsed)
+                ? null
+                : await selection.ChooseAsync(archives, target.Time, cancellation);
+            var reader = new ArchiveReader(
+                chosen ?? ArchiveOptions.Only(archives), progress.Show, text => progress.Report($"warning: {text}"));
+            var (replay, newest) = await reader.ReadAsync(target, cancellation);
+            progress.Report(
+                $"reached {replay.Point}{(replay.Point.Uid == newest ? ", the latest point of the archive" : "")}; the "
+                + $"digest was verified at uid {replay.VerifiedUid}");
+            if (selection is null) coverage.Report(progress);
+            return (replay, newest, coverage);
+        }, cancellation);
+    }
+
+    /// <exception cref="UsageException">The options do not name one point.</exception>
+    public Target TargetOf(ParseResult parsed)
     {
         if (new[] { _time, _revision, _uid }.Count(option => parsed.GetValue(option) is not null) > 1)
             throw new UsageException("only one of --time, --revision and --uid can be given");
-        var target = new Target(
+        return new Target(
             Number(_uid), Number(_revision),
             parsed.GetValue(_time) is { } time ? PastedTime.Parse(time, DateTimeOffset.UtcNow) : null);
-        var ((replay, newest), coverage) = await _archive.UseAsync(
-            parsed, url,
-            async (archive, covered) => (
-                await new ArchiveReader(archive, progress.Show, text => progress.Report($"warning: {text}"))
-                    .ReadAsync(target, cancellation),
-                covered),
-            cancellation);
-        progress.Report(
-            $"reached {replay.Point}{(replay.Point.Uid == newest ? ", the latest point of the archive" : "")}; the "
-            + $"digest was verified at uid {replay.VerifiedUid}");
-        coverage.Report(progress);
-        return (replay, newest, coverage);
 
         long? Number(Option<string?> option) => parsed.GetValue(option) is not { } text ? null
             : Point.Number(text) ?? throw new UsageException($"{option.Name}: expected a whole number, got \"{text}\"");

@@ -7,6 +7,7 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Host.Loading;
 using RecoverKV.Server;
 
@@ -63,19 +64,21 @@ internal static class BackupCommands
 
     public static Command CreateVerify(Terminal terminal)
     {
-        var file = FileArgument("The backup file, or - for standard input.");
+        var file = FileArgument("The backup file, - for standard input, or a directory from `pool backup`.");
         var command = new Command(
             "verify", "Check the integrity of a backup file") { file, JsonOutput.NewOption() };
-        command.SetAction((parsed, cancellation) =>
+        command.SetAction(async (parsed, cancellation) =>
         {
             var name = parsed.GetRequiredValue(file);
-            return BackupStreams.ReadAsync(terminal, name, path =>
+            if (new PoolBackup(name) is { Exists: true } pool) return pool.VerifyAll(terminal, parsed);
+            await BackupStreams.ReadAsync(terminal, name, path =>
             {
                 var info = Backup.Verify(path);
                 JsonOutput.Print(
                     terminal, parsed, $"{(name == "-" ? "standard input" : name)}: {Describe(info)}",
                     json => WriteFile(json, name, new FileInfo(path).Length, info));
             }, cancellation);
+            return ExitCode.Done;
         });
         return command;
     }
@@ -142,18 +145,27 @@ internal static class BackupCommands
         Arguments.NeverEmpty(new Argument<string>("FILE") { Description = description });
 
     /// <summary>Runs what fails with one line.</summary>
-    public static void Run(Action action)
+    public static void Run(Action action) => Run(() =>
+    {
+        action();
+        return true;
+    });
+
+    /// <inheritdoc cref="Run(Action)"/>
+    public static T Run<T>(Func<T> function)
     {
         try
         {
-            action();
+            return function();
         }
-        catch (Exception e) when (e is BadBackupException or IOException or UnauthorizedAccessException
-            or SqliteException)
+        catch (Exception e) when (IsOfAFile(e))
         {
             throw new CommandFailedException(e.Message);
         }
     }
+
+    public static bool IsOfAFile(Exception failure) =>
+        failure is BadBackupException or IOException or UnauthorizedAccessException or SqliteException;
 
     /// <summary>A backup in one line.</summary>
     public static string Describe(BackupInfo info) => string.Create(
@@ -180,7 +192,7 @@ internal static class BackupCommands
         json.WriteEndObject();
     }
 
-    private static void WriteFile(Utf8JsonWriter json, string file, long bytes, BackupInfo info)
+    public static void WriteFile(Utf8JsonWriter json, string file, long bytes, BackupInfo info)
     {
         json.WriteString("file", file);
         json.WriteNumber("bytes", bytes);
@@ -203,18 +215,24 @@ internal static class BackupCommands
     {
         if (File.Exists(name) || Directory.Exists(name))
             throw new UsageException($"{name} already exists; choose another name or remove it");
+        RemoveAbandoned(name);
+        var info = await SaveAsync(name, create);
+        var bytes = new FileInfo(name).Length;
+        JsonOutput.Print(
+            terminal, parsed, $"{name}: {Describe(info)}, {bytes} bytes", json => WriteFile(json, name, bytes, info));
+    }
+
+    /// <summary>Creates a backup under a temporary name, and renames it when it is complete.</summary>
+    public static async Task<BackupInfo> SaveAsync(string name, Func<string, Task<BackupInfo>> create)
+    {
         // Another backup to the same name may be in flight.
         var partial = $"{name}.{Guid.NewGuid():N}{Partial}";
         try
         {
-            RemoveAbandoned(name);
             var info = await create(partial);
             File.Move(partial, name, overwrite: false);
             DurableFiles.FlushDirectory(Path.GetDirectoryName(name)!);
-            var bytes = new FileInfo(name).Length;
-            JsonOutput.Print(
-                terminal, parsed, $"{name}: {Describe(info)}, {bytes} bytes",
-                json => WriteFile(json, name, bytes, info));
+            return info;
         }
         finally
         {
@@ -238,7 +256,7 @@ internal static class BackupCommands
         terminal.Error.Write(Encoding.UTF8.GetString(line.WrittenSpan));
     }
 
-    private static async Task<BackupInfo> CreateAsync(
+    public static async Task<BackupInfo> CreateAsync(
         Terminal terminal, RecoverKvClient client, string? node, string path, CancellationToken cancellation)
     {
         try

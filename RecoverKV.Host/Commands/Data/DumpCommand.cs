@@ -80,7 +80,7 @@ internal static class DumpCommand
             }
 
             using var progress = new StepProgress(context.Terminal);
-            var (replay, _, _) = await point.ReadAsync(parsed, url, progress, cancellation);
+            var (replay, _, _) = await point.ReadAsync(parsed, url, progress, null, cancellation);
             return await DumpAsync(parsed, (range, ended) => ItemsOf(replay.State, range, ended), cancellation);
         });
         command.Validators.Add(result =>

@@ -2,18 +2,15 @@ using System.CommandLine;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Commands.Data;
+using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Server.Archive.Format;
-using RecoverKV.Server.Archive.Restoring;
 
 namespace RecoverKV.Host.Commands;
 
 /// <summary><c>restore FILE|- DIR</c> and <c>restore URL [DIR] [--time T|--revision N|--uid N]</c></summary>
 internal sealed class RestoreCommand
 {
-    // How far a cluster from an archive continues above the archive's last uid.
-    private const long Margin = 1_000_000_000;
-
-    private const string Failed = "the restore failed";
+    public const string Failed = "the restore failed";
 
     private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("FILE")
     {
@@ -27,11 +24,8 @@ internal sealed class RestoreCommand
         Arity = ArgumentArity.ZeroOrOne,
     });
 
-    private readonly Option<bool> _keepRevision = Arguments.Flag(
-        "--keep-revision", "Keep the revision and the key history of an archive, instead of bumping the revision.");
-
     private readonly Option<string> _nodes = BackupCommands.NodesOption();
-    private readonly BumpRevisionOption _bump = new();
+    private readonly RevisionOptions _revision;
     private readonly Terminal _terminal;
     private readonly Command _command;
     private readonly ArchivePoint _point;
@@ -42,8 +36,10 @@ internal sealed class RestoreCommand
         _terminal = terminal;
         _command = new Command("restore", "Create a new cluster from a backup or an archive")
         {
-            _source, _directory, _nodes, _bump.Option, _keepRevision, JsonOutput.NewOption(),
+            _source, _directory, _nodes,
         };
+        _revision = new RevisionOptions(_command);
+        _command.Add(JsonOutput.NewOption());
         _point = new ArchivePoint(_command);
         _intoSpace = new IntoSpaceOptions(_command, terminal);
         _command.SetAction(RunAsync);
@@ -54,79 +50,52 @@ internal sealed class RestoreCommand
 
     public static Command Create(Terminal terminal) => new RestoreCommand(terminal)._command;
 
+    public static bool IsArchive(string source) =>
+        source != "-" && !File.Exists(source) && (ArchiveLocation.IsUrl(source) || Directory.Exists(source));
+
     // The options are checked before standard input or the archive is read.
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var (source, directory) = (parsed.GetRequiredValue(_source), parsed.GetValue(_directory));
-        var plan = new Plan(
-            parsed, source, Path.GetFullPath(directory ?? "data"), BackupCommands.NodesOf(parsed, _nodes),
-            _bump.ValueOf(parsed));
-        if (plan.Bump > 0 && parsed.GetValue(_keepRevision))
-            throw new UsageException("--keep-revision cannot be used with --bump-revision");
+        var (nodes, bump) = (BackupCommands.NodesOf(parsed, _nodes), _revision.Read(parsed));
+        var plan = new Plan(parsed, source, Path.GetFullPath(directory ?? "data"), nodes, bump.Given);
         var space = _intoSpace.Read(parsed, source == "-" ? null : _terminal.Input, _directory, _nodes);
-        if (source != "-" && !File.Exists(source) && (ArchiveLocation.IsUrl(source) || Directory.Exists(source)))
-            return await InterruptSource.RunAsync(
-                Failed, ended => space is null ? FromArchiveAsync(plan, ended) : FromArchiveAsync(plan, space, ended),
-                cancellation);
+        if (new PoolBackup(source).Exists)
+            throw new CommandFailedException(
+                $"{source} is a pool backup; use `pool restore` or `space restore`, or name one of its files");
+        if (!IsArchive(source))
+        {
+            _point.RefuseAll(parsed, $"an archive, but {source} is neither an s3:// URL nor a directory");
+            if (parsed.GetResult(SpaceOption.Name) is not null)
+                throw new UsageException("--space selects a key space of an archive; to create one, use --into-space");
+        }
 
-        _point.RefuseAll(parsed, $"an archive, but {source} is neither an s3:// URL nor a directory");
-        if (parsed.GetResult(SpaceOption.Name) is not null)
-            throw new UsageException("--space selects a key space of an archive; to create one, use --into-space");
         if (space is not null)
-            return await InterruptSource.RunAsync(Failed, ended => FromFileAsync(plan, space, ended), cancellation);
+            return await new SpaceRestore(_terminal, parsed, source, _point, bump).RunAsync(space, cancellation);
+        if (IsArchive(source))
+            return await InterruptSource.RunAsync(Failed, ended => FromArchiveAsync(plan, bump, ended), cancellation);
         if (directory is null) throw new UsageException("restore: expected DIR after the backup file (see --help)");
-        await BackupStreams.ReadAsync(
-            _terminal, source, path => Report(plan, Backup.Restore(path, plan.Target, plan.Nodes, plan.Bump), null),
-            cancellation);
+        await BackupStreams.ReadAsync(_terminal, source, path => FromFile(plan, path), cancellation);
         return ExitCode.Done;
     }
 
-    private async Task<int> FromFileAsync(Plan plan, NewSpace space, CancellationToken cancellation)
+    private void FromFile(Plan plan, string path)
     {
-        var created = await space.CreateAsync(async temporary =>
-        {
-            var backup = plan.Source;
-            await BackupStreams.ReadAsync(_terminal, plan.Source, path =>
-            {
-                Backup.Verify(path);
-                // The copy of standard input would be deleted on return.
-                if (path != plan.Source) File.Move(path, backup = temporary);
-            }, cancellation);
-            return (backup, plan.Bump);
-        }, cancellation);
-        SpaceText.Print(_terminal, plan.Parsed, created);
-        return ExitCode.Done;
+        var restored = Backup.Restore(path, plan.Target, plan.Nodes, plan.Bump);
+        Report(plan, restored, null);
+        if (RecordedSpaces.AreIn(path, restored.Backup))
+            _terminal.Error.WriteLine(
+                $"{Failures.Prefix}note: this covers only the default key space; `pool backup` and `pool restore` "
+                + "cover all");
     }
 
-    private async Task<int> FromArchiveAsync(Plan plan, NewSpace space, CancellationToken cancellation)
-    {
-        var created = await space.CreateAsync(async temporary =>
-        {
-            using var progress = new StepProgress(_terminal);
-            var (replay, bumped) = await ReplayAsync(plan, progress, cancellation);
-            BackupCommands.Run(() => Backup.Write(temporary, replay.State, replay.Info, cancellation));
-            return (temporary, bumped.Bump);
-        }, cancellation);
-        SpaceText.Print(_terminal, plan.Parsed, created);
-        return ExitCode.Done;
-    }
-
-    private async Task<(Replay Replay, Plan Bumped)> ReplayAsync(
-        Plan plan, StepProgress progress, CancellationToken cancellation)
-    {
-        var (replay, newest, coverage) = await _point.ReadAsync(plan.Parsed, plan.Source, progress, cancellation);
-        if (!plan.Parsed.GetValue(_keepRevision))
-            plan = plan with { Bump = newest - replay.Point.Uid + (plan.Bump > 0 ? plan.Bump : Margin) };
-        // A bump discards the key history, so it need not be written.
-        if (plan.Bump > 0) replay.State.Compact(replay.State.Revision);
-        return (replay, plan with { Coverage = coverage });
-    }
-
-    private async Task<int> FromArchiveAsync(Plan given, CancellationToken cancellation)
+    private async Task<int> FromArchiveAsync(Plan given, RevisionBump bump, CancellationToken cancellation)
     {
         BackupCommands.Run(() => Backup.CheckTargets(given.Target, given.Nodes));
         using var progress = new StepProgress(_terminal);
-        var (replay, plan) = await ReplayAsync(given, progress, cancellation);
+        var (replay, newest, coverage) =
+            await _point.ReadAsync(given.Parsed, given.Source, progress, null, cancellation);
+        var plan = given with { Bump = bump.Above(newest - replay.Point.Uid), Coverage = coverage };
         progress.Show("writing the data directories", 0);
         BackupCommands.Run(() =>
         {
@@ -136,7 +105,7 @@ internal sealed class RestoreCommand
             try
             {
                 CheckpointFile.Delete(file);
-                Backup.Write(file, replay.State, replay.Info, cancellation);
+                replay.Save(file, withHistory: bump.Keeps, cancellation);
                 var restored = Backup.Restore(file, replay.Info, plan.Target, plan.Nodes, plan.Bump);
                 progress.Clear();
                 Report(plan, restored, replay.Point);

@@ -5,15 +5,17 @@ using RecoverKV.Server;
 namespace RecoverKV.Host.Commands;
 
 /// <summary>Shows the steps of a long command on standard error: in one line on a terminal, and otherwise in a new line
-/// every few seconds.</summary>
+/// every few seconds. Thread-safe.</summary>
 internal sealed class StepProgress(Terminal terminal) : IDisposable
 {
     private readonly LoadProgress _line = new(terminal.Error, terminal.ErrorIsTerminal);
     private readonly Stopwatch _sinceShown = Stopwatch.StartNew();
+    private readonly Lock _gate = new();
     private string _step = "";
 
     public void Show(string step, double share)
     {
+        using var _ = _gate.EnterScope();
         var isDue = terminal.ErrorIsTerminal
             ? step != _step || _sinceShown.ElapsedMilliseconds >= 200
             : _sinceShown.ElapsedMilliseconds >= 5000;
@@ -26,10 +28,16 @@ internal sealed class StepProgress(Terminal terminal) : IDisposable
     }
 
     /// <summary>Prints a line that stays.</summary>
-    public void Report(string message) => _line.WriteLine(Failures.Prefix + FailureText.OneLine(message));
+    public void Report(string message)
+    {
+        lock (_gate) _line.WriteLine(Failures.Prefix + FailureText.OneLine(message));
+    }
 
     /// <summary>Erases the line of a terminal.</summary>
-    public void Clear() => _line.Draw("");
+    public void Clear()
+    {
+        lock (_gate) _line.Draw("");
+    }
 
     /// <inheritdoc/>
     public void Dispose() => Clear();

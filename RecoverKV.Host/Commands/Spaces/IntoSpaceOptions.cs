@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Client;
+using RecoverKV.Host.Commands.PoolData;
 
 namespace RecoverKV.Host.Commands;
 
@@ -9,14 +10,9 @@ internal sealed class IntoSpaceOptions
     private readonly Option<string?> _name = ArchiveOptions.Text(
         "--into-space", "NAME", "Create this key space in a running pool, instead of data directories.");
 
-    private readonly Option<string> _contact = Contacts.NewOption(
-        $"The target pool. Default: ${Contacts.Variable}, those of the profile, or else {Contacts.Default}.");
-
-    private readonly Option<double> _timeout;
     private readonly SpaceSettingsOptions _settings;
     private readonly SpaceAdministratorOptions _administrator;
-    private readonly TlsArguments _tls;
-    private readonly UserArguments _user;
+    private readonly PoolConnectionOptions _pool;
     private readonly Option[] _dependent;
 
     /// <param name="command">Gets the options.</param>
@@ -27,10 +23,7 @@ internal sealed class IntoSpaceOptions
         command.Add(_name);
         var others = command.Options.Count;
         (_settings, _administrator) = (new SpaceSettingsOptions(command), new SpaceAdministratorOptions(command));
-        command.Add(_contact);
-        command.Add(_timeout = Arguments.Seconds($"{prefix}timeout", 30, "The time limit for a request to the pool."));
-        _tls = new TlsArguments(command, prefix: prefix);
-        _user = new UserArguments(command, terminal, prefix: prefix);
+        _pool = new PoolConnectionOptions(command, terminal, prefix);
         _dependent = [.. command.Options.Skip(others)];
     }
 
@@ -53,11 +46,8 @@ internal sealed class IntoSpaceOptions
         if (name == SpaceName.Default) throw new UsageException($"{_name.Name}: the default space always exists");
         if (IsGiven(nodes) || parsed.GetResult(directory) is { Tokens.Count: > 0 })
             throw new UsageException($"{_name.Name} cannot be used with {directory.Name} or {nodes.Name}");
-        var timeout = TimeSpan.FromSeconds(parsed.GetValue(_timeout));
-        return new NewSpace(
-            name, Contacts.Given(parsed, _contact, _tls) ?? Contacts.Default.Split(','),
-            _user.Read(parsed).ApplyTo(new() { Deadline = timeout, ConnectTimeout = timeout, Tls = _tls.Read(parsed) }),
-            _settings.Read(parsed), _administrator.Read(parsed, input));
+        var (contact, connection) = _pool.Read(parsed);
+        return new NewSpace(name, contact, connection, _settings.Read(parsed), _administrator.Read(parsed, input));
 
         bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
     }

@@ -93,6 +93,14 @@ internal sealed class Replay(ClusterArchive archive)
         }
     }
 
+    /// <summary>Writes the state to a new backup file. The key history is useless if the revision will be
+    /// bumped.</summary>
+    public void Save(string path, bool withHistory, CancellationToken cancellation)
+    {
+        if (!withHistory) State.Compact(State.Revision);
+        Backup.Write(path, State, Info, cancellation);
+    }
+
     /// <summary>Checks the state against what an object records for its uid.</summary>
     public void Compare(ObjectName name, long revision, ulong digest)
     {

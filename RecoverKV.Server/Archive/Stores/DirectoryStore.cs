@@ -48,7 +48,9 @@ internal sealed class DirectoryStore(string root) : IObjectStore
     /// <inheritdoc/>
     public Task DeleteAsync(string path, CancellationToken cancellation) => RunAsync("delete from", () =>
     {
-        if (new FileInfo(Path.Combine(root, path)) is { Exists: true } file) file.Delete();
+        var target = Path.Combine(root, path);
+        if (path.EndsWith('/')) DurableFiles.DeleteEmpty(target, target);
+        else if (new FileInfo(target) is { Exists: true } file) file.Delete();
         return true;
     }, cancellation);
 

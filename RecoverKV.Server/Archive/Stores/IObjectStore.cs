@@ -22,7 +22,7 @@ internal interface IObjectStore : IDisposable
     /// <summary>Reads an object; null if there is none.</summary>
     Task<byte[]?> GetAsync(string path, CancellationToken cancellation);
 
-    /// <summary>Deletes an object, if it exists.</summary>
+    /// <summary>Deletes an object, if it exists. A path that ends with a slash names an empty directory.</summary>
     Task DeleteAsync(string path, CancellationToken cancellation);
 
     /// <summary>The entries of a directory whose names sort after a text, in any order.</summary>

@@ -20,6 +20,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
 
     // A new controller asks again while the work for the previous one may still run.
     private readonly ConcurrentDictionary<Guid, Lazy<Task>> _foundings = [];
+    private readonly SpaceBackups _backups = new(host);
     private long _defaultBytes;
 
     public async Task<byte[]> ServeAsync(ReadOnlyMemory<byte> json)
@@ -85,6 +86,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 await OwnThread.Run(
                     () => SpaceFiles.Receive(host.Catalogue.DirectoryOf(restored), restored, offset, data));
                 break;
+            case NodeCall.Backup backup:
+                return new NodeResponse { Data = await _backups.ServeAsync(backup.Space, backup.Data) };
             case NodeCall.Prepare prepare:
                 await PrepareAsync(prepare);
                 break;

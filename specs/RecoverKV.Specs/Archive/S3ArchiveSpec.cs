@@ -38,6 +38,28 @@ public sealed class S3ArchiveSpec(S3Server server) : IClassFixture<S3Server>
     }
 
     [ProgramFact(Program, Remedy)]
+    public async Task A_purge_deletes_only_the_deleted_space()
+    {
+        await using var proxy = await FaultyProxy.StartAsync(server);
+        using var archive = new TestArchive(proxy.Url);
+        await using var cluster = await archive.StartAsync();
+        foreach (var space in (string[])["a", "ab"])
+        {
+            await cluster.Client.CreateSpaceAsync(space, new() { QuotaBytes = 16 << 20 });
+            await using var client = await RecoverKV.Client.RecoverKvClient.ConnectAsync(
+                cluster.Endpoints, new() { Space = space, ConnectTimeout = Poll.Limit });
+            await TestArchive.PutAsync(client, "k", space);
+        }
+
+        await cluster.Client.DeleteSpaceAsync("a", "a");
+        await archive.OutputAsync(
+            "archive", "purge", archive.Url, "--space", "a", "--confirm", "a", "--contact", cluster.Endpoints);
+
+        Assert.Equal("[\"ab\"]", (await archive.ListAsync())["otherSpaces"]!.ToJsonString());
+        Assert.Equal("k\tab\n", await archive.DumpAsync("--space", "ab"));
+    }
+
+    [ProgramFact(Program, Remedy)]
     public async Task A_bucket_that_refuses_is_full_or_hangs_costs_no_write_and_the_chain_resumes()
     {
         await using var proxy = await FaultyProxy.StartAsync(server);

@@ -1,0 +1,86 @@
+using System.Threading.RateLimiting;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Commands.Data;
+using RecoverKV.Server.Archive;
+using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Host.Commands.PoolData;
+
+/// <summary>An archive as the source of a pool. Spaces are replayed in memory, so their quotas decide how many are
+/// read at once.</summary>
+internal sealed class PoolArchive(
+    ClusterArchive root, ArchiveCoverage coverage, Target target, RevisionBump bump, IReadOnlyList<Guid> chosen,
+    StepProgress progress) : IPoolSource, IDisposable
+{
+    // The rest is for the key history, the objects that are read ahead, and garbage.
+    private static readonly int BudgetMiB = (int)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3 >> 20);
+
+    private readonly ConcurrencyLimiter _memory = new(new() { PermitLimit = BudgetMiB, QueueLimit = int.MaxValue });
+    private ArchivedSpaces? _spaces;
+    private bool _hasExactCatalogue;
+
+    /// <inheritdoc/>
+    public async Task<(SpaceCopy Copy, RecordedSpaces Spaces)> ReadDefaultAsync(
+        string temporary, CancellationToken cancellation)
+    {
+        var (replay, newest) = await ReaderOf(root, progress.Show).ReadAsync(target, cancellation);
+        _hasExactCatalogue = target.Time is not null && replay.Point.Uid < newest;
+        _spaces = new ArchivedSpaces(root, RecordedSpaces.Of(replay), replay.Point)
+        {
+            Until = target.Time?.ToUnixTimeMilliseconds() ?? long.MaxValue,
+            Chosen = chosen,
+        };
+        if (chosen.Count > 0) await CheckChosenAsync(_spaces.Recorded, cancellation);
+        return (await SaveAsync(replay, newest - replay.Point.Uid, temporary, cancellation), _spaces.Recorded);
+    }
+
+    /// <inheritdoc/>
+    public async Task<List<SpaceFailure>> FindUnrecordedAsync(RecordedSpaces spaces, CancellationToken cancellation)
+    {
+        _spaces!.ReportOthers(coverage, progress);
+        return _hasExactCatalogue ? [] : await _spaces.FindNewerAsync(coverage, progress, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async Task<SpaceCopy> ReadAsync(SpaceRecord space, string temporary, CancellationToken cancellation)
+    {
+        var (own, all) = await _spaces!.FindAsync(space, cancellation);
+        using var memory = await _memory.AcquireAsync((int)Math.Min(space.Cost >> 20, BudgetMiB), cancellation);
+        var (replay, newest) =
+            await ReaderOf(own, (_, _) => { }).ReadAsync(new Target(Time: target.Time), cancellation);
+        // Its clients may have seen the revisions of a later space of this name.
+        var ahead = Math.Max(
+            Math.Max(newest, all.Max(one => one.End.Uid)) - replay.Point.Uid,
+            all.Max(one => one.End.Revision) - replay.Point.Revision);
+        return await SaveAsync(replay, ahead, temporary, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _memory.Dispose();
+
+    private async Task CheckChosenAsync(RecordedSpaces spaces, CancellationToken cancellation)
+    {
+        var unused = chosen.ToList();
+        foreach (var space in spaces.Open)
+        {
+            var clusters = await root.SiblingsAsync(space.Name, cancellation);
+            if (clusters.Count(archive => unused.Remove(archive.Cluster)) > 1)
+                throw new UsageException($"{ArchivedSpaces.ChoiceOption}: expected only one cluster of {space.Name}");
+        }
+
+        if (unused.Count > 0)
+            throw new UsageException(
+                $"{ArchivedSpaces.ChoiceOption}: none of the catalogue's key spaces has an archive of {unused[0]}");
+    }
+
+    private ArchiveReader ReaderOf(ClusterArchive archive, Action<string, double> show) =>
+        new(archive, show, text => progress.Report($"warning: {archive.Space}: {text}"));
+
+    private Task<SpaceCopy> SaveAsync(Replay replay, long ahead, string file, CancellationToken cancellation) =>
+        OwnThread.Run(() =>
+        {
+            replay.Save(file, withHistory: bump.Keeps, cancellation);
+            return new SpaceCopy(file, replay.Info, bump.Above(ahead), replay.Point);
+        }, cancellation);
+}

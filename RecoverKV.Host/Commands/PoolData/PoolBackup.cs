@@ -1,0 +1,85 @@
+using System.CommandLine;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Host.Commands.PoolData;
+
+/// <summary>A directory with a backup <c>NAME.rkv</c> of each key space. That of the default space has the catalogue,
+/// which says what a complete one contains.</summary>
+/// <param name="directory">Its path.</param>
+/// <param name="bump">What a restore adds to each revision.</param>
+internal sealed class PoolBackup(string directory, long bump = 0) : IPoolSource
+{
+    /// <summary>False also for an archive that somebody has put a backup into.</summary>
+    public bool Exists =>
+        File.Exists(FileOf(SpaceName.Default)) && !Directory.Exists(Path.Combine(directory, SpaceName.Default));
+
+    public string FileOf(string space) => Path.Combine(directory, $"{space}.rkv");
+
+    /// <exception cref="BadBackupException">The file is missing or damaged.</exception>
+    public (SpaceCopy Copy, RecordedSpaces Spaces) VerifyDefault()
+    {
+        var file = FileOf(SpaceName.Default);
+        var info = Backup.Verify(file);
+        return (new SpaceCopy(file, info, bump), RecordedSpaces.Of(file, info));
+    }
+
+    /// <exception cref="BadBackupException">The file is missing, damaged, or another space's.</exception>
+    public SpaceCopy Verify(SpaceRecord space)
+    {
+        var file = FileOf(space.Name);
+        var info = Backup.Verify(file);
+        return space.Cluster == Guid.Empty || space.Cluster == info.Cluster
+            ? new SpaceCopy(file, info, bump)
+            : throw new BadBackupException(
+                $"{file} is a backup of cluster {info.Cluster}, but the catalogue has {space.Cluster} for this space");
+    }
+
+    /// <summary>Verifies and prints all files, and returns the exit code.</summary>
+    public int VerifyAll(Terminal terminal, ParseResult parsed)
+    {
+        var (root, spaces) = BackupCommands.Run(VerifyDefault);
+        Print(terminal, parsed, SpaceName.Default, root);
+        var failures = FindUnrecorded(spaces);
+        foreach (var space in spaces.Open)
+        {
+            try
+            {
+                Print(terminal, parsed, space.Name, Verify(space));
+            }
+            catch (BadBackupException e)
+            {
+                failures.Add(new SpaceFailure(space.Name, e.Message));
+            }
+        }
+
+        return SpaceFailure.Report(terminal, parsed, failures, "not verified:") ? ExitCode.NotDone : ExitCode.Done;
+    }
+
+    public static void Print(Terminal terminal, ParseResult parsed, string space, SpaceCopy copy) =>
+        JsonOutput.Print(terminal, parsed, $"{copy.File}: {BackupCommands.Describe(copy.Info)}", json =>
+        {
+            json.WriteString("space", space);
+            BackupCommands.WriteFile(json, copy.File, new FileInfo(copy.File).Length, copy.Info);
+        });
+
+    /// <inheritdoc/>
+    public Task<(SpaceCopy Copy, RecordedSpaces Spaces)> ReadDefaultAsync(
+        string temporary, CancellationToken cancellation) => OwnThread.Run(VerifyDefault, cancellation);
+
+    /// <inheritdoc/>
+    public Task<List<SpaceFailure>> FindUnrecordedAsync(RecordedSpaces spaces, CancellationToken cancellation) =>
+        Task.FromResult(FindUnrecorded(spaces));
+
+    /// <inheritdoc/>
+    public Task<SpaceCopy> ReadAsync(SpaceRecord space, string temporary, CancellationToken cancellation) =>
+        OwnThread.Run(() => Verify(space), cancellation);
+
+    private List<SpaceFailure> FindUnrecorded(RecordedSpaces spaces) =>
+    [
+        .. Directory.GetFiles(directory, "*.rkv").Select(file => Path.GetFileNameWithoutExtension(file))
+            .Where(SpaceName.IsValid).Except([SpaceName.Default, .. spaces.Open.Select(space => space.Name)])
+            .Select(name => new SpaceFailure(name, $"the catalogue in {FileOf(SpaceName.Default)} does not list it")),
+    ];
+}

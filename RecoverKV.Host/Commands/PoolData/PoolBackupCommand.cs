@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.CommandLine;
+using RecoverKV.Actors;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Server;
+using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Host.Commands.PoolData;
+
+/// <summary><c>pool backup DIR</c></summary>
+internal sealed class PoolBackupCommand(Terminal terminal, ParseResult parsed, RecoverKvClient client, string directory)
+{
+    // Each makes a node write a checkpoint.
+    private const int AtOnce = 4;
+
+    private readonly PoolBackup _backup = new(directory);
+    private readonly Lock _output = new();
+
+    public static Command Create(CommandContext context)
+    {
+        var target = Arguments.NeverEmpty(
+            new Argument<string>("DIR") { Description = "A new or empty directory for the files." });
+        var command = context.NewPoolCommand("backup", "Back up and verify all key spaces", parsed =>
+        {
+            var directory = Path.GetFullPath(parsed.GetRequiredValue(target));
+            if (File.Exists(directory) || DirectoryContents.Of(directory).Any())
+                throw new UsageException($"{directory} already contains data; choose a new or empty directory");
+            return (client, cancellation) => InterruptSource.RunAsync(
+                "the backup failed", new PoolBackupCommand(context.Terminal, parsed, client, directory).RunAsync,
+                cancellation);
+        });
+        command.Add(target);
+        return command;
+    }
+
+    private async Task<int> RunAsync(CancellationToken cancellation)
+    {
+        var listed = await client.ListSpacesAsync(cancellation);
+        DurableFiles.CreateDirectory(directory);
+        await BackupCommands.SaveAsync(
+            _backup.FileOf(SpaceName.Default),
+            path => BackupCommands.CreateAsync(terminal, client, null, path, cancellation));
+        var (root, spaces) = BackupCommands.Run(_backup.VerifyDefault);
+        PoolBackup.Print(terminal, parsed, SpaceName.Default, root);
+
+        var failures = new ConcurrentQueue<SpaceFailure>(listed.Where(space => space.IsOrphaned)
+            .Select(space => new SpaceFailure(space.Name, "it has orphaned replicas; see `recoverkv pool adopt`")));
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(spaces.Open, parallel, async (space, token) =>
+        {
+            var info = listed.FirstOrDefault(other => other.Name == space.Name && !other.IsOrphaned);
+            if (await TryBackUpAsync(space, info, token) is { } problem) failures.Enqueue(new(space.Name, problem));
+        });
+        return SpaceFailure.Report(terminal, parsed, failures, "the backup lacks") ? ExitCode.Negative : ExitCode.Done;
+    }
+
+    // Returns why no replica has given a backup. The listing may be outdated, so it only orders the attempts.
+    private async Task<string?> TryBackUpAsync(SpaceRecord space, SpaceInfo? info, CancellationToken cancellation)
+    {
+        var serving = (info?.Replicas ?? []).Where(replica => replica.IsServing)
+            .OrderBy(replica => replica.IsSequencer);
+        string? problem = null;
+        foreach (var node in serving.Select(replica => replica.Node).Union(space.Hosts))
+        {
+            try
+            {
+                await BackupCommands.SaveAsync(
+                    _backup.FileOf(space.Name), path => TakeAsync(space.Name, node, path, cancellation));
+                var copy = await OwnThread.Run(() => _backup.Verify(space), cancellation);
+                lock (_output) PoolBackup.Print(terminal, parsed, space.Name, copy);
+                return null;
+            }
+            catch (RecoverKvException e)
+            {
+                problem ??= $"it is unavailable: {e.Message}";
+            }
+            catch (Exception e) when (e is FormatException || BackupCommands.IsOfAFile(e))
+            {
+                return e.Message;
+            }
+        }
+
+        return problem ?? "it has no replica";
+    }
+
+    private async Task<BackupInfo> TakeAsync(string space, string node, string path, CancellationToken cancellation)
+    {
+        using var file = await OwnThread.Run(() => CheckpointFile.Open(path), cancellation);
+        await foreach (var (part, chunk) in RelayedBackup.ReadAsync(client, space, node, cancellation))
+        {
+            if (await OwnThread.Run(() => StateParts.Save(file, part, chunk), cancellation) is { } info) return info;
+        }
+
+        throw new BadBackupException("the node did not send the last part of the backup");
+    }
+}

@@ -1,0 +1,77 @@
+using System.Text.Json;
+using Microsoft.Data.Sqlite;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Spaces.Links;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Host.Commands.PoolData;
+
+/// <summary>The key spaces that a default space's keys record, including deleted and unfinished ones.</summary>
+internal sealed class RecordedSpaces
+{
+    private RecordedSpaces(Guid cluster, IEnumerable<ReadOnlyMemory<byte>> values)
+    {
+        Cluster = cluster;
+        try
+        {
+            All = [.. values.Select(value => NodeJson.Decode<CatalogueRecord>(value.Span)).OfType<SpaceRecord>()];
+        }
+        catch (JsonException e)
+        {
+            throw new CommandFailedException($"the catalogue of key spaces cannot be read: {e.Message}");
+        }
+    }
+
+    /// <summary>The cluster id of the default space.</summary>
+    public Guid Cluster { get; }
+
+    public List<SpaceRecord> All { get; }
+
+    /// <summary>Those that serve clients, by name.</summary>
+    public List<SpaceRecord> Open =>
+        [.. All.Where(space => space.Phase == SpacePhase.Open).OrderBy(space => space.Name, StringComparer.Ordinal)];
+
+    public static RecordedSpaces Of(Replay replay)
+    {
+        var (cluster, keys) = (replay.Info.Cluster, replay.State.Keys.Keys);
+        var slots = keys.Within(KeyRange.Prefix(PrefixOf(cluster)), reverse: false);
+        return new RecordedSpaces(cluster, slots.Select(slot => keys.Record(slot).Value));
+    }
+
+    /// <summary>Reads a backup that has been verified.</summary>
+    public static RecordedSpaces Of(string path, BackupInfo backup) => new(backup.Cluster, ValuesIn(path, backup));
+
+    /// <summary>Whether a verified backup has any record, readable or not.</summary>
+    public static bool AreIn(string path, BackupInfo backup) => ValuesIn(path, backup).Count > 0;
+
+    /// <summary>Asks a running pool, which also describes its spaces. That needs the role root.</summary>
+    public static async Task<(RecordedSpaces Recorded, IReadOnlyList<SpaceInfo> Listed)> AskAsync(
+        RecoverKvClient client, CancellationToken cancellation)
+    {
+        // First, because it makes the controller of a restored pool write the keys.
+        var listed = await client.ListSpacesAsync(cancellation);
+        var cluster = (await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation)).Cluster;
+        var range = await client.RangeAsync(KeyRange.Prefix(PrefixOf(cluster)), cancellation);
+        return (new RecordedSpaces(cluster, range.Items.Select(item => item.Value)), listed);
+    }
+
+    /// <summary>The spaces that have had a name: any open one first, and then the latest.</summary>
+    public List<SpaceRecord> Named(string name) =>
+    [
+        .. All.Where(space => space.Name == name)
+            .OrderByDescending(space => (space.Phase == SpacePhase.Open, space.Version)),
+    ];
+
+    private static List<ReadOnlyMemory<byte>> ValuesIn(string path, BackupInfo backup)
+    {
+        var prefix = PrefixOf(backup.Cluster).Bytes;
+        using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
+        var rows = CheckpointRows.Keys(connection, prefix).TakeWhile(row => row.Key.Span.StartsWith(prefix.Span));
+        return [.. rows.Select(row => row.Value)];
+    }
+
+    private static Key PrefixOf(Guid cluster) => $"\0grpc-pool/{cluster:N}/space/";
+}

@@ -1,0 +1,88 @@
+using System.CommandLine;
+using RecoverKV.Client;
+using RecoverKV.Host.Commands.Data;
+
+namespace RecoverKV.Host.Commands.PoolData;
+
+/// <summary><c>space restore NAME SOURCE [--replace]</c></summary>
+internal sealed class SpaceRestoreCommand
+{
+    private readonly Argument<string> _name = new("NAME") { Description = "The key space to create or replace." };
+
+    private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("SOURCE")
+    {
+        Description = "A backup file, - for standard input, a directory from `pool backup`, or an archive.",
+    });
+
+    private readonly Option<bool> _replace = Arguments.Flag(
+        "--replace", "Replace the data and the users of an existing space. It keeps the settings that are not given.");
+
+    // Without the environment's default, which would put one tenant's data into another's space.
+    private readonly Option<string?> _from = ArchiveOptions.Text(
+        SpaceOption.Name, "NAME", "The key space to read from an archive or a pool backup. Default: the same name.");
+
+    private readonly Terminal _terminal;
+    private readonly Command _command;
+    private readonly RevisionOptions _revision;
+    private readonly ArchivePoint _point;
+    private readonly SpaceSettingsOptions _settings;
+    private readonly SpaceAdministratorOptions _administrator;
+    private readonly PoolConnectionOptions _pool;
+
+    private SpaceRestoreCommand(Terminal terminal)
+    {
+        _terminal = terminal;
+        _command = new Command("restore", "Restore a key space from a backup or an archive")
+        {
+            _name, _source, _replace, _from, JsonOutput.NewOption(),
+        };
+        (_revision, _point) = (new RevisionOptions(_command), new ArchivePoint(_command));
+        (_settings, _administrator) = (new SpaceSettingsOptions(_command), new SpaceAdministratorOptions(_command));
+        _pool = new PoolConnectionOptions(_command, terminal);
+        _command.SetAction(RunAsync);
+    }
+
+    public static Command Create(Terminal terminal) => new SpaceRestoreCommand(terminal)._command;
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var (name, replaces) = (parsed.GetRequiredValue(_name), parsed.GetValue(_replace));
+        var from = parsed.GetValue(_from) ?? name;
+        if ((SpaceName.Check(name) ?? SpaceName.Check(from)) is { } problem) throw new UsageException(problem);
+        if (name == SpaceName.Default)
+            throw new UsageException("the default space is restored offline, with `restore` or `pool restore`");
+        var (source, bump) = (SourceOf(parsed, from), _revision.Read(parsed));
+        var (contact, connection) = _pool.Read(parsed);
+        var (settings, administrator) =
+            (_settings.Read(parsed), _administrator.Read(parsed, source == "-" ? null : _terminal.Input));
+
+        await using var client = await RecoverKvClient.ConnectAsync(contact, connection, cancellation);
+        var (recorded, listed) = await RecordedSpaces.AskAsync(client, cancellation);
+        var existing = listed.FirstOrDefault(space => space.Name == name && !space.IsOrphaned);
+        if (replaces && existing is null)
+            throw new CommandFailedException($"there is no key space {name} to replace; omit --replace to create it");
+        if (!replaces && existing is { State: not SpaceState.Creating })
+            throw new CommandFailedException($"the key space {name} already exists; use --replace or another name");
+        var restore = new SpaceRestore(_terminal, parsed, source, _point, bump)
+        {
+            Selection = new ArchiveSelection(from, recorded.Named(from)),
+            Replaced = existing,
+        };
+        return await restore.RunAsync(
+            new NewSpace(name, contact, connection, settings, administrator) { Replaces = replaces }, cancellation);
+    }
+
+    private string SourceOf(ParseResult parsed, string space)
+    {
+        var source = parsed.GetRequiredValue(_source);
+        if (new PoolBackup(source) is { Exists: true } backup)
+        {
+            _point.RefuseAll(parsed, $"an archive, but {source} is a pool backup");
+            return backup.FileOf(space);
+        }
+
+        if (!RestoreCommand.IsArchive(source))
+            _point.RefuseAll(parsed, $"an archive, but {source} is neither an s3:// URL nor a directory", _from);
+        return source;
+    }
+}

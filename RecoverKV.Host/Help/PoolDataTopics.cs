@@ -1,0 +1,43 @@
+namespace RecoverKV.Host.Help;
+
+/// <summary>The long help texts of the commands that back up, restore and purge key spaces.</summary>
+internal static class PoolDataTopics
+{
+    public static HelpTopic? Of(string path) => path switch
+    {
+        "pool backup" => new(
+            """
+            Writes NAME.rkv for each key space, and verifies it. It needs the role root in the default space, and no
+            rights in the others. A space that is unavailable is named and left out, and the exit code is then 1.
+            """,
+            "recoverkv pool backup monday",
+            "recoverkv verify monday"),
+        "pool restore" => new(
+            """
+            Writes complete data directories, with the settings and users of each key space. It needs no running
+            cluster, and never overwrites data. Revisions are bumped as by `restore`.
+
+            --time applies to all spaces. --cluster, --revision and --uid apply only to the default space, which has
+            the catalogue.
+
+            A space that is missing, damaged or newer than the catalogue is named and left out. The exit code is then
+            1, and the pool can be started.
+            """,
+            "recoverkv pool restore s3://backups/kv drill --nodes node1 --time 1h",
+            "recoverkv pool restore monday out --nodes a@db1:4051 --spares b@db2:4051"),
+        "space restore" => new(
+            """
+            If the name has several clusters in an archive, the pool's records select one. With --replace, the old data
+            is kept until the new space serves, and the revision continues 1000000000 above the old space's.
+            """,
+            "recoverkv space restore team-a s3://backups/kv --replace --time 10m",
+            "recoverkv space restore copy monday --space team-a --quota 2GiB"),
+        "archive purge" => new(
+            """
+            Asks the running pool, as its root, and deletes only the clusters that this pool records as deleted. If the
+            name is in use again, or the space was replaced, select the earlier one with --cluster.
+            """,
+            "recoverkv archive purge s3://backups/kv --space team-a --confirm team-a"),
+        _ => null,
+    };
+}
