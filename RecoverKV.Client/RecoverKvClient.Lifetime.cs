@@ -128,7 +128,9 @@ public sealed partial class RecoverKvClient
     {
         if (_login is null) return;
         if (LoginFailure is { } failure) throw new AuthenticationFailedException(failure);
-        _options.CheckPasswordTargets(Map.Table!.Called.Select(node => node.Where));
+        // A pool briefly lists a replica at a placeholder address. No login is sent there either.
+        _options.CheckPasswordTargets(Map.Table!.Called.Select(node => node.Where)
+            .Where(point => !point.Host.EndsWith(".invalid", StringComparison.Ordinal)));
     }
 
     /// <summary>Asks the contact points for a view until one names who leads. If nobody leads as far as that one
