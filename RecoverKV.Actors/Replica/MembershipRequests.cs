@@ -17,14 +17,14 @@ internal static class MembershipRequests
     /// <param name="view">The replica's view, for the client.</param>
     public static MembershipReply Answer(MembershipRequest request, ReplicaCore core, TimeSpan now, ClusterView view)
     {
-        var verdict = Check(ref request, view) is { } problem
+        var verdict = Check(ref request, view, core.Options.HostFindsPeers) is { } problem
             ? new MembershipVerdict(MembershipStatus.Invalid, problem)
             : core.ChangeMembership(now, request);
         return new MembershipReply(request.Id, verdict.Status, verdict.Reason, view);
     }
 
     // Also brings the address into its normal form, so that addresses can be compared as text.
-    private static string? Check(ref MembershipRequest request, ClusterView view)
+    private static string? Check(ref MembershipRequest request, ClusterView view, bool isFromCatalogue)
     {
         if (request.Cluster != Guid.Empty && view.Cluster != Guid.Empty && request.Cluster != view.Cluster)
         {
@@ -41,7 +41,7 @@ internal static class MembershipRequests
             return null;
         if (Member.Parse($"node@{request.Address}") is not { Host: not ("0.0.0.0" or "[::]") } at)
             return $"{Quote(request.Address)} is not an address like host:port at which other nodes can reach a node";
-        if (Hosts.IsLoopback(at.Host) && !view.Nodes.Any(node => Hosts.IsLoopback(node.Host)))
+        if (!isFromCatalogue && Hosts.IsLoopback(at.Host) && !view.Nodes.Any(node => Hosts.IsLoopback(node.Host)))
             return $"{at.Endpoint} is a loopback address, which the nodes on other machines cannot reach";
         request = request with { Address = at.Endpoint };
         return null;
