@@ -77,17 +77,13 @@ internal static partial class Program
         };
         locks.SetAction((o, end) => RunAsync(o, ChaosOptions.OfLocks(o.GetValue(Contenders)), end));
         root.Add(locks);
-        var spaces = new Command("spaces", "Key spaces are created, moved and deleted under faults.")
+        var spaces = new Command("spaces", "Key spaces under faults and the operator's procedures.")
         {
-            Minutes, Seed, Results,
+            Minutes, Seed, Steps, Results, NetworkOwner,
         };
-        spaces.SetAction(SpacesAsync);
+        Steps.AcceptOnlyFromAmong(SpacesRun.Steps);
+        spaces.SetAction((o, end) => SpacesAsync(o, arguments, end));
         root.Add(spaces);
-        var tenants = new Command("tenants") { Contact, HistoryPath, Seed };
-        tenants.Hidden = true;
-        tenants.SetAction((o, _) => Tenant.RunAllAsync(
-            o.GetRequiredValue(Contact).Split(','), o.GetRequiredValue(HistoryPath), o.GetValue(Seed)));
-        root.Add(tenants);
         var watchers = new Command("watchers", "Watchers under full load: one is stopped, and the sequencer killed.")
         {
             Stop, Results,
@@ -212,12 +208,16 @@ internal static partial class Program
         }
     }
 
-    private static async Task<int> SpacesAsync(ParseResult parsed, CancellationToken cancellation)
+    private static async Task<int> SpacesAsync(ParseResult parsed, string[] arguments, CancellationToken cancellation)
     {
         try
         {
-            var run = new SpacesRun(TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), Console.Out);
-            var (text, violations) = await run.RunAsync(cancellation);
+            if (parsed.GetValue(NetworkOwner) is not { } owner)
+                return await SpacesRun.RunAtClientsAsync([.. arguments, NetworkOwner.Name], cancellation);
+            var run = new SpacesRun(
+                TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), parsed.GetValue(Steps) ?? [],
+                Console.Out);
+            var (text, violations) = await run.RunAsync(owner, cancellation);
             return Report(text, parsed.GetValue(Results), violations);
         }
         catch (ChaosException e)

@@ -60,6 +60,14 @@ internal static partial class Program
         Description = "Only these: " + string.Join(", ", Enum.GetNames<FaultKind>())
     };
 
+    private static readonly Option<string[]> Steps = new("--steps")
+    {
+        Description = "Only these faults and procedures, in this order. Default: all, shuffled.",
+        AllowMultipleArgumentsPerToken = true,
+    };
+
+    private static readonly Option<int?> NetworkOwner = new("--network-owner") { Hidden = true };
+
     private static readonly Option<string?> Folder = new("--data")
     {
         Description = "Where data, logs and histories go, and stay."

@@ -33,7 +33,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Null: connections are not encrypted.</summary>
     public ChaosTls? Tls { get; }
 
-    /// <summary>The members, and during a change also the node that joins or leaves.</summary>
+    /// <summary>The members and spares, and during a change also the node that joins or leaves.</summary>
     public IReadOnlyList<ChaosNode> Nodes => _nodes;
 
     /// <summary>The nodes that have not been added yet, and the removed ones, which keep running.</summary>
@@ -108,11 +108,19 @@ internal sealed class ChaosCluster : IAsyncDisposable
         if (!keepsData && Directory.Exists(data)) Directory.Delete(data, recursive: true);
         var others = List(All.Except([node]).Select(n => n.Address));
         Configure(node, $"address = \"{node.Address}\", join = {others}, spare = {(joinsItself ? "off" : "on")}");
-        _nodes = [.. Nodes, node];
+        _nodes = [.. Nodes.Union([node])];
     }
 
     /// <summary>A node has been removed.</summary>
     public void Dismiss(ChaosNode node) => _nodes = [.. Nodes.Except([node])];
+
+    /// <summary>Watches a restored cluster, which refuses the old client and uses uids again.</summary>
+    public async Task WatchRestoredAsync()
+    {
+        await _watch!.DisposeAsync();
+        lock (_lock) _digests.Clear();
+        Watch();
+    }
 
     /// <summary>Waits for a state that a sample shows which was taken from now on.</summary>
     /// <returns>The sample; null if there was none within the time.</returns>
@@ -133,9 +141,10 @@ internal sealed class ChaosCluster : IAsyncDisposable
         return null;
     }
 
-    /// <summary>The cluster has exactly the expected nodes, and all are running and ALIVE.</summary>
-    public bool IsWell(Sample sample) => sample.Nodes.Length == Nodes.Count
-        && Nodes.All(n => n.IsRunning && sample.Nodes.Any(s => s.Node == n.Name && s.Mode == NodeMode.Alive));
+    /// <summary>The cluster has exactly the expected nodes, and all run, and the members are ALIVE.</summary>
+    public bool IsWell(Sample sample) => sample.Nodes.Length == Nodes.Count(n => !n.IsSpare)
+        && Nodes.All(n => n.IsRunning
+            && (n.IsSpare || sample.Nodes.Any(s => s.Node == n.Name && s.Mode == NodeMode.Alive)));
 
     /// <summary>The sequencer, as far as known.</summary>
     public ChaosNode? Sequencer => Nodes.FirstOrDefault(n => Last.Nodes.Any(s => s.Node == n.Name && s.IsSequencer));
@@ -159,7 +168,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     private static string List(IEnumerable<string> items) => $"[\"{string.Join("\", \"", items)}\"]";
 
-    private void Configure(ChaosNode node, string membership) => File.WriteAllText(
+    public void Configure(ChaosNode node, string membership) => File.WriteAllText(
         node.ConfigFile,
         $$"""
         recoverkv {

@@ -21,7 +21,14 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     public string Name { get; } = string.Create(CultureInfo.InvariantCulture, $"node{number}");
 
     public string Address =>
-        string.Create(CultureInfo.InvariantCulture, $"{network.Host(number)}:{network.Port(number)}");
+        string.Create(CultureInfo.InvariantCulture, $"{network.Host(number)}:{network.Port(number) + PortOffset}");
+
+    public int PortOffset { get; set; }
+
+    /// <summary>Whether it only hosts key spaces, and never becomes a member.</summary>
+    public bool IsSpare { get; set; }
+
+    public string Data => Path.Combine(folder, "data");
 
     /// <summary>Where it keeps its data; a disk of its own where that can be made.</summary>
     public string Folder => folder;

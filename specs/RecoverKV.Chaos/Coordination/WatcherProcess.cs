@@ -9,9 +9,10 @@ internal static class WatcherProcess
     /// <summary>An empty store has revision 1.</summary>
     public const long FirstChange = 2;
 
-    public static Task<int> RunAsync(string[] contacts) => ClientProcess.RunAsync(contacts, 1, WatchAsync);
+    public static Task<int> RunAsync(string[] contacts) =>
+        ClientProcess.RunAsync(contacts, 1, (client, end) => WatchAsync(client, ReportingProcess.Tell, end));
 
-    private static async Task WatchAsync(RecoverKvClient client, CancellationToken end)
+    public static async Task WatchAsync(RecoverKvClient client, Action<WatchTold> report, CancellationToken end)
     {
         for (var from = FirstChange; ;)
         {
@@ -20,7 +21,7 @@ internal static class WatcherProcess
                 await foreach (var told in client.WatchAsync(Words.All, new WatchOptions { FromRevision = from }, end))
                 {
                     var item = told.Item;
-                    ReportingProcess.Tell(new WatchTold(
+                    report(new WatchTold(
                         MonotonicClock.Now, told.Revision, item.Key.ToString(), item.Version, item.Uid,
                         item.Value.IsEmpty ? 0 : Words.Number(item.Value.Span), told.IsLast));
                 }
@@ -28,7 +29,7 @@ internal static class WatcherProcess
             catch (CompactedException e)
             {
                 from = e.FirstRevision;
-                ReportingProcess.Tell(new WatchTold(MonotonicClock.Now, from, null));
+                report(new WatchTold(MonotonicClock.Now, from, null));
             }
         }
     }

@@ -59,7 +59,8 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
         return kind;
     }
 
-    private async Task<bool> RoundAsync(FaultKind kind)
+    /// <summary>Injects and heals one fault. Returns false after a <see cref="Violation"/>.</summary>
+    public async Task<bool> RoundAsync(FaultKind kind)
     {
         var injected = MonotonicClock.Now;
         var faults = new List<FaultKind> { kind };

@@ -12,12 +12,12 @@ internal sealed class NamespaceNetwork : IChaosNetwork
     private const string Device = "eth0";
     private const string NoOne = "02:00:00:00:ff:ff";
 
-    private readonly string _prefix = $"rkv{Environment.ProcessId}";
+    private readonly string _prefix;
     private readonly int _nodes;
     private readonly HashSet<int> _throttled = [];
     private readonly HashSet<(int From, int To)> _cut = [];
 
-    private NamespaceNetwork(int nodes) => _nodes = nodes;
+    private NamespaceNetwork(int nodes, int owner) => (_nodes, _prefix) = (nodes, $"rkv{owner}");
 
     public string Description => "Linux network namespaces joined by a bridge";
 
@@ -42,7 +42,7 @@ internal sealed class NamespaceNetwork : IChaosNetwork
     public static async Task<NamespaceNetwork> CreateAsync(int nodes)
     {
         await RemoveLeftoversAsync();
-        var network = new NamespaceNetwork(nodes);
+        var network = new NamespaceNetwork(nodes, Environment.ProcessId);
         try
         {
             await network.BuildAsync();
@@ -54,6 +54,9 @@ internal sealed class NamespaceNetwork : IChaosNetwork
             throw;
         }
     }
+
+    /// <summary>The network that another process has created.</summary>
+    public static NamespaceNetwork Of(int owner, int nodes) => new(nodes, owner);
 
     public string Host(int node) => string.Create(CultureInfo.InvariantCulture, $"10.66.0.{10 + node}");
 

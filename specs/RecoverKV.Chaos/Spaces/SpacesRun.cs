@@ -1,122 +1,110 @@
+using System.Diagnostics;
 using System.Globalization;
 using RecoverKV.Chaos.Cluster;
-using RecoverKV.Chaos.Faults;
-using RecoverKV.Chaos.History;
-using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Network;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Chaos.Spaces;
 
-/// <summary>Injects faults into a pool while each <see cref="Tenant"/> creates, moves and deletes key spaces.</summary>
-internal sealed class SpacesRun(TimeSpan time, int seed, TextWriter output)
+/// <summary>Runs a <see cref="Scenario"/> while each <see cref="Tenant"/> uses the pool, and reports on it.</summary>
+internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, TextWriter output)
 {
-    private const int Nodes = 4;
+    // One more node takes the place of a member.
+    private const int Members = 3, Spares = 2, Nodes = Members + Spares + 1, Tenants = 3;
 
-    private static readonly FaultKind[] Kinds =
-    [
-        FaultKind.KillOne, FaultKind.KillSome, FaultKind.KillAll, FaultKind.Pause, FaultKind.PauseAll,
-        FaultKind.CleanStop, FaultKind.Isolate, FaultKind.Halves, FaultKind.OneWay, FaultKind.OneLink,
-        FaultKind.FromClients,
-    ];
+    private readonly Findings _findings = new(output);
+    private readonly Random _random = new(seed);
 
-    private readonly List<SpaceLife> _lives = [];
-    private readonly List<string> _violations = [];
+    /// <summary>The names of all faults and procedures.</summary>
+    public static string[] Steps => [.. Scenario.Faults.Select(kind => $"{kind}"), .. Procedures.All.Keys];
 
-    public async Task<(string Text, List<string> Violations)> RunAsync(CancellationToken cancellation)
-    {
-        var folder = Directory.CreateTempSubdirectory("recoverkv-chaos-").FullName;
-        await output.WriteLineAsync($"histories and logs are in {folder}, which is kept if the run fails");
-        var text = await RunInAsync(folder, cancellation);
-        if (_violations.Count == 0) Directory.Delete(folder, recursive: true);
-        return (text, _violations);
-    }
-
-    private async Task<string> RunInAsync(string folder, CancellationToken cancellation)
+    /// <summary>Creates the network, and runs this program in the clients' namespace, where it can reach the nodes. Its
+    /// last argument is the id of this process. Returns its exit code.</summary>
+    public static async Task<int> RunAtClientsAsync(string[] arguments, CancellationToken cancellation)
     {
         if (!await NamespaceNetwork.IsPossibleAsync())
             throw new ChaosException("this run needs network namespaces: root, and the programs ip and tc");
         await using var network = await NamespaceNetwork.CreateAsync(Nodes);
-        await using var cluster = await ChaosCluster.StartAsync(
-            Nodes, folder, network, new Preloads(null, null), tls: false, ChaosRun.Logged);
-        if (await cluster.WaitAsync(cluster.IsWell, Nemesis.Timeout, cancellation) is null)
-            throw new ChaosException($"the cluster did not start; see the logs in {folder}");
-        await using var tenants = ReportingProcess.Start<SpaceLife>(
-            network.AtClients(Commands.Program(
-                "recoverkv-chaos", "tenants", "--contact", string.Join(',', cluster.Contacts), "--history", folder,
-                "--seed", $"{seed}")),
-            (_, life) => Record(life));
-        var nemesis = new Nemesis(cluster, new Random(seed), Kinds, output);
-        await nemesis.RunAsync(DateTime.UtcNow + time, cancellation);
-        await tenants.EndAsync(TimeSpan.FromMinutes(4));
+        var line = network.AtClients(Commands.Program("recoverkv-chaos", [.. arguments, $"{Environment.ProcessId}"]));
+        using var process = Process.Start(line[0], line[1..]);
+        await using var forwarding = cancellation.Register(() => Signals.Send(process.Id, Signals.Terminate));
+        await process.WaitForExitAsync(CancellationToken.None);
+        return process.ExitCode;
+    }
 
-        if (nemesis.Violation is { } violation) _violations.Add(violation);
-        if (_lives.Count(life => life.Nodes.Length > 0) != Tenant.Count)
-            _violations.Add($"not every tenant ended with a ready space. {tenants.Error}");
-        else if (await cluster.WaitAsync(_ => cluster.Nodes.All(IsTidy), Nemesis.Timeout, CancellationToken.None)
-            is null)
+    public async Task<(string Text, List<string> Violations)> RunAsync(int networkOwner, CancellationToken cancellation)
+    {
+        var folder = Directory.CreateTempSubdirectory("recoverkv-chaos-").FullName;
+        await output.WriteLineAsync($"histories and logs are in {folder}, which is kept if the run fails");
+        var slowDisk = await SlowDisk.CompileAsync(folder) ?? throw new ChaosException("this run needs a C compiler");
+        var (network, clock) = (NamespaceNetwork.Of(networkOwner, Nodes), Stopwatch.StartNew());
+        await using (var cluster = await ChaosCluster.StartAsync(
+            Members, folder, network, new Preloads(null, slowDisk), tls: true, ChaosRun.Logged,
+            outside: Nodes - Members))
         {
-            _violations.Add("the directories do not match the replicas: " + string.Join(
-                "; ", cluster.Nodes.Select(node => $"{node.Name} has {string.Join(", ", DirectoriesOf(node))}")));
+            await _findings.GuardAsync("pool", RunOnAsync(cluster, folder, cancellation), CancellationToken.None);
+            _findings.Report("default", cluster.Differences);
+            _findings.Report("front", cluster.All.Select(node => node.FrontError).OfType<string>());
         }
 
-        _violations.AddRange(cluster.Differences.Take(10));
-        _violations.AddRange(cluster.All.Select(node => node.FrontError).OfType<string>());
-        var (operations, undecided) = CheckHistories();
+        if (_findings.Violations is []) Directory.Delete(folder, recursive: true);
+        return (Text(network.Description, clock.Elapsed), _findings.Violations);
+    }
+
+    private async Task RunOnAsync(ChaosCluster cluster, string folder, CancellationToken cancellation)
+    {
+        using CancellationTokenSource end = new(), abort = new();
+        await using var log = new StreamWriter(Path.Combine(folder, "commands.log")) { AutoFlush = true };
+        await using var pool = new ChaosPool(cluster, log, abort.Token);
+        Tenant[] tenants =
+            [.. Enumerable.Range(1, Tenants).Select(n => new Tenant(n, pool, _findings, new Random(_random.Next())))];
+        var scenario = new Scenario(pool, tenants, _findings, folder, _random, output);
+        await scenario.PrepareAsync(Spares);
+        var load = Task.WhenAll(tenants.Select(
+            tenant => _findings.GuardAsync(tenant.Name, tenant.RunAsync(folder, end.Token), abort.Token)));
+        foreach (var step in Draw().TakeWhile(_ => _findings.Violations is [] && !cancellation.IsCancellationRequested))
+            await _findings.GuardAsync(step, scenario.RunAsync(step), abort.Token);
+
+        // After a violation, a tenant may wait for a space that never serves again.
+        if (_findings.Violations is not []) abort.CancelAfter(TimeSpan.FromSeconds(10));
+        await Task.WhenAll(end.CancelAsync(), load);
+        foreach (var tenant in tenants) tenant.Dispose();
+        if (_findings.Violations is []) await scenario.SettleAsync();
+    }
+
+    // The first round is completed even if the time is up, so that every step occurs.
+    private IEnumerable<string> Draw()
+    {
+        var clock = Stopwatch.StartNew();
+        for (var isFirst = true; isFirst || clock.Elapsed < time; isFirst = false)
+        {
+            var round = only is [] ? [.. Steps.OrderBy(_ => _random.Next())] : only;
+            foreach (var step in round.TakeWhile(_ => isFirst || clock.Elapsed < time)) yield return step;
+        }
+    }
+
+    private string Text(string network, TimeSpan duration)
+    {
+        var outcome = _findings.Violations is [] ? "no violation" : $"{_findings.Violations.Count} violations";
+        var steps = only is [] ? "" : $" --steps {string.Join(' ', only)}";
         return string.Create(CultureInfo.InvariantCulture, $"""
             ## Chaos, key spaces
 
             ```sh
             dotnet run --project specs/RecoverKV.Chaos -c Release -- spaces \
-              --minutes {time.TotalMinutes:0.##} --seed {seed} --results {ResultsPage.Location}
+              --minutes {time.TotalMinutes:0.##} --seed {seed}{steps} --results {ResultsPage.Location}
             ```
 
-            {Nodes} nodes on one machine with {Environment.ProcessorCount} cores. Network: {network.Description}.
+            {Members} members and {Spares} spares with TLS, on one machine with {Environment.ProcessorCount} cores.
+            Network: {network}.
 
             | Item | Result |
             |---|---|
             | Date | {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC |
             | Build | {ResultsPage.Build} |
-            | Outcome | **{(_violations.Count == 0 ? "no violation" : $"{_violations.Count} violations")}** |
-            | Spaces, under {Tenant.Count} names | {_lives.Count} |
-            | Spaces deleted | {_lives.Count(life => life is { Nodes: [], Failure: null })} |
-            | Moves completed | {_lives.Sum(life => life.Moves)} |
-            | Operations checked | {operations:N0} |
-            | Histories with an undecided part | {undecided} |
-
-            """) + string.Concat(Kinds.Select(
-                kind => $"| Fault: {kind.Describe()} | {nemesis.Records.Count(r => r.Kinds.Contains(kind))} |\n"));
+            | Outcome | **{outcome}** |
+            | Duration | {duration.TotalMinutes:F1} minutes |
+            {_findings.Rows}
+            """);
     }
-
-    private void Record(SpaceLife life)
-    {
-        _lives.Add(life);
-        if (life.Failure is not null) _violations.Add($"{life.Name}: {life.Failure}");
-        var end = life.Failure ?? $"{(life.Nodes is [] ? "deleted" : "ready")} after {life.Moves} moves";
-        output.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {life.Name}: {end}");
-    }
-
-    private (int Operations, int Undecided) CheckHistories()
-    {
-        var (operations, undecided) = (0, 0);
-        foreach (var path in _lives.Select(life => life.History).Where(File.Exists))
-        {
-            var history = HistoryFile.Read(path);
-            var (wrong, _, decided) = HistoryChecks.Check(history);
-            _violations.AddRange(wrong.Select(line => $"{path}: {line}"));
-            operations += history.Count;
-            if (!decided) undecided++;
-        }
-
-        return (operations, undecided);
-    }
-
-    // A node has one directory, NAME.ID, for each of its replicas, and no other.
-    private bool IsTidy(ChaosNode node) => DirectoriesOf(node).Select(name => name.Split('.')[0]).Order()
-        .SequenceEqual(_lives.Where(life => life.Nodes.Contains(node.Name)).Select(life => life.Name).Order());
-
-    private static IEnumerable<string> DirectoriesOf(ChaosNode node) =>
-        new DirectoryInfo(Path.Combine(node.Folder, "data", "spaces")) is { Exists: true } spaces
-            ? spaces.GetDirectories().Select(directory => directory.Name)
-            : [];
 }
