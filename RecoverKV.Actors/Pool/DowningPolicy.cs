@@ -23,6 +23,10 @@ internal sealed class DowningPolicy
         var unreachable = view.Sequencer is null ? [] : pool.Where(m => !m.IsReachable && m.Node != self).ToList();
         _absences.Observe(now, unreachable.Select(member => member.Address));
         return unreachable.FindAll(member => _absences.Lasts(
-            member.Address, view.Nodes.Any(n => n.Node == member.Node && n.InSync) ? InSyncTimeout : Timeout));
+            member.Address, view.Nodes.Any(n => Runs(n, member)) ? InSyncTimeout : Timeout));
+
+        // The entry of a member's old address must not hold the pool up.
+        static bool Runs(NodeAddress node, PoolMember member) => node.InSync && node.Node == member.Node
+            && node.Endpoint.Equals(member.Address, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -12,6 +12,7 @@ internal sealed class PoolRequests(ClusterMap map, PendingRequests requests, Fun
         var attempts = new Attempts(map, requests, clock, Timing.WriteRetry);
         var body = JsonSerializer.SerializeToUtf8Bytes(command, PoolJson.Default.PoolCommand);
         var (reason, wasSent) = ("the default space has no sequencer (leader)", false);
+        long? lastTry = null;
         for (var end = End(); clock() < end; await attempts.PauseAsync(cancellation).ConfigureAwait(false))
         {
             requests.ThrowIfClosed();
@@ -32,6 +33,8 @@ internal sealed class PoolRequests(ClusterMap map, PendingRequests requests, Fun
                     break;
                 default:
                     reason = result?.Text?.TrimEnd('.') ?? $"the sequencer {node.Node} did not respond";
+                    // A command that runs and fails in turn must not start the deadline again for ever.
+                    if (result is not null) end = Math.Min(end, lastTry ??= End());
                     break;
             }
         }

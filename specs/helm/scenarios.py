@@ -219,6 +219,18 @@ def pool(release):
     assert "spare0" in release.recoverkv("space", "create", "a", "--replicas=2", "--quota=16MiB")
     assert release.recoverkv("incr", "n", "--space=a", "--contact", release.service).strip() == "1"
     release.passed("a key space has a replica on a spare pod")
+    spare = release.kubelet.pod("recoverkv-spare-0")
+    release.helm(1, "--set=spareCount=0", fails=True)
+    assert release.kubelet.pod(spare.name) is spare and not spare.ending_since
+    release.passed("scaling down is refused while a key space needs the spare")
+    release.recoverkv("space", "set", "a", "--replicas=1")
+    wait_for("one replica", lambda: re.search(r"state +ready", release.recoverkv("space", "show", "a")))
+    if "spare0" not in release.recoverkv("space", "show", "a"):
+        release.recoverkv("space", "move", "a", "node0", "spare0")
+    release.helm(1, "--set=spareCount=0")
+    wait_for("the end of the spare", lambda: not release.kubelet.pod(spare.name))
+    assert release.recoverkv("incr", "n", "--space=a").strip() == "2"
+    release.passed("scaling down moves the only replica first")
 
 
 # The longest come first.

@@ -4,6 +4,7 @@ using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Archive.Restoring;
+using RecoverKV.Server.Spaces.Control;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -73,5 +74,5 @@ internal sealed class RecordedSpaces
         return [.. rows.Select(row => row.Value)];
     }
 
-    private static Key PrefixOf(Guid cluster) => $"\0grpc-pool/{cluster:N}/space/";
+    private static Key PrefixOf(Guid cluster) => $"{CatalogueKeys.PrefixOf(cluster)}space/";
 }

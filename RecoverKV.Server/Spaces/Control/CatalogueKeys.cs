@@ -87,7 +87,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         }
     }
 
-    private static string PrefixOf(Guid cluster) => $"\0grpc-pool/{cluster:N}/";
+    public static string PrefixOf(Guid cluster) => $"\0grpc-pool/{cluster:N}/";
 
     private static T Decode<T>(ReadOnlyMemory<byte> json) => NodeJson.Decode<T>(json.Span);
 

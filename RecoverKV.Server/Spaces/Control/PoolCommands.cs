@@ -79,7 +79,7 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
             {
                 PoolAction.List => List(await controller.EditAsync(_ => []), command),
                 PoolAction.Backup => await RelayBackupAsync(command),
-                PoolAction.CheckStop => CheckStop(await controller.EditAsync(_ => []), command),
+                PoolAction.CheckStop => await CheckStopAsync(command),
                 PoolAction.Rescue or PoolAction.Adopt => await rescue.RunAsync(command),
                 PoolAction.Delete or PoolAction.DeleteIfArchived => await DeleteAsync(command),
                 PoolAction.Upload =>
@@ -131,8 +131,13 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
             ],
         };
 
-    private static PoolResult CheckStop(PoolSurvey survey, PoolCommand command) =>
-        new() { Risks = Impact.OfStopping(survey, new CatalogueEditor(survey, command).Nodes) };
+    private async Task<PoolResult> CheckStopAsync(PoolCommand command)
+    {
+        List<SpaceRisk> risks = [];
+        await controller.EditAsync(
+            _ => [], until: found => (risks = Impact.OfStopping(found, new CatalogueEditor(found, command).Nodes)) is []);
+        return new PoolResult { Risks = risks };
+    }
 
     private async Task<PoolResult> DeleteAsync(PoolCommand command)
     {
@@ -149,7 +154,7 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
     // Returns what is missing.
     private async Task<string?> CompleteArchiveAsync(PoolCommand command)
     {
-        var survey = await controller.EditAsync(_ => []);
+        var survey = await controller.EditAsync(_ => [], until: found => !found.LacksLeader(command.Space));
         if (!survey.Catalogue.Spaces.TryGetValue(CatalogueEditor.Checked(command.Space), out var space))
             return survey.Orphans.Any(orphan => orphan.Space.Name == command.Space) ? "the space is orphaned" : null;
         if (space.Phase != SpacePhase.Open) return null;
@@ -182,7 +187,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
             var changes = editor.Edit();
             moves = editor.Moves;
             return command.IsDryRun ? [] : changes;
-        });
+        }, until: found =>
+            command.Action != PoolAction.Vacate || new CatalogueEditor(found, command).PlanVacating() is []);
         return command.Action == PoolAction.Update ? List(after, command) : new PoolResult { Moves = moves };
     }
 }

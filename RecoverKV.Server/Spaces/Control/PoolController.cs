@@ -16,6 +16,8 @@ internal sealed class PoolController : IAsyncDisposable
 {
     private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(500), Idle = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(4);
+
     // A slow sequencer hands over by itself, which the pool must not undo at once.
     private static readonly TimeSpan HandoverInterval = TimeSpan.FromMinutes(5);
 
@@ -56,16 +58,25 @@ internal sealed class PoolController : IAsyncDisposable
     /// <summary>Surveys the pool, and commits the changes that follow from that.</summary>
     /// <param name="edit">Gives the changes.</param>
     /// <param name="adopts">See <see cref="NodeCall.Sync.Adopts"/>.</param>
+    /// <param name="until">What the edit hopes to find. The survey is repeated for a few seconds until that holds,
+    /// because a space between two views looks like one without a quorum.</param>
     /// <returns>The pool after the nodes have got them.</returns>
     /// <exception cref="RecoverKvException">This node cannot change the catalogue now, or the edit has
     /// refused.</exception>
-    public async Task<PoolSurvey> EditAsync(Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit, bool adopts = false)
+    public async Task<PoolSurvey> EditAsync(
+        Func<PoolSurvey, IEnumerable<CatalogueRecord>> edit, bool adopts = false, Func<PoolSurvey, bool>? until = null)
     {
         await _turn.WaitAsync(Stopping);
         try
         {
             var (keys, surveyor) = await LoadAsync() ?? throw new NotDoneException("this node is not the sequencer");
             var survey = Latest = await surveyor.RunAsync(adopts, Stopping);
+            for (var clock = Stopwatch.StartNew(); until?.Invoke(survey) == false && clock.Elapsed < ElectionTime;)
+            {
+                await Task.Delay(100, Stopping);
+                survey = Latest = await surveyor.RunAsync(adopts, Stopping);
+            }
+
             await keys.RepairAsync(Stopping);
             var (changes, catalogue) = (edit(survey).ToList(), survey.Catalogue);
             if (catalogue.Version == 0 && changes.Count == 0) return survey;

@@ -1,3 +1,4 @@
+using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Server.Spaces.Planning;
@@ -10,8 +11,7 @@ internal sealed class RemovalGuard(SpaceHost host, PoolController controller)
 {
     private const long MaxAgeMilliseconds = 1000;
 
-    private Task<(PoolSurvey Survey, long At)>? _survey;
-    private long _membership;
+    private readonly Dictionary<(string Node, long Membership), Task<(List<SpaceRisk> Risks, long At)>> _checks = [];
 
     /// <summary>The reply to a change that must not go on, or not yet; otherwise null.</summary>
     public MembershipReply? Check(MembershipRequest request)
@@ -24,23 +24,29 @@ internal sealed class RemovalGuard(SpaceHost host, PoolController controller)
         if (!host.Catalogue.Current.ById.Values.Any(space => space.Hosts.Contains(node))
             && controller.Latest?.Orphans.Any(orphan => orphan.Holders.Contains(node)) != true)
             return null;
-        if (_survey is not { IsCompletedSuccessfully: true, Result: var (survey, at) }
-            || Environment.TickCount64 - at > MaxAgeMilliseconds || _membership != view.MembershipVersion)
+        foreach (var (old, done) in _checks.Where(entry => entry.Value.IsCompleted))
         {
-            if (_survey is not { IsCompleted: false })
-                (_survey, _membership) = (Task.Run(SurveyAsync), view.MembershipVersion);
-            return new MembershipReply(request.Id, MembershipStatus.Pending, "the key spaces are being checked");
+            if (!done.IsCompletedSuccessfully || Environment.TickCount64 - done.Result.At > MaxAgeMilliseconds)
+                _checks.Remove(old);
         }
 
-        string[] leaving =
-            [node, .. view.Learners.Where(n => n.Node != node).Select(learner => learner.Replaces).OfType<string>()];
-        if (Impact.OfRemoving(survey, leaving, []) is not [_, ..] risks) return null;
-        _survey = null;
+        var key = (node, view.MembershipVersion);
+        if (!_checks.TryGetValue(key, out var check)) check = _checks[key] = Task.Run(() => CheckAsync(node, view));
+        if (!check.IsCompletedSuccessfully)
+            return new MembershipReply(request.Id, MembershipStatus.Pending, "the key spaces are being checked");
+        if (check.Result.Risks is not [_, ..] risks) return null;
+        _checks.Remove(key);
         return new MembershipReply(
             request.Id, MembershipStatus.Unsafe,
             $"key spaces need {node}: {Impact.Describe(risks)}; see `recoverkv pool vacate`");
     }
 
-    private async Task<(PoolSurvey, long)> SurveyAsync() =>
-        (await controller.EditAsync(_ => []), Environment.TickCount64);
+    private async Task<(List<SpaceRisk>, long)> CheckAsync(string node, ClusterView view)
+    {
+        string[] leaving =
+            [node, .. view.Learners.Where(n => n.Node != node).Select(learner => learner.Replaces).OfType<string>()];
+        List<SpaceRisk> risks = [];
+        await controller.EditAsync(_ => [], until: found => (risks = Impact.OfRemoving(found, leaving, [])) is []);
+        return (risks, Environment.TickCount64);
+    }
 }

@@ -44,9 +44,9 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
     public Task<PoolResult> RunAsync(PoolCommand command) => controller.Creations.RunAsync(command.SpaceId, async () =>
     {
         // The new record stops the old replicas. Spares leave their former pool only for a command that is valid.
-        await controller.EditAsync(found => found.Catalogue.ById.ContainsKey(command.SpaceId)
-            ? []
-            : [Begin(found, command)]);
+        await controller.EditAsync(
+            found => found.Catalogue.ById.ContainsKey(command.SpaceId) ? [] : [Begin(found, command)],
+            until: found => !found.LacksLeader(command.Space));
         var space = _creation.NewSpace(command);
         var survey = await controller.EditAsync(_ => []);
         if (survey.Orphans.Any(orphan => orphan.Space.Id == space.Replaces && orphan.IsRunning))

@@ -23,6 +23,7 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     private static readonly TimeSpan Changeover = TimeSpan.FromSeconds(1.5);
 
     private readonly Action<LoggedEvent> _log = logger.For("spaces");
+    private readonly RepeatedProblem _refusals = new(LogEvents.CatalogueFailed, logger.For("spaces"));
     private readonly Stopwatch _sinceChange = Stopwatch.StartNew();
     private (long Wish, long View, int Members) _seen;
     private volatile HostedSpace? _replica;
@@ -149,8 +150,10 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         var view = led ?? replica.Node.View!;
         if (_seen != (_seen = (space.Version, view.MembershipVersion, view.Nodes.Count))) _sinceChange.Restart();
         if (led is null || Reconciler.NextChange(host.Catalogue.Current, space, led) is not { } change) return;
-        if (change.Action != MembershipAction.Remove || _sinceChange.Elapsed >= Changeover)
-            await replica.Node.Gateway.SendAsync(change, stop);
+        if (change.Action == MembershipAction.Remove && _sinceChange.Elapsed < Changeover) return;
+        if (await replica.Node.Gateway.SendAsync(change, stop)
+            is { Status: MembershipStatus.Invalid or MembershipStatus.InUse } refusal)
+            _refusals.Report($"Cannot change the members to those of the catalogue (will retry): {refusal.Reason}");
     }
 
     private async Task<bool> TryRetireAsync(CancellationToken stop)

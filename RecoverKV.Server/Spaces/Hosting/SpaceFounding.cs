@@ -36,16 +36,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         if ((await replica.ReportAsync()).UsedBytes is var used && used > Math.Max(Space.Quota, Space.Overuse))
             throw new SpaceException(SpaceError.NoCapacity, $"the data needs a quota of {(used >> 20) + 1}MiB");
 
-        // Not the store's forwarder, whose thread and connections an unused space would keep.
-        var settings = replica.Store.Settings;
-        var options = new RecoverKvClientOptions
-        {
-            Space = Space.Name,
-            Tls = settings.Tls.ForClient(),
-            LocalNode = new Actors.Gateway.LocalLink(settings, () => replica.Node) { TakesResults = false },
-            Delegation = new Delegation(Principal.Node, Actors.Network.ClusterSecret.ForDelegation(settings)),
-        };
-        await using var connection = await RecoverKvClient.ConnectAsync(settings.Self.Endpoint, options, limit.Token);
+        await using var connection = await replica.ConnectAsync(limit.Token);
         var client = connection.ActingFor(Principal.Node);
         await SecureAsync(client, limit.Token);
         await AwaitMembersAsync(client, limit.Token);

@@ -195,7 +195,8 @@ internal sealed class SpaceHost : IAsyncDisposable
         var ended = _runners.Where(entry => entry.Value.Run.IsCompleted).Select(entry => entry.Key).ToList();
         foreach (var id in ended) _runners.TryRemove(id, out _);
         if (ended.Count == 0 && seen == catalogue.Version && seen > 0) return;
-        foreach (var runner in Runners.Where(r => r.Record.Version > seen || !catalogue.IsCurrent(r.Record)))
+        var hasMoved = catalogue.Nodes.Values.Any(node => node.Version > seen);
+        foreach (var runner in Runners.Where(r => hasMoved || r.Record.Version > seen || !catalogue.IsCurrent(r.Record)))
             runner.Wakeup.Signal();
         foreach (var space in catalogue.ById.Values.Where(s => catalogue.Decides(s) && !_runners.ContainsKey(s.Id)))
         {

@@ -263,9 +263,11 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         return [node.Record with { IsDrained = true }, .. _placement.Changed];
     }
 
-    // A replica that cannot move may stay, if its space has a quorum without it.
-    private List<CatalogueRecord> Vacate(string[] nodes)
+    /// <summary>Plans the moves off the command's nodes, and returns the spaces that would still need them. A replica
+    /// that cannot move may stay, if its space has a quorum without it.</summary>
+    public List<SpaceRisk> PlanVacating()
     {
+        var nodes = Nodes;
         var movable = survey.Catalogue.Spaces.Values
             .Where(space => space.Phase == SpacePhase.Open && survey.LeaderOf(space) is not null).ToList();
         foreach (var space in movable.OrderBy(space => (space.Target.Length, -space.Quota)))
@@ -273,13 +275,16 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             foreach (var node in space.Target.Intersect(nodes)) _placement.TryMove(space, node);
         }
 
-        return Impact.OfRemoving(survey, nodes, _placement.Changed.Concat(movable)) is [_, ..] risks
+        return Impact.OfRemoving(survey, nodes, _placement.Changed.Concat(movable));
+    }
+
+    private List<CatalogueRecord> Vacate(string[] nodes) =>
+        PlanVacating() is [_, ..] risks
             ? throw new SpaceException(
                 SpaceError.NoCapacity,
                 $"the replicas of key spaces cannot move off {string.Join(", ", nodes)}: {Impact.Describe(risks)}. "
                 + "Add a node, or use `recoverkv space set --replicas`; rescue or delete a space without a quorum")
             : [.. _placement.Changed];
-    }
 
     private List<CatalogueRecord> Rebalance()
     {

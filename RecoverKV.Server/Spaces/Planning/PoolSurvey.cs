@@ -73,6 +73,10 @@ internal sealed class PoolSurvey(Catalogue catalogue, IReadOnlyList<SurveyedNode
         && Nodes[node].Report!.Version >= space.Version && report.Learners == 0
         && report.Members.ToHashSet().SetEquals(space.Nodes);
 
+    /// <summary>Whether a space is open, and has no sequencer.</summary>
+    public bool LacksLeader(string? name) =>
+        catalogue.Spaces.GetValueOrDefault(name ?? "") is { Phase: SpacePhase.Open } space && LeaderOf(space) is null;
+
     public bool Responds(string node) => Nodes.GetValueOrDefault(node)?.Report is not null;
 
     /// <summary>The reports about a space, by node.</summary>

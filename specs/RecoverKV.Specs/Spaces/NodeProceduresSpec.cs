@@ -126,6 +126,26 @@ public sealed class NodeProceduresSpec
             () => client.ListMembersAsync(), all => all.Members.All(node => node.Address == pool.AddressOf(node.Name)));
     }
 
+    [Fact]
+    public async Task Limits_are_raised_an_observer_is_promoted_and_a_spare_replaces_a_dead_member()
+    {
+        await using var pool = await TestPool.StartAsync(
+            2, 2, node => "auto-replace-after = 3s, limits.value = 1KiB"
+                + (node == "node5" ? ", spare = off, observer = on" : ""));
+        var tenants = await Tenants.CreateAsync(pool, Layout);
+        await tenants.RunAsync("limits raise --max-value 2KiB --space b");
+        await pool.RestartAsync("node5");
+        await tenants.UntilReadyAsync("node5");
+        await tenants.RunAsync("member promote node5 --wait");
+
+        await pool["node2"].KillAsync();
+
+        await Poll.UntilAsync(() => pool.Admin.ListMembersAsync(), all => all.Members.All(node => node.Name != "node2"));
+        await tenants.UntilReadyAsync();
+        await tenants.CheckAsync();
+        Assert.True((await (await pool.ConnectAsync("b")).PutAsync("large", new byte[2048])).Applied);
+    }
+
     // Empty if the node is ready.
     private static async Task<string> ReadyzAsync(TestPool pool, string node)
     {
