@@ -52,8 +52,8 @@ internal sealed class UpgradedNode(
     }
 
     /// <summary>Makes the node join a running cluster when it starts.</summary>
-    public void ConfigureToJoin(UpgradedNode member) =>
-        _options = ["--name", name, "--address", Address, "--join", member.Address, "--data", Data];
+    public void ConfigureToJoin(UpgradedNode member, params string[] more) =>
+        _options = ["--name", name, "--address", Address, "--join", member.Address, "--data", Data, .. more];
 
     public void StartEarlier(EarlierRelease release) =>
         Start(["dotnet", release.Program, "node", .. _options, .. release.HasEtcdApi ? EtcdOptions : []]);
