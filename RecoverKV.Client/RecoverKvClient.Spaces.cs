@@ -30,25 +30,28 @@ public sealed partial class RecoverKvClient
     /// default if the backup has authentication enabled.</param>
     /// <param name="cancellationToken">Cancels the restore.</param>
     /// <exception cref="SpaceException">It was refused.</exception>
-    public Task<SpaceInfo> RestoreSpaceAsync(
+    public async Task<SpaceInfo> RestoreSpaceAsync(
         string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
         SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default) =>
-        UploadAsync(PoolAction.BeginRestore, name, backup, bumpRevision, options, administrator, cancellationToken);
+        await UploadAsync(
+            NewSpace(PoolAction.BeginRestore, name, options, administrator), backup, bumpRevision, cancellationToken)
+            .ConfigureAwait(false);
 
     /// <summary>The same in the place of an existing space, whose settings are the defaults. That stops serving at
     /// once, and is deleted when the new one serves. If the restore fails, it serves again.</summary>
     internal Task<SpaceInfo> ReplaceSpaceAsync(
         string name, Stream backup, long bumpRevision = 0, SpaceOptions? options = null,
-        SpaceAdministrator? administrator = null, CancellationToken cancellationToken = default) =>
-        UploadAsync(PoolAction.BeginReplace, name, backup, bumpRevision, options, administrator, cancellationToken);
+        SpaceAdministrator? administrator = null, bool force = false, CancellationToken cancellation = default) =>
+        UploadAsync(
+            NewSpace(PoolAction.BeginReplace, name, options, administrator) with { IsForced = force }, backup,
+            bumpRevision, cancellation);
 
     private async Task<SpaceInfo> UploadAsync(
-        PoolAction first, string name, Stream backup, long bumpRevision, SpaceOptions? options,
-        SpaceAdministrator? administrator, CancellationToken cancellationToken)
+        PoolCommand first, Stream backup, long bumpRevision, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(backup);
         ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision);
-        var begin = NewSpace(first, name, options, administrator) with { Bump = bumpRevision };
+        var begin = first with { Bump = bumpRevision };
         await SendAsync(begin, cancellationToken).ConfigureAwait(false);
         try
         {

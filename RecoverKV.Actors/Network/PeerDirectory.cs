@@ -49,7 +49,8 @@ internal sealed class PeerDirectory
         {
             if (_listed.FirstOrDefault(m => m.Node == peer.Node) is { } listed)
             {
-                if (IsRecorded && !listed.IsWhere(peer)) _disputed = [peer, .. _disputed.Where(m => m.Node != peer.Node)];
+                if (IsRecorded && !listed.IsWhere(peer))
+                    _disputed = [peer, .. _disputed.Where(m => m.Node != peer.Node)];
                 return listed.IsWhere(peer) ? null
                     : !IsRecorded ? $"recoverkv.members on this node has {listed}"
                     : $"the cluster has {listed}; if the node has moved, run `recoverkv member update {peer.Node} "

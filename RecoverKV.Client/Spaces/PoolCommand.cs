@@ -60,6 +60,9 @@ internal sealed record PoolCommand(PoolAction Action, Guid Token, string? Space 
     /// <summary>The node to move a replica to, or the new name of an orphaned space.</summary>
     public string? To { get; init; }
 
+    /// <summary>Whether the operator vouches that the nodes which do not respond are switched off.</summary>
+    public bool IsForced { get; init; }
+
     public bool IsDryRun { get; init; }
 
     /// <summary>A part of a backup, and its position in the file.</summary>

@@ -105,17 +105,15 @@ internal static class MemberCommands
             {
                 var (replaced, node) = (parsed.GetRequiredValue(old), parsed.GetRequiredValue(name));
                 var leaving = new LeavingNodes(client, context.Terminal, replaced);
-                var hasReplicas = await leaving.SpacesAsync(cancellation) is [_, ..];
-                // Otherwise the replicas wait, so that the new node can take them.
-                if (hasReplicas && (await leaving.RisksAsync(cancellation)).Any(risk => risk.Space != SpaceName.Default))
-                    await leaving.ClearAsync(cancellation);
+                // The replicas wait if they can, so that the new node may take them.
+                await leaving.ClearAsync(onlyIfNeeded: true, cancellation);
                 var after = await client.ReplaceMemberAsync(
                     replaced, node, parsed.GetRequiredValue(address), null, cancellation);
                 await ReportAddedAsync(
                     context.Terminal, parsed, after, node,
                     parsed.GetValue(wait) ? new Promotion(client, context.Terminal, node, replaced) : null,
                     cancellation);
-                if (hasReplicas && parsed.GetValue(wait)) await leaving.ClearAsync(cancellation);
+                if (parsed.GetValue(wait)) await leaving.ClearAsync(onlyIfNeeded: false, cancellation);
                 return ExitCode.Done;
             });
         command.Add(old);
@@ -134,7 +132,8 @@ internal static class MemberCommands
                 var node = parsed.GetRequiredValue(name);
                 var before = await client.ListMembersAsync(ReadConsistency.Linearizable, cancellation);
                 var isListed = before.Members.Any(member => member.Name == node);
-                if (isListed) await new LeavingNodes(client, context.Terminal, node).ClearAsync(cancellation);
+                var leaving = new LeavingNodes(client, context.Terminal, node);
+                if (isListed) await leaving.ClearAsync(onlyIfNeeded: false, cancellation);
                 if (isListed) await client.RemoveMemberAsync(node, before.Version, cancellation);
                 var text = isListed
                     ? $"Removed {node}. It can be stopped now."

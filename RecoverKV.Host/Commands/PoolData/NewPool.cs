@@ -69,7 +69,7 @@ internal sealed class NewPool(string directory, string[] members, string[] spare
         var cluster = Backup.WriteReplicas(
             copy.File, copy.Info.Bumped(copy.Bump), [.. nodes.Select(node => $"{node}@{_addresses[node]}")],
             node => Path.Combine(RootOf(node), space.Directory));
-        return space with { Cluster = cluster, Replaces = default, IsRescued = false };
+        return space with { Cluster = cluster, Replaces = default };
     }
 
     /// <summary>Gives each node the catalogue, and puts the directories in place.</summary>

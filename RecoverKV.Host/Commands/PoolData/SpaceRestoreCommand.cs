@@ -17,6 +17,9 @@ internal sealed class SpaceRestoreCommand
     private readonly Option<bool> _replace = Arguments.Flag(
         "--replace", "Replace the data and the users of an existing space. It keeps the settings that are not given.");
 
+    private readonly Option<bool> _force = Arguments.Flag(
+        "--force", "Replace a space although most of its nodes do not respond. Switch them off first.");
+
     // Without the environment's default, which would put one tenant's data into another's space.
     private readonly Option<string?> _from = ArchiveOptions.Text(
         SpaceOption.Name, "NAME", "The key space to read from an archive or a pool backup. Default: the same name.");
@@ -34,7 +37,7 @@ internal sealed class SpaceRestoreCommand
         _terminal = terminal;
         _command = new Command("restore", "Restore a key space from a backup or an archive")
         {
-            _name, _source, _replace, _from, JsonOutput.NewOption(),
+            _name, _source, _replace, _force, _from, JsonOutput.NewOption(),
         };
         (_revision, _point) = (new RevisionOptions(_command), new ArchivePoint(_command));
         (_settings, _administrator) = (new SpaceSettingsOptions(_command), new SpaceAdministratorOptions(_command));
@@ -68,8 +71,12 @@ internal sealed class SpaceRestoreCommand
             Selection = new ArchiveSelection(from, recorded.Named(from)),
             Replaced = existing,
         };
-        return await restore.RunAsync(
-            new NewSpace(name, contact, connection, settings, administrator) { Replaces = replaces }, cancellation);
+        var target = new NewSpace(name, contact, connection, settings, administrator)
+        {
+            Replaces = replaces,
+            IsForced = parsed.GetValue(_force),
+        };
+        return await restore.RunAsync(target, cancellation);
     }
 
     private string SourceOf(ParseResult parsed, string space)

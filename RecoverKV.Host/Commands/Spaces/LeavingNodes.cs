@@ -18,7 +18,8 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
         return
         [
             .. (await client.ListSpacesAsync(cancellation))
-                .Where(space => space.Replicas.Any(replica => nodes.Contains(replica.Node))).Select(space => space.Name),
+                .Where(space => space.Replicas.Any(replica => nodes.Contains(replica.Node)))
+                .Select(space => space.Name),
         ];
     }
 
@@ -26,23 +27,48 @@ internal sealed class LeavingNodes(RecoverKvClient client, Terminal terminal, pa
     /// <exception cref="SpaceException">A space would still need the nodes. Nothing has moved.</exception>
     public async Task<IReadOnlyList<SpaceMove>> VacateAsync(CancellationToken cancellation)
     {
-        var moves = (await SendAsync(PoolAction.Vacate, cancellation)).Moves ?? [];
+        IReadOnlyList<SpaceMove> moves;
+        try
+        {
+            moves = (await SendAsync(PoolAction.Vacate, cancellation)).Moves ?? [];
+        }
+        catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
+        {
+            if (await SpacesAsync(cancellation) is not [_, ..] spaces) return [];
+            throw new SpaceException(
+                e.Reason,
+                $"the sequencer runs an older release, so move the key spaces {string.Join(", ", spaces)} with "
+                + "`recoverkv pool drain`");
+        }
+
         await new MoveWaiter(terminal).WaitAsync(
             client, space => space.Replicas.Any(replica => nodes.Contains(replica.Node)), cancellation);
         if (await SpacesAsync(cancellation) is [_, ..] left)
             terminal.Error.WriteLine(
-                $"{Failures.Prefix}warning: no other node can take the replicas on {string.Join(", ", nodes)}, so these "
-                + $"key spaces keep their quorum, but will be short of replicas: {string.Join(", ", left)}. Add a node, "
-                + "or use `recoverkv space set --replicas`");
+                $"{Failures.Prefix}warning: no other node can take the replicas on {string.Join(", ", nodes)}, so "
+                + $"these key spaces keep their quorum, but will be short of replicas: {string.Join(", ", left)}. "
+                + "Add a node, or use `recoverkv space set --replicas`");
         return moves;
     }
 
     /// <summary>The same as a step of another command, if the nodes have replicas.</summary>
-    public async Task ClearAsync(CancellationToken cancellation)
+    /// <param name="onlyIfNeeded">Whether the replicas stay if every space has a quorum without them.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task ClearAsync(bool onlyIfNeeded, CancellationToken cancellation)
     {
         if (await SpacesAsync(cancellation) is []) return;
-        foreach (var move in await VacateAsync(cancellation))
-            terminal.Error.WriteLine($"{Failures.Prefix}moved the key space {move.Space} from {move.From} to {move.To}");
+        try
+        {
+            if (onlyIfNeeded && (await RisksAsync(cancellation)).All(risk => risk.Space == SpaceName.Default)) return;
+            foreach (var (space, from, to) in await VacateAsync(cancellation))
+                terminal.Error.WriteLine($"{Failures.Prefix}moved the key space {space} from {from} to {to}");
+        }
+        catch (SpaceException e) when (e.Reason == SpaceError.NeedsUpgrade)
+        {
+            terminal.Error.WriteLine(
+                $"{Failures.Prefix}warning: the sequencer runs an older release, and leaves the key spaces on "
+                + $"{string.Join(", ", nodes)}; run `recoverkv pool drain` before you stop the node");
+        }
     }
 
     private Task<PoolResult> SendAsync(PoolAction action, CancellationToken cancellation) =>

@@ -10,6 +10,9 @@ internal sealed class NewSpace(
     /// <summary>Whether it takes the place of an existing space of that name.</summary>
     public bool Replaces { get; init; }
 
+    /// <inheritdoc cref="PoolCommand.IsForced"/>
+    public bool IsForced { get; init; }
+
     /// <summary>Checks that the pool responds and the name is free, and only then makes and uploads a backup.</summary>
     /// <param name="prepare">Gets a path for a temporary file. Returns the backup and the bump of its revision.</param>
     /// <param name="cancellation">Cancels it.</param>
@@ -21,7 +24,7 @@ internal sealed class NewSpace(
         var other = (await client.ListSpacesAsync(cancellation)).FirstOrDefault(space => space.Name == name);
         if (other is not null && (!Replaces || other.IsOrphaned || other.State == SpaceState.Creating))
             throw new CommandFailedException(other.State == SpaceState.Creating
-                ? $"the key space {name} is still being created; wait, or delete it"
+                ? $"the key space {name} is still being created; wait{(Replaces ? "" : ", or delete it")}"
                 : other.IsOrphaned ? $"an orphaned key space {name} exists; use `recoverkv pool adopt`, or delete it"
                 : $"the key space {name} already exists; use a new name, or `recoverkv space restore --replace`");
         var directory = BackupStreams.CreateDirectory();
@@ -31,7 +34,7 @@ internal sealed class NewSpace(
             await using var file = File.OpenRead(backup);
             return other is null
                 ? await client.RestoreSpaceAsync(name, file, bump, settings, administrator, cancellation)
-                : await client.ReplaceSpaceAsync(name, file, bump, settings, administrator, cancellation);
+                : await client.ReplaceSpaceAsync(name, file, bump, settings, administrator, IsForced, cancellation);
         }
         finally
         {

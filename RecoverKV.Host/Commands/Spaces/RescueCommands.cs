@@ -75,8 +75,8 @@ internal static class RescueCommands
             }
         }
 
-        List<SpaceInfo> adopted =
-            [.. (await client.ListSpacesAsync(end)).Where(s => !s.IsOrphaned && names.Exists(n => s.Name == (to ?? n)))];
+        var adopted = (await client.ListSpacesAsync(end))
+            .Where(space => !space.IsOrphaned && names.Exists(name => space.Name == (to ?? name))).ToList();
         if (adopted.Count > 0) SpaceText.Print(terminal, parsed, adopted);
         return failures.Count == 0 ? ExitCode.Done : throw new CommandFailedException(string.Join(' ', failures));
 

@@ -70,7 +70,7 @@ internal sealed class Archiver : IAsyncDisposable
                 return null;
             if (!limit.IsCancellationRequested) continue;
             return (archive.Revision > 0 ? $"it ends at revision {archive.Revision}" : "it has no restorable point")
-                + $", and the space is at revision {status?.Revision}: {archive.Problem ?? "the upload takes too long"}";
+                + $", and the space is at revision {status?.Revision}: {archive.Problem ?? "the upload is too slow"}";
         }
     }
 

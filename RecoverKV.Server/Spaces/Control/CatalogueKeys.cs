@@ -14,9 +14,6 @@ namespace RecoverKV.Server.Spaces.Control;
 /// </summary>
 internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
 {
-    /// <summary>What is added to the version when the nodes' copies replace the keys.</summary>
-    public const long RepairGap = 1_000_000;
-
     private readonly string _prefix = PrefixOf(cluster);
 
     // The version in the default space, and the revision at which it was written.
@@ -68,7 +65,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         var chunks = missing.Records.Chunk(RecordsPerWrite).ToList();
         if (chunks.Count == 0) return;
         // Nodes that are down may have later versions than this copy, and would ignore changes with the same numbers.
-        if (_stored.Version == 0) missing = missing with { Version = missing.Version + RepairGap };
+        if (_stored.Version == 0) missing = missing with { Version = missing.Version + Catalogue.RepairGap };
         foreach (var records in chunks)
             await WriteAsync(missing with { Records = records }, isComplete: records == chunks[^1], stop);
         await host.Catalogue.MergeAsync(missing, cluster);
@@ -78,7 +75,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
     /// <exception cref="RecoverKvException">That failed, or another controller was first.</exception>
     public async Task CommitAsync(IEnumerable<CatalogueRecord> changes, CancellationToken stop)
     {
-        foreach (var records in changes.Chunk(RecordsPerWrite))
+        foreach (var records in changes.Select(WithoutForeignArchive).Chunk(RecordsPerWrite))
         {
             var delta = host.Catalogue.Current.Next(cluster, records);
             if (delta.Since != _stored.Version) throw Conflict();
@@ -93,6 +90,14 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
 
     private static TransactionOperation Put<T>(Key key, T value) =>
         Operation.Put(key, JsonSerializer.SerializeToUtf8Bytes(value, NodeCall.Json));
+
+    // A deleted record with a cluster id permits a purge. The archive of a space that was taken over by a pool without
+    // one is not that pool's.
+    private CatalogueRecord WithoutForeignArchive(CatalogueRecord record) =>
+        record is SpaceRecord { Phase: SpacePhase.Deleted } space && host.Settings.Archive is null
+        && host.Catalogue.Current.Pool != cluster
+            ? space with { Cluster = Guid.Empty }
+            : record;
 
     private NotDoneException Conflict()
     {

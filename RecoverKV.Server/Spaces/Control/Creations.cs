@@ -8,7 +8,8 @@ namespace RecoverKV.Server.Spaces.Control;
 /// Thread-safe.</summary>
 internal sealed class Creations
 {
-    // A client sends its command again to a new controller. A backup may come from a pipe that stalls.
+    // A client sends its command again to a new controller. A backup may come from a pipe that stalls, but
+    // a space that is being replaced must not wait for that.
     private static readonly TimeSpan Founding = TimeSpan.FromSeconds(15), Restoring = TimeSpan.FromMinutes(10);
 
     private readonly Lock _gate = new();
@@ -51,14 +52,11 @@ internal sealed class Creations
                 .Where(space => space.Phase != SpacePhase.Open && !_running.Contains(space.Id)).ToList();
             foreach (var id in _idle.Keys.Except(idle.Select(space => space.Id)).ToList()) _idle.Remove(id);
             foreach (var space in idle) _idle.TryAdd(space.Id, Stopwatch.StartNew());
-            return [.. idle.Where(space => IsDue(space) && IsCertain(space)).Select(space => space.Delete())];
+            return [.. idle.Where(IsDue).Where(survey.Catalogue.IsCertain).Select(space => space.Delete())];
         }
-
-        // A record from before a repair may be outdated: a node that was down may know that the space was opened.
-        bool IsCertain(SpaceRecord space) => survey.Catalogue.Version - space.Version < CatalogueKeys.RepairGap;
 
         bool IsDue(SpaceRecord space) => space.Phase == SpacePhase.Founding
             ? space.Name == wantedName || _idle[space.Id].Elapsed >= Founding
-            : _idle[space.Id].Elapsed >= (space.IsRescued ? Founding : Restoring);
+            : _idle[space.Id].Elapsed >= (space.Replaces == Guid.Empty ? Restoring : Founding);
     }
 }

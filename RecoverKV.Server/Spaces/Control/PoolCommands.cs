@@ -85,7 +85,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
                 PoolAction.Upload =>
                     await controller.Creations.RunAsync(command.SpaceId, () => _creation.UploadAsync(command)),
                 PoolAction.Create or PoolAction.BeginRestore or PoolAction.BeginReplace or PoolAction.FinishRestore =>
-                    await controller.Creations.RunAsync(command.SpaceId, () => _creation.CreateAsync(command, principal)),
+                    await controller.Creations.RunAsync(
+                        command.SpaceId, () => _creation.CreateAsync(command, principal)),
                 _ => await EditAsync(command),
             };
             if (!command.IsQuery && command.Action is not (PoolAction.Upload or PoolAction.BeginRestore))
@@ -135,7 +136,8 @@ internal sealed class PoolCommands(SpaceHost host, PoolController controller, Sp
     {
         List<SpaceRisk> risks = [];
         await controller.EditAsync(
-            _ => [], until: found => (risks = Impact.OfStopping(found, new CatalogueEditor(found, command).Nodes)) is []);
+            _ => [],
+            until: found => (risks = Impact.OfStopping(found, new CatalogueEditor(found, command).Nodes)) is []);
         return new PoolResult { Risks = risks };
     }
 

@@ -20,7 +20,8 @@ internal sealed class SpaceCreation(SpaceHost host, PoolController controller)
         for (var clock = Stopwatch.StartNew(); host.Catalogue.Current.Version == 0;)
         {
             var survey = await controller.EditAsync(_ => []);
-            if (survey.Catalogue.Version > 0 || survey.Nodes.Values.FirstOrDefault(n => n.Report is null) is not { } node)
+            if (survey.Catalogue.Version > 0
+                || survey.Nodes.Values.FirstOrDefault(n => n.Report is null) is not { } node)
                 return;
             if (clock.Elapsed >= FirstResponseWithin)
                 throw new SpaceException(
@@ -69,7 +70,10 @@ internal sealed class SpaceCreation(SpaceHost host, PoolController controller)
     }
 
     /// <summary>Opens a space once its replicas serve, and only then deletes the one that it replaces.</summary>
-    public async Task<PoolResult> OpenAsync(PoolCommand command, NodeCall.Prepare prepare)
+    /// <param name="command">The command.</param>
+    /// <param name="prepare">The call to its first node.</param>
+    /// <param name="inspected">For a rescue, the nodes whose replicas were compared. Another may have more.</param>
+    public async Task<PoolResult> OpenAsync(PoolCommand command, NodeCall.Prepare prepare, string[]? inspected = null)
     {
         var space = NewSpace(command);
         var response = await CallFirstAsync(space, prepare, 1.1 * SpaceFounding.TimeFor(space));
@@ -86,6 +90,9 @@ internal sealed class SpaceCreation(SpaceHost host, PoolController controller)
 
         IEnumerable<CatalogueRecord> Open(PoolSurvey survey, SpaceRecord opened)
         {
+            if (inspected is not null && survey.Orphans.Where(orphan => orphan.Space.Id == opened.Replaces)
+                .SelectMany(orphan => orphan.Holders).Except(inspected).FirstOrDefault() is { } late)
+                throw new SpaceException(SpaceError.Unavailable, $"{late} has returned with a replica; try again");
             yield return opened with { Phase = SpacePhase.Open, Cluster = survey.Describe(opened).Cluster };
             if (opened.Replaces == Guid.Empty) yield break;
             yield return survey.Catalogue.ById.GetValueOrDefault(opened.Replaces)?.Delete()

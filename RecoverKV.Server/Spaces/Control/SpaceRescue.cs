@@ -68,8 +68,10 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
     private static SpaceRecord Begin(PoolSurvey survey, PoolCommand command)
     {
         CatalogueEditor.RequireUpgraded(survey);
-        var (from, name) = (CatalogueEditor.Checked(command.Space), CatalogueEditor.Checked(command.To ?? command.Space));
-        if (command is { Action: PoolAction.Rescue, To: null } && survey.Catalogue.Spaces.TryGetValue(from, out var old))
+        var from = CatalogueEditor.Checked(command.Space);
+        var name = CatalogueEditor.Checked(command.To ?? from);
+        if (command is { Action: PoolAction.Rescue, To: null }
+            && survey.Catalogue.Spaces.TryGetValue(from, out var old))
         {
             if (survey.LeaderOf(CatalogueEditor.RequireOpen(old)) is not null)
                 throw new SpaceException(SpaceError.Invalid, $"the key space {from} has a quorum, and needs no rescue");
@@ -82,7 +84,7 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
         }
 
         var editor = new CatalogueEditor(survey, command);
-        var space = editor.SuccessorOf(old) with { Name = name, IsRescued = true };
+        var space = editor.SuccessorOf(old) with { Name = name };
         return space with
         {
             Quota = space.Quota > 0 ? space.Quota : CatalogueEditor.DefaultQuota,
@@ -111,8 +113,8 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
         var (old, newest) = (orphan!.Space, found.MaxBy(replica => replica.Remains.Epoch).Remains);
         var intact = found.Count(replica => replica.Remains.IsIntact);
         var loss = 2 * intact > newest.Members ? null
-            : $"only {intact} of the {newest.Members} replicas of {old.Name} are present and intact, so its last writes "
-                + "may be missing";
+            : $"only {intact} of the {newest.Members} replicas of {old.Name} are present and intact, so its last "
+                + "writes may be missing";
         if (loss is not null && command.Action == PoolAction.Adopt)
             throw new SpaceException(SpaceError.Unavailable, $"{loss}; add its nodes, or use `recoverkv space rescue`");
         if (space.Nodes is [var first, ..] && first != donor)
@@ -126,10 +128,11 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
             : []);
         var bump = command.Bump > 0 || loss is null ? command.Bump : DefaultBump;
         var prepare = new NodeCall.Prepare(space.Id, bump, null, null, false, null) { Source = new(old, newest.View) };
-        var result = await _creation.OpenAsync(command, prepare);
+        var result = await _creation.OpenAsync(command, prepare, orphan.Holders);
         string?[] notes =
         [
-            loss is null ? null : $"{loss}; it has those of {donor} up to uid {best.Uid}, and its revision is {bump} higher",
+            loss is null ? null
+                : $"{loss}; it has those of {donor} up to uid {best.Uid}, and its revision is {bump} higher",
             result.Spaces![0].Replicas.Count < replicas
                 ? $"the pool has no nodes for {replicas} replicas; add some, and use `recoverkv space set --replicas`"
                 : null,
@@ -151,8 +154,14 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
                 .OrderByDescending(r => (r.Remains.Uid, r.Remains.Epoch)).ThenBy(r => r.Node, StringComparer.Ordinal),
         ];
 
-        async Task<(string Node, Remains? Remains)> AskAsync(string node, byte[]? view) => (node, (await host.CallAsync(
-            host.Catalogue.Find(node), new NodeCall.Inspect(orphan.Space, view), timeout, controller.Stopping))
-            .OrThrow().Remains);
+        async Task<(string Node, Remains? Remains)> AskAsync(string node, byte[]? view)
+        {
+            var response = await host.CallAsync(
+                host.Catalogue.Find(node), new NodeCall.Inspect(orphan.Space, view), timeout, controller.Stopping);
+            return response.Failure is { } cause
+                ? throw new SpaceException(
+                    SpaceError.Unavailable, $"a replica cannot be read ({cause}); to go on without it, stop {node}")
+                : (node, response.Remains);
+        }
     }
 }

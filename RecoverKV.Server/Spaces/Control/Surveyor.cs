@@ -50,6 +50,10 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionar
     // never contacts that catalogue's nodes.
     private async Task<bool?> TakeOverAsync(SurveyedNode[] nodes)
     {
+        // A copy in another network has the same addresses, and would write to the archives of the live spaces. Only a
+        // spare that still runs them shows that this is their network.
+        if (host.Settings.Archive is not null && !Array.Exists(nodes, node => node.Report is { IsForeign: true }))
+            return null;
         var members = host.Default.View!.Nodes;
         var offered = nodes.Select(node => _peers[node.Name].Last.Former).OfType<CatalogueDelta>()
             .Select(Catalogue.Empty.With)

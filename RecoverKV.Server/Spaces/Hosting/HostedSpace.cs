@@ -72,9 +72,11 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     /// <exception cref="NodeFailedException">Its data directory cannot be used.</exception>
     public async Task StartAsync(NodeHost hosting, Action<string>? notice, CancellationToken stop) =>
         // Creating an actor system blocks a thread until work on the pool is done, so it must not take a pool thread.
-        Store.Attach(await OwnThread.Run(() => RecoverKvNode.StartAsync(
-            Store.Settings, NameResolver.System, notice, stop, _log, Store.Metrics, hosting, _host.Default.Credentials))
-                .Unwrap());
+        Store.Attach(await await OwnThread.Run(
+            () => RecoverKvNode.StartAsync(
+                Store.Settings, NameResolver.System, notice, stop, _log, Store.Metrics, hosting,
+                _host.Default.Credentials),
+            CancellationToken.None));
 
     /// <inheritdoc/>
     public bool TrySend(PeerEnvelope envelope)

@@ -158,7 +158,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             Former = sync.Delta.Version == 0 ? former?.After(0) : null,
             Report = new NodeReport(
                 follows ? own.Version : 0, settings.Pool.Zone, host.CapacityBeside(_defaultBytes),
-                settings.Etcd.SpacePortOffset, [.. ports.Where(port => port.IsOpen).Select(port => port.Port)], replicas)
+                settings.Etcd.SpacePortOffset, [.. ports.Where(port => port.IsOpen).Select(port => port.Port)],
+                replicas)
             {
                 Default = first,
                 IsForeign = !follows,

@@ -196,8 +196,11 @@ internal sealed class SpaceHost : IAsyncDisposable
         foreach (var id in ended) _runners.TryRemove(id, out _);
         if (ended.Count == 0 && seen == catalogue.Version && seen > 0) return;
         var hasMoved = catalogue.Nodes.Values.Any(node => node.Version > seen);
-        foreach (var runner in Runners.Where(r => hasMoved || r.Record.Version > seen || !catalogue.IsCurrent(r.Record)))
-            runner.Wakeup.Signal();
+        foreach (var runner in Runners)
+        {
+            if (hasMoved || runner.Record.Version > seen || !catalogue.IsCurrent(runner.Record)) runner.Wakeup.Signal();
+        }
+
         foreach (var space in catalogue.ById.Values.Where(s => catalogue.Decides(s) && !_runners.ContainsKey(s.Id)))
         {
             var mayHaveFiles = space.Version > seen || ended.Contains(space.Id);

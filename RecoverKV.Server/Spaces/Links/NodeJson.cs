@@ -41,7 +41,7 @@ internal static class NodeJson
             case SpaceRecord space:
                 CheckAll(space.Name, space.Nodes, space.Leaving, space.Target);
                 if (SpaceName.Check(space.Name) is { } problem) throw new JsonException(problem);
-                if (space is { Quota: < 0 or > CatalogueEditor.MaxQuota } or { Overuse: > 2 * CatalogueEditor.MaxQuota })
+                if (space.Quota is < 0 or > CatalogueEditor.MaxQuota || space.Overuse > 2 * CatalogueEditor.MaxQuota)
                     throw new JsonException($"the quota of the key space {space.Name} is out of range");
                 break;
             case NodeCall.Sync sync:

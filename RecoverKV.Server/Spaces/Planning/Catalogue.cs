@@ -50,9 +50,6 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     /// <summary>The space that is deleted when this one opens; empty if there is none.</summary>
     public Guid Replaces { get; init; }
 
-    /// <summary>Whether its data comes from a replica of that space, and not from a backup.</summary>
-    public bool IsRescued { get; init; }
-
     /// <summary>The memory that it uses, while that exceeds a lowered quota; otherwise 0.</summary>
     public long Overuse { get; init; }
 
@@ -115,6 +112,9 @@ internal sealed record CatalogueDelta(Guid Pool, long Since, long Version, Catal
 /// Records are never removed, so two copies merge by taking the later version of each. Immutable.</summary>
 internal sealed record Catalogue
 {
+    /// <summary>What is added to the version when the nodes' copies replace the keys in the default space.</summary>
+    public const long RepairGap = 1_000_000;
+
     public static Catalogue Empty { get; } = new();
 
     /// <summary>The id of the cluster in which it was begun. It outlasts a restore in place.</summary>
@@ -137,6 +137,9 @@ internal sealed record Catalogue
     /// <summary>The members of the default space; in a catalogue of 0.3.0, all nodes.</summary>
     public List<NodeRecord> Members => Nodes.Values.Where(node => node.Role == NodeRole.Member).ToList()
         is [_, ..] members ? members : [.. Nodes.Values];
+
+    /// <summary>False for a record from before a repair: a node that was down may know a later one.</summary>
+    public bool IsCertain(SpaceRecord space) => Version - space.Version < RepairGap;
 
     /// <summary>Whether a name leads to this space.</summary>
     public bool IsCurrent(SpaceRecord space) => Spaces.GetValueOrDefault(space.Name)?.Id == space.Id;

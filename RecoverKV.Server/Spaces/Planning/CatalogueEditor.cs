@@ -102,7 +102,8 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         ? space
         : throw new SpaceException(
             SpaceError.Unavailable,
-            $"the key space {space.Name} is still being created; wait, or delete it");
+            $"the key space {space.Name} is still being "
+            + (space.Replaces == Guid.Empty ? "created; wait, or delete it" : "replaced; wait"));
 
     private static string Show(long bytes) => $"{Math.Max(bytes, 0) / MiB} MiB";
 
@@ -121,6 +122,12 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     private SpaceRecord Replace(SpaceRecord old)
     {
         RequireUpgraded(survey);
+        var silent = old.Nodes.Union(old.Leaving).Where(node => !survey.Responds(node)).ToList();
+        if (2 * silent.Count > old.Nodes.Length && !command.IsForced)
+            throw new SpaceException(
+                SpaceError.Unavailable,
+                $"{string.Join(", ", silent)} cannot be reached, and may still serve {Name}; switch them off, and add "
+                + "--force");
         var space = SuccessorOf(old);
         _placement.Release(old);
         string[] kept = [.. old.Target.Where(node => survey.Nodes[node].IsCandidate && _placement.Fits(space, node))];
@@ -243,7 +250,11 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
     {
         if (command.SpaceId != Guid.Empty)
             return Space.Id != command.SpaceId || Space.Phase == SpacePhase.Open ? [] : [Space.Delete()];
-        if (survey.Catalogue.Spaces.ContainsKey(Name)
+        // That would bring the old space back. An interrupted replacement ends by itself.
+        if (survey.Catalogue.Spaces.TryGetValue(Name, out var named) && named.Replaces != Guid.Empty
+            && survey.Catalogue.IsCertain(named))
+            RequireOpen(named);
+        if (named is not null
             || survey.Orphans.FirstOrDefault(found => found.Space.Name == Name) is not { } orphan)
             return [Space.Delete()];
         return orphan.IsRunning || orphan.IsBeingReplaced

@@ -36,11 +36,16 @@ internal static class Impact
            where space.Members.Intersect(nodes).Any()
            let left = space.Copies.Except(gone).Count()
            where !space.HasQuorum || 2 * left <= space.Members.Length
-           select new SpaceRisk(space.Space, space.Members.Length, left, space.HasQuorum),
+           group new SpaceRisk(space.Space, space.Members.Length, left, space.HasQuorum) by space.Space into risks
+           select risks.MinBy(risk => risk.Remaining),
     ];
 
+    // A space that is moving needs both the members that it has and those that it is about to have.
     private static IEnumerable<Group> Copies(PoolSurvey survey, Dictionary<Guid, string[]> targets) =>
-        survey.Catalogue.Spaces.Values.Select(space => CopiesOf(survey, space, targets.GetValueOrDefault(space.Id)))
+        survey.Catalogue.Spaces.Values
+            .SelectMany<SpaceRecord, Group>(space => targets.TryGetValue(space.Id, out var target)
+                ? [CopiesOf(survey, space, target)]
+                : [CopiesOf(survey, space, null), CopiesOf(survey, space, space.Target)])
             .Concat(survey.Orphans.Select(o => new Group(o.Space.Name, o.Holders, o.Holders, HasQuorum: false)));
 
     private static Group CopiesOf(PoolSurvey survey, SpaceRecord space, string[]? target)

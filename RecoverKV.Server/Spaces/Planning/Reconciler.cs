@@ -39,6 +39,8 @@ internal static class Reconciler
             }
 
             if (next != space) changes.Add(next);
+            if (survey.Catalogue.ById.GetValueOrDefault(space.Replaces) is { Phase: SpacePhase.Open } replaced)
+                changes.Add(replaced.Delete());
         }
 
         return changes;

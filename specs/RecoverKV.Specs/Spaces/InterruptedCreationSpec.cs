@@ -10,7 +10,7 @@ public sealed class InterruptedCreationSpec
 {
     [Theory]
     [InlineData(5, 1)]
-    [InlineData(CatalogueKeys.RepairGap + 5, 0)]
+    [InlineData(Catalogue.RepairGap + 5, 0)]
     public void A_record_from_before_a_repair_of_the_catalogue_never_leads_to_a_deletion(long version, int deleted)
     {
         var space = new SpaceRecord(Guid.NewGuid(), "a", SpacePhase.Founding, 0, []) { Version = 5 };

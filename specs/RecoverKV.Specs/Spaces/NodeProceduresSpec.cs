@@ -30,7 +30,7 @@ public sealed class NodeProceduresSpec
             starts.Release(2);
             await tenants.UntilReadyAsync(node.Name);
             var replicas = await Task.WhenAll(node.Server.Spaces.Host.All.Skip(1).Select(space => space.ReportAsync()));
-            Assert.Equal(Layout.Count(space => space.Contains(node.Name)), replicas.Count(replica => replica.Keys == 1));
+            Assert.Equal(Layout.Count(space => space.Contains(node.Name)), replicas.Count(r => r.Keys == 1));
         }
 
         await tenants.CheckAsync();
@@ -140,7 +140,7 @@ public sealed class NodeProceduresSpec
 
         await pool["node2"].KillAsync();
 
-        await Poll.UntilAsync(() => pool.Admin.ListMembersAsync(), all => all.Members.All(node => node.Name != "node2"));
+        await Poll.UntilAsync(() => pool.Admin.ListMembersAsync(), all => all.Members.All(n => n.Name != "node2"));
         await tenants.UntilReadyAsync();
         await tenants.CheckAsync();
         Assert.True((await (await pool.ConnectAsync("b")).PutAsync("large", new byte[2048])).Applied);

@@ -10,6 +10,19 @@ public sealed class ReconcilerSpec
     private readonly SimulatedPool _pool = new();
 
     [Fact]
+    public void A_space_needs_the_node_that_it_is_moving_to_as_well_as_the_one_that_it_is_on()
+    {
+        var pool = new SimulatedPool();
+        pool.AddNodes(3);
+        pool.Run(new(PoolAction.Create, default, "a") { SpaceId = Guid.NewGuid(), Options = new() { Replicas = 1 } });
+        pool.Run(new(PoolAction.Move, default, "a") { Node = "n0", To = "n1" });
+
+        Assert.Equal(
+            ["n0", "n1"],
+            pool.Catalogue.Nodes.Keys.Order().Where(node => Impact.OfRemoving(pool.Survey(), [node], []) is [_]));
+    }
+
+    [Fact]
     public void A_pool_of_100_nodes_and_5000_spaces_is_rebalanced_drained_and_repaired()
     {
         _pool.AddNodes(99);

@@ -37,6 +37,25 @@ public sealed class RestoredPoolSpec : IDisposable
     }
 
     [Fact]
+    public async Task With_an_archive_the_same_addresses_are_no_proof_so_the_spaces_get_archives_of_their_own()
+    {
+        var (url, keys) = (_folder.File("archive").Replace('\\', '/'), _folder.File("keys").Replace('\\', '/'));
+        Directory.CreateDirectory(url);
+        await OfflineAsync("archive", "keygen", keys);
+        await using var pool = await TestPool.StartAsync(1, 0, $"archive {{ url = \"{url}\", key-file = \"{keys}\" }}");
+        var tenants = await Tenants.CreateAsync(pool, "a:node1");
+        var original = (await pool.Admin.GetSpaceAsync("a")).Cluster;
+        await tenants.RunAsync($"backup {Backup}");
+
+        await pool["node1"].StopAsync();
+        await RestoreAsync(pool, "node1");
+
+        await tenants.UntilReadyAsync();
+        await tenants.CheckAsync();
+        Assert.NotEqual(original, (await pool.Admin.GetSpaceAsync("a")).Cluster);
+    }
+
+    [Fact]
     public async Task A_copy_with_the_same_names_and_secret_changes_nothing_in_the_live_pool()
     {
         await using var pool = await TestPool.StartAsync(1, 2);

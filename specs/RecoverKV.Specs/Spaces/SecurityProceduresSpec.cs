@@ -28,15 +28,16 @@ public sealed class SecurityProceduresSpec
         await tenants.CheckAsync();
         Replace(folder => folder.Authority);
         await pool["node2"].StopAsync();
-        var reset = await CommandRun.OfAsync(["auth", "reset-root", "--data", pool.DirectoriesOn("node2").Max()!], "anew");
+        var data = pool.DirectoriesOn("node2").Max()!;
+        var reset = await CommandRun.OfAsync(["auth", "reset-root", "--data", data], "anew");
         Assert.Equal(0, reset.Code);
         await pool.RestartAsync(nodes);
 
         await tenants.CheckAsync();
-        await Poll.UntilAsync(() => !File.Exists(Path.Combine(pool.DirectoriesOn("node2").Max()!, "reset-root")));
+        await Poll.UntilAsync(() => !File.Exists(Path.Combine(data, "reset-root")));
         var root = await pool.ConnectAsync("b", null, pool.Options with { User = "root", Password = "anew" });
         Assert.NotNull((await root.GetAsync("k001")).Text);
 
-        void Replace(Func<CertificateFolder, string> file) => File.Copy(file(next.Own), file(used.Own), overwrite: true);
+        void Replace(Func<CertificateFolder, string> file) => File.Copy(file(next.Own), file(used.Own), true);
     }
 }

@@ -19,7 +19,8 @@ public sealed class SpaceEndSpec
         var bytes = await File.ReadAllBytesAsync(folder.File("a.rkv"));
         await client.PutAsync("k", "later");
 
-        await Assert.ThrowsAsync<SpaceException>(() => pool.Admin.ReplaceSpaceAsync("a", new MemoryStream(bytes[..5000])));
+        await Assert.ThrowsAsync<SpaceException>(
+            () => pool.Admin.ReplaceSpaceAsync("a", new MemoryStream(bytes[..5000])));
         Assert.Equal("later", (await client.GetAsync("k")).Text);
         await pool.Admin.ReplaceSpaceAsync("a", new MemoryStream(bytes), 100);
 
@@ -30,13 +31,35 @@ public sealed class SpaceEndSpec
     }
 
     [Fact]
+    public async Task A_replacement_needs_the_old_nodes_stopped_and_one_that_is_interrupted_gives_the_space_back()
+    {
+        using var folder = new TemporaryFolder();
+        await using var pool = await TestPool.StartAsync(1, 1);
+        var tenants = await Tenants.CreateAsync(pool, "a:node2");
+
+        await pool.Admin.SendAsync(
+            new PoolCommand(PoolAction.BeginReplace, Guid.NewGuid(), "a") { SpaceId = Guid.NewGuid() }, default);
+        Assert.Contains("being replaced", await tenants.RunAsync("space delete a --confirm a", 3));
+        await tenants.UntilReadyAsync();
+        await tenants.CheckAsync();
+
+        await tenants.RunAsync($"backup {folder.File("a.rkv")} --space a");
+        await pool["node2"].KillAsync();
+        var replace = $"space restore a {folder.File("a.rkv")} --replace";
+        Assert.Contains("may still serve a", await tenants.RunAsync(replace, 3));
+        await tenants.RunAsync($"{replace} --force");
+        await tenants.CheckAsync();
+    }
+
+    [Fact]
     public async Task A_space_that_never_had_a_write_and_whose_catalogue_is_lost_can_be_adopted()
     {
         await using var pool = await TestPool.StartAsync(1);
         await pool.CreateAsync("a");
         await pool["node1"].StopAsync();
         var data = pool["node1"].Settings.Data;
-        foreach (var file in Directory.GetFiles(data).Append(Path.Combine(data, "spaces", "catalogue"))) File.Delete(file);
+        foreach (var file in Directory.GetFiles(data).Append(Path.Combine(data, "spaces", "catalogue")))
+            File.Delete(file);
         await pool["node1"].StartAsync();
         await pool.ReconnectAsync();
 
@@ -81,6 +104,6 @@ public sealed class SpaceEndSpec
 
         Assert.InRange((await pool.Admin.ListPoolNodesAsync())[0].ReservedBytes / TestPool.MiB, 28, 32);
         await client.DeleteAsync(KeyRange.Prefix("k"));
-        await Poll.UntilAsync(() => pool.Admin.ListPoolNodesAsync(), nodes => nodes[0].ReservedBytes == 20 * TestPool.MiB);
+        await Poll.UntilAsync(() => pool.Admin.ListPoolNodesAsync(), all => all[0].ReservedBytes == 20 * TestPool.MiB);
     }
 }

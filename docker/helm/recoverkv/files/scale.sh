@@ -36,7 +36,7 @@ is_leaving() {
 }
 leaving_among() { grep -oE '(node|spare)[0-9]+' | sort -u | while read -r n; do ! is_leaving "$n" || echo "$n"; done; }
 if pool=$(recoverkv pool list --json --timeout 20 2>&1); then
-  leaving=$(echo "$pool" | grep -v '"replicas":0,' | grep -o '"node":"[^"]*"' | leaving_among)
+  leaving=$(echo "$pool" | grep -o '"node":"[^"]*"' | leaving_among)
   # shellcheck disable=SC2086
   [ -z "$leaving" ] || recoverkv pool vacate $leaving --timeout 60
 elif [ -n "$(recoverkv status --timeout 20 | grep -o '^spare[0-9]* ' | leaving_among)" ]; then

@@ -116,6 +116,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");
+        var spare = await StartSpareAsync();
         var (first, second, last) = (_members[0], _members[1], _members[2]);
 
         // A new controller creates a space on old nodes. Then the old release opens what the new one has written.
@@ -138,6 +139,10 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await SettleAsync();
 
         await RestartAsync(last, upgrade: true);
+        await spare.StopAsync();
+        spare.StartCurrent();
+        await Poll.UntilAsync(() => RunAsync($"status {spare.Name}"), run => run.Code == 0);
+        Assert.Equal("kept", (await RunAsync("get key --space spared")).Output.Trim());
         await AssertServesSpacesAsync();
         await FinishAsync();
     }
@@ -182,6 +187,24 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
             _members.Select(node => node.Address), LoginOf("app") with { Space = space }));
         await UntilAliveAsync();
         await StartApplicationAsync(space);
+    }
+
+    // One space fills it, so that those of the applications stay on the members.
+    private async Task<UpgradedNode> StartSpareAsync()
+    {
+        var spare = Newcomer;
+        spare.ConfigureToJoin(_members[0], "--spare", "--set", "recoverkv.memory-limit=1GiB");
+        Start(spare, upgrade: false);
+        await Poll.UntilAsync(() => _client.ListPoolNodesAsync(), nodes => nodes is [_, _, _, { Problem: null }]);
+        var free = (await _client.ListPoolNodesAsync())[3].CapacityBytes;
+        var space = await _client.CreateSpaceAsync(
+            "spared", new() { QuotaBytes = free - (32 << 20), Replicas = 1 }, new("root", "root-password"));
+        if (space.Replicas[0].Node != spare.Name)
+            await SucceedsAsync($"space move spared {space.Replicas[0].Node} {spare.Name}");
+        await Poll.UntilAsync(() => _members.TrueForAll(
+            node => Directory.GetDirectories(Path.Combine(node.Data, "spaces"), "spared.*").Length == 0));
+        await SucceedsAsync("put key kept --space spared");
+        return spare;
     }
 
     private static RecoverKvClientOptions LoginOf(string user) =>
