@@ -272,7 +272,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>Ends at once, as a crash would, but lets go of the data folder and the port.</summary>
     public async ValueTask DisposeAsync()
     {
-        _owner.Restart(reason: "");
+        _owner.Restart("the node was disposed");
         await Completion.ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);
     }
 

@@ -1,5 +1,3 @@
-using RecoverKV.Actors.Storage;
-
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>How a node's disk is shared out among its key spaces.</summary>
@@ -18,12 +16,13 @@ internal static class SpaceDisk
     /// <summary>The disk space that a node has for spaces other than the default one, which keeps its
     /// <c>quota.disk</c>, or else twice its use.</summary>
     /// <param name="node">The node's settings.</param>
+    /// <param name="sharers">The number of nodes that write to its volume.</param>
     /// <param name="defaultBytes">The size of the default space's files.</param>
     /// <param name="othersBytes">The size of the other replicas' files.</param>
     /// <exception cref="IOException">The volume cannot be queried.</exception>
-    public static long CapacityOf(NodeSettings node, long defaultBytes, long othersBytes)
+    public static long CapacityOf(NodeSettings node, int sharers, long defaultBytes, long othersBytes)
     {
-        var free = new DriveInfo(node.Data).AvailableFreeSpace / DiskQuota.SharersOf(node.Data, node.Quota.Sharers);
+        var free = new DriveInfo(node.Data).AvailableFreeSpace / sharers;
         var kept = node.Quota.Disk ?? Math.Max(MinQuota, 2 * defaultBytes);
         return Math.Max(0, free + othersBytes - Math.Max(0, kept - defaultBytes));
     }

@@ -15,7 +15,7 @@ internal sealed class PeerDirectory
     private readonly Lock _gate = new();
     private readonly IReadOnlyList<Member> _configured;
     private volatile IReadOnlyList<Member> _listed;
-    private volatile Member[] _announced = [], _disputed = [];
+    private volatile Member[] _announced = [];
     private int _version;
 
     /// <param name="configured">The nodes of <c>recoverkv.members</c>.</param>
@@ -49,8 +49,7 @@ internal sealed class PeerDirectory
         {
             if (_listed.FirstOrDefault(m => m.Node == peer.Node) is { } listed)
             {
-                if (IsRecorded && !listed.IsWhere(peer))
-                    _disputed = [peer, .. _disputed.Where(m => m.Node != peer.Node)];
+                Remember(peer);
                 return listed.IsWhere(peer) ? null
                     : !IsRecorded ? $"recoverkv.members on this node has {listed}"
                     : $"the cluster has {listed}; if the node has moved, run `recoverkv member update {peer.Node} "
@@ -64,11 +63,9 @@ internal sealed class PeerDirectory
         }
     }
 
-    /// <summary>The recorded nodes that have announced another address since the last call.</summary>
-    public Member[] TakeDisputed()
-    {
-        lock (_gate) return Interlocked.Exchange(ref _disputed, []);
-    }
+    /// <summary>The recorded nodes that last announced another address, perhaps before the view was read.</summary>
+    public IEnumerable<Member> Disputed =>
+        _announced.Where(peer => IsRecorded && _listed.Any(m => m.Node == peer.Node && !m.IsWhere(peer)));
 
     /// <summary>Uses another address for a recorded node, until the replica accepts a view.</summary>
     public void Correct(Member peer)

@@ -15,7 +15,7 @@ internal sealed class MovedSequencer(ListenerContext context)
     public async Task StepAsync(ClusterView view)
     {
         if (view.Sequencer is not null) return;
-        foreach (var peer in context.Peers.TakeDisputed())
+        foreach (var peer in context.Peers.Disputed)
         {
             // If the node still runs at its recorded address, the other one is a clone.
             if (await ProbeAsync(peer).ConfigureAwait(false) is { IsSequencer: true } found

@@ -121,12 +121,6 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
         if (conditions.View is not null) queue.Enqueue(request);
     }
 
-    // Such a write is small, and deleting or moving a key space may be the only way to free memory or the disk.
-    private static bool ChangesCatalogue(ICaller caller, WriteRequest request) =>
-        caller.Share.Principal == Principal.Node
-        && request.Command is Transaction { Then: [TransactionOperation.Put first, ..] }
-        && first.Key.Bytes.Span.StartsWith("\0grpc-pool/"u8);
-
     private (WriteStatus Status, string? Reason)? Refusal(
         ICaller caller, WriteRequest request, long space, Conditions conditions)
     {
@@ -155,7 +149,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
 
         if (space > 0 && !context.HasBug(InjectedBugs.QuotaIgnored)
             && conditions.Status.Space.Refusal(space, queue.ReservedSpace, conditions.Shortages) is { } noSpace
-            && !ChangesCatalogue(caller, request))
+            && !AccessRules.ChangesCatalogue(caller.Share.Principal, request))
             return noSpace;
         return conditions.Blocked is not null || queue.IsFull(caller.Share, request)
             ? (WriteStatus.Busy, conditions.Blocked)

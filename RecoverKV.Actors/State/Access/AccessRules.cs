@@ -41,6 +41,12 @@ internal readonly struct AccessRules(AccessState state, Principal? principal, Le
         && (request.Command is { } command ? ReservedPrefix.Broken(command) : ReservedPrefix.Broken(request.Operations))
             is not null;
 
+    /// <summary>Whether a node changes the catalogue of key spaces, which it may even in a full store. Such a write is
+    /// small, and deleting or moving a space may be the only way to free memory or the disk.</summary>
+    public static bool ChangesCatalogue(Principal principal, WriteRequest request) => principal == Principal.Node
+        && request.Command is Transaction { Then: [TransactionOperation.Put first, ..] }
+        && first.Key.Bytes.Span.StartsWith("\0grpc-pool/"u8);
+
     /// <summary>Checks a requirement, except for permissions on keys.</summary>
     /// <param name="requirement">The requirement.</param>
     /// <param name="action">What is asked for, as a verb phrase.</param>

@@ -164,7 +164,9 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 Default = first,
                 IsForeign = !follows,
                 Orphans = await OwnThread.Run(() => FindOrphans(own, follows)),
-                DiskCapacity = SpaceDisk.CapacityOf(settings, first.DiskBytes, replicas.Sum(r => r.DiskBytes)),
+                DiskCapacity = SpaceDisk.CapacityOf(
+                    settings, DiskQuota.SharersOf(settings.Data, settings.Quota.Sharers), first.DiskBytes,
+                    replicas.Sum(r => r.DiskBytes)),
             },
         };
     }

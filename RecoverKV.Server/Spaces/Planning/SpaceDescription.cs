@@ -28,7 +28,7 @@ internal static class SpaceDescription
                 : space is not { Planned: null, Leaving: [] } || !survey.HasArrived(space) ? SpaceState.Moving
                 : replicas.TrueForAll(replica => replica.IsServing) ? SpaceState.Ready
                 : SpaceState.Degraded,
-            Cluster = best.Cluster,
+            Cluster = best.Cluster == Guid.Empty ? space.Cluster : best.Cluster,
             Options = new SpaceOptions
             {
                 Replicas = space.Target.Length,

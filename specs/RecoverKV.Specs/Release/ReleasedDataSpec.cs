@@ -226,7 +226,13 @@ public sealed class ReleasedDataSpec : IDisposable
         Assert.DoesNotContain("lease 0", await RunAsync(up, "get", "session/a", "--with-revisions", "--space", space));
         await client.RevokeLeaseAsync(Lease);
         Assert.Equal(StateAt(revision).Where(item => !leased.Contains(item.Key)), await ScanAsync(client, 0));
-        Assert.Equal((last ?? revision) + 2, (await client.PutAsync("new", "value")).Revision);
+        var next = (await client.PutAsync("new", "value")).Revision;
+        // The controller adds the nodes' roles and the spaces' cluster ids to a catalogue of 0.3.0.
+        var ofCatalogue = last is null ? 0 : await client
+            .WatchAsync(default, new WatchOptions { FromRevision = last.Value + 1 }, up.Timeout)
+            .TakeWhile(change => change.Revision < next).Where(change => ReservedPrefix.Begins(change.Item.Key))
+            .DistinctBy(change => change.Revision).CountAsync();
+        Assert.Equal((last ?? revision) + 2 + ofCatalogue, next);
     }
 
     // A cluster without authentication accepts any credentials.
