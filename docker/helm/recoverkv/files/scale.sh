@@ -32,16 +32,19 @@ is_listed() { echo "$list" | grep -q "^node$1 "; }
 
 # The key spaces move off all leaving pods in one step, so that a refusal changes nothing.
 is_leaving() {
-  case $1 in node[0-9]*) [ "${1#node}" -ge "$REPLICAS" ] ;; spare[0-9]*) [ "${1#spare}" -ge "$SPARES" ] ;; *) false ;; esac
+  case $1 in node*) [ "${1#node}" -ge "$REPLICAS" ] ;; *) [ "${1#spare}" -ge "$SPARES" ] ;; esac
 }
 leaving_among() { grep -oE '(node|spare)[0-9]+' | sort -u | while read -r n; do ! is_leaving "$n" || echo "$n"; done; }
-if pool=$(recoverkv pool list --json --timeout 20 2>&1); then
-  leaving=$(echo "$pool" | grep -o '"node":"[^"]*"' | leaving_among)
-  # shellcheck disable=SC2086
-  [ -z "$leaving" ] || recoverkv pool vacate $leaving --timeout 60
+leaving_in_json() { grep -o '"node":"[^"]*"' | leaving_among; }
+# Empty pods are named too, or they would get the replicas.
+# shellcheck disable=SC2046
+vacate() { recoverkv pool vacate $(recoverkv pool list --json --timeout 20 | leaving_in_json) --timeout 60; }
+if spaces=$(recoverkv space list --json --timeout 20 2>&1); then
+  # A spare that is already stopping may leave the pool between the two commands.
+  [ -z "$(echo "$spaces" | leaving_in_json)" ] || vacate || vacate
 elif [ -n "$(recoverkv status --timeout 20 | grep -o '^spare[0-9]* ' | leaving_among)" ]; then
   # For members, `member remove` makes the check too.
-  fail "cannot check the key spaces on the spares: $pool"
+  fail "cannot check the key spaces on the spares: $spaces"
 fi
 
 # Removing a working member may be refused until one that is down has been removed.
