@@ -15,6 +15,7 @@ namespace RecoverKV.Server.Spaces.Control;
 internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Action<LoggedEvent> log)
 {
     private const long DefaultBump = 1_000_000_000;
+    private const int MaxAttempts = 3;
 
     private readonly SpaceCreation _creation = new(host, controller);
     private readonly RepeatedProblem _problems = new(LogEvents.CatalogueFailed, log);
@@ -25,8 +26,12 @@ internal sealed class SpaceRescue(SpaceHost host, PoolController controller, Act
     public void AdoptComplete(PoolSurvey survey)
     {
         if (!_adopting.IsCompleted) return;
+        // A failed attempt leaves a deleted record without a cluster id.
+        var used = survey.Catalogue.ById.Values.GroupBy(space => space.Name).Where(records =>
+            records.Count() >= MaxAttempts
+            || records.Any(r => r.Phase != SpacePhase.Deleted || r.Cluster != Guid.Empty));
         var names = survey.Orphans.DistinctBy(orphan => orphan.Space.Name).Where(orphan => orphan.IsComplete)
-            .Select(orphan => orphan.Space.Name).Except(survey.Catalogue.ById.Values.Select(space => space.Name));
+            .Select(orphan => orphan.Space.Name).Except(used.Select(records => records.Key));
         var options = new ParallelOptions { MaxDegreeOfParallelism = 2, CancellationToken = controller.Stopping };
         _adopting = Parallel.ForEachAsync(names, options, async (name, stop) =>
         {

@@ -22,6 +22,7 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionar
 
     private sealed class Peer
     {
+        public string Address { get; set; } = "";
         public long Version { get; set; }
         public Task<NodeResponse>? Call { get; set; }
         public NodeResponse Last { get; set; } = new();
@@ -93,6 +94,12 @@ internal sealed class Surveyor(SpaceHost host, Guid cluster, ConcurrentDictionar
         Catalogue catalogue, SurveyedNode node, bool adopts, CancellationToken stop)
     {
         if (!_peers.TryGetValue(node.Name, out var peer)) peer = _peers[node.Name] = new Peer();
+        // Gossip may be outdated, so a spare stays where it responds, or else is where it says.
+        if (peer.Call is null && (node.Record.Role != NodeRole.Spare || peer.Last.Report is null))
+            peer.Address = node.Record.Role == NodeRole.Spare && announced.TryGetValue(node.Name, out var told)
+                ? told
+                : node.Record.Address;
+        node = node with { Record = node.Record with { Address = peer.Address } };
         var call = peer.Call ??= host.CallAsync(
             Member.Parse($"{node.Name}@{node.Record.Address}")!,
             new NodeCall.Sync(cluster, catalogue.After(peer.Version), adopts),

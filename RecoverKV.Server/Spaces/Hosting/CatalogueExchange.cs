@@ -87,6 +87,13 @@ internal sealed class CatalogueExchange(SpaceHost host)
             : node.Network.Pool.Where(member => !member.IsSpare)
                 .Select(member => Member.Parse($"{member.Node}@{member.Address}"))
                 .Union(catalogue.Members.Select(member => catalogue.Addresses[member.Name]));
+        // A spare at a new address has no catalogue, and gossip may admit it only much later.
+        if (node.View is { Epoch: 0 } && catalogue.Version == 0 && host.Catalogue.Former.Count > 0)
+        {
+            var contacts = await Task.WhenAll(host.Settings.Pool.Contacts.Select(host.Links.ProbeAsync));
+            members = members.Union(contacts.Select(identity => identity?.Member));
+        }
+
         await Task.WhenAll(
             members.Select(to => host.CallAsync(to, new NodeCall.Announce($"{host.Settings.Self}"), Timeout, stop)));
     }
@@ -111,7 +118,7 @@ internal sealed class CatalogueExchange(SpaceHost host)
             (node.Name, catalogue.Addresses[node.Name] is { } at ? await ClusterAtAsync(at) : Guid.Empty))))
             .ToDictionary();
 
-        async Task<Guid> ClusterAtAsync(Member at) => await host.Links.ProbeAsync(at) switch
+        async Task<Guid> ClusterAtAsync(Member at) => await host.Links.ProbeAsync(new(at.Host, at.Port)) switch
         {
             { IsInCluster: true } identity when identity.Member.Node == at.Node => identity.Cluster,
             // A single node without a secret accepts no probe.

@@ -131,7 +131,8 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
         return
         [
             .. SpaceFiles.List(host.Catalogue.Root).Select(found => known[found.Directory].FirstOrDefault(found))
-                .Where(space => !follows || !own.Decides(space)).Select(space => new OrphanReport(space, !follows)),
+                .Where(space => !own.Decides(space) || !follows && space.Hosts.Contains(host.Self))
+                .Select(space => new OrphanReport(space, !follows)),
         ];
     }
 

@@ -68,7 +68,7 @@ internal sealed class SpaceLinks : IDisposable
     }
 
     /// <summary>What the node at an address says about itself; null if none responds.</summary>
-    public Task<NodeIdentity?> ProbeAsync(Member at) => _connector.TryProbeAsync(new ContactPoint(at.Host, at.Port));
+    public Task<NodeIdentity?> ProbeAsync(ContactPoint at) => _connector.TryProbeAsync(at);
 
     public void Accept(string from, PeerConnection connection)
     {
