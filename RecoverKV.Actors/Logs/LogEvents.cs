@@ -59,7 +59,7 @@ internal static class LogEvents
     public static readonly LogEventType SpaceFailed = new(2401, nameof(SpaceFailed), Error);
     public static readonly LogEventType SpaceDataDeleted = new(2402, nameof(SpaceDataDeleted), Information);
     public static readonly LogEventType CatalogueFailed = new(2403, nameof(CatalogueFailed), Warning);
-    public static readonly LogEventType CatalogueSetAside = new(2404, nameof(CatalogueSetAside), Warning);
+    public static readonly LogEventType CatalogueQuarantined = new(2404, nameof(CatalogueQuarantined), Warning);
 
     // Repair
     public static readonly LogEventType StateTransferStarted = new(3000, nameof(StateTransferStarted), Information);

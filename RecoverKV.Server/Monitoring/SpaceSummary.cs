@@ -21,7 +21,7 @@ internal sealed record SpaceSummary(string? Shown, IReadOnlyList<SpaceInfo> All)
 
     public static string Name(SpaceState state) => state.ToString().ToLowerInvariant();
 
-    /// <summary>The state as people are told it.</summary>
+    /// <summary>The display name of the state.</summary>
     public static string Condition(SpaceInfo space) => space.IsOrphaned ? "orphaned"
         : space is { State: SpaceState.Moving, MissingReplicas: > 0 } ? "moving+degraded"
         : Name(space.State);

@@ -8,7 +8,7 @@ using RecoverKV.Server.Spaces.Planning;
 namespace RecoverKV.Server.Spaces.Hosting;
 
 /// <summary>A node's copy of the catalogue, from which its spaces start and serve while the default space is down. A
-/// copy that belongs to another default space is set aside, and only describes the orphaned replicas.
+/// copy that belongs to another default space is quarantined, and only describes the orphaned replicas.
 /// Thread-safe.</summary>
 internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> log)
 {
@@ -33,7 +33,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
 
     public Catalogue Current => _copy.Catalogue;
 
-    /// <summary>The copies that were set aside, the latest first.</summary>
+    /// <summary>The copies that were quarantined, the latest first.</summary>
     public IReadOnlyList<Catalogue> Former => _former;
 
     /// <summary>The directory of all key spaces. It exists only in a pool that has had one.</summary>
@@ -70,7 +70,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
                 ? catalogue.Addresses.GetValueOrDefault(settings.Self.Node.Name)?.IsWhere(settings.Self) == true
                 : cluster == owner;
             if (isOwn) (_copy, _saved) = (new Copy(catalogue, owner), catalogue.Version);
-            else SetAside(new Copy(catalogue, owner));
+            else Quarantine(new Copy(catalogue, owner));
         });
     }
 
@@ -82,11 +82,11 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
             if (Current.Version == 0 || _copy.Cluster == cluster) Store(Current.With(delta), cluster);
         });
 
-    /// <summary>Sets the copy aside, and takes that of another default space, which may be empty. Replicas that both
+    /// <summary>Quarantines the copy, and takes that of another default space, which may be empty. Replicas that both
     /// list keep running.</summary>
     public Task ReplaceAsync(Catalogue catalogue, Guid cluster) => ChangeAsync(() =>
     {
-        if (Current.Version > 0) SetAside(_copy);
+        if (Current.Version > 0) Quarantine(_copy);
         _saved = 0;
         Store(catalogue, cluster);
     });
@@ -100,12 +100,12 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
         Changed?.Invoke();
     }
 
-    private void SetAside(Copy copy)
+    private void Quarantine(Copy copy)
     {
         _former = [copy.Catalogue, .. _former];
         log(new LoggedEvent(
-            LogEvents.CatalogueSetAside,
-            $"The catalogue of key spaces from the cluster {copy.Cluster} is set aside, because the cluster or this "
+            LogEvents.CatalogueQuarantined,
+            $"The catalogue of key spaces from the cluster {copy.Cluster} is quarantined, because the cluster or this "
             + "node's address has changed. Its replicas are kept, and run if the controller lists them."));
         Try($"Cannot rename {FilePath}", () =>
         {

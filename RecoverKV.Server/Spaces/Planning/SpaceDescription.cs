@@ -2,7 +2,7 @@ using RecoverKV.Client;
 
 namespace RecoverKV.Server.Spaces.Planning;
 
-/// <summary>What clients are told about the spaces and nodes of a survey.</summary>
+/// <summary>Describes the spaces and nodes of a survey for clients.</summary>
 internal static class SpaceDescription
 {
     public static SpaceInfo Describe(this PoolSurvey survey, SpaceRecord space)

@@ -4,8 +4,8 @@
 # `kubectl scale`.
 replicaCount: 3
 
-# Further nodes, 0 to 9, which host key spaces but are not members. Run `recoverkv pool drain` on a node before either
-# count removes it. An upgrade does not restart these pods: delete them one at a time.
+# Further nodes, 0 to 9, which host key spaces but are not members. Lowering either count moves the replicas first,
+# or is refused. An upgrade does not restart these pods: delete them one at a time.
 spareCount: 0
 
 # No image is published. Build docker/Dockerfile and push it to your registry.
