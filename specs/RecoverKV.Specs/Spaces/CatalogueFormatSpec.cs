@@ -1,0 +1,26 @@
+using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Planning;
+
+namespace RecoverKV.Specs.Spaces;
+
+/// <summary>The sample is of a pool that was restored in place. It is replacing the space <c>a</c>, and <c>b</c> uses
+/// more than its lowered quota.</summary>
+public sealed class CatalogueFormatSpec
+{
+    [Fact]
+    public void A_stored_catalogue_keeps_its_clusters_roles_replacements_and_overuse()
+    {
+        var (catalogue, cluster) = CatalogueFile.Read(
+            Path.Combine(Repository.Root, "specs", "RecoverKV.Specs", "Spaces", "catalogue-0.4.0"));
+
+        Assert.Equal((Id(1), Id(2)), (catalogue.Pool, cluster));
+        Assert.Equal(
+            [NodeRole.Member, NodeRole.Spare, NodeRole.Outside],
+            catalogue.Nodes.Values.OrderBy(node => node.Name).Select(node => node.Role));
+        var (a, b) = (catalogue.Spaces["a"], catalogue.Spaces["b"]);
+        Assert.Equal((SpacePhase.Restoring, Id(3), Id(4)), (a.Phase, a.Replaces, catalogue.ById[a.Replaces].Cluster));
+        Assert.Equal((16 * TestPool.MiB, 20 * TestPool.MiB), (b.Quota, b.Overuse));
+    }
+
+    private static Guid Id(int digit) => new(new string((char)('0' + digit), 32));
+}
