@@ -105,7 +105,7 @@ public sealed class RestoredPoolSpec : IDisposable
 
         await pool["node2"].StartAsync();
 
-        await Poll.UntilAsync(() => pool.Admin.ListSpacesAsync(), all => all is [_, { Name: "a", IsOrphaned: true }]);
+        await pool.UntilListedAsync(all => all is [_, { Name: "a", IsOrphaned: true }]);
         Assert.Equal("second", (await (await pool.ConnectAsync("a", "node2")).GetAsync("k001")).Text);
         Assert.Contains("already exists", await tenants.RunAsync("pool adopt a", 3));
         await tenants.RunAsync("pool adopt a --as old");
@@ -133,9 +133,7 @@ public sealed class RestoredPoolSpec : IDisposable
         await pool.RestartAsync("node4");
 
         // The spare has not moved, and cannot know that its pool is gone.
-        await Poll.UntilAsync(
-            () => pool.Admin.ListSpacesAsync(),
-            all => all is [{ State: SpaceState.Ready }, _, _]);
+        await pool.UntilListedAsync(all => all is [{ State: SpaceState.Ready }, _, _]);
         await tenants.RunAsync("pool adopt");
         await tenants.UntilReadyAsync();
         await tenants.CheckAsync();

@@ -105,6 +105,15 @@ internal sealed class TestPool : IAsyncDisposable
         return [.. info.Replicas.OrderBy(replica => !replica.IsSequencer).Select(replica => replica.Node)];
     }
 
+    /// <summary>Waits for a list of spaces. A timeout shows the last one in full.</summary>
+    public Task UntilListedAsync(Func<IReadOnlyList<SpaceInfo>, bool> condition)
+    {
+        IReadOnlyList<SpaceInfo> all = [];
+        return Poll.UntilAsync(
+            async () => System.Text.Json.JsonSerializer.Serialize(all = await Admin.ListSpacesAsync()),
+            _ => condition(all));
+    }
+
     /// <summary>The directories of a node's replicas.</summary>
     public string[] DirectoriesOn(string node) => Directory.GetDirectories(_folder.File(node, "spaces"));
 
