@@ -30,10 +30,11 @@ public sealed class MonitoredCluster : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var members = string.Join(", ", Names.Select((name, i) => $"\"{name}@127.0.0.1:{_ports[i]}\""));
-        // With these timeouts, a busy machine causes no election that would disturb the counts.
+        // With these timeouts, a busy machine causes no election that would disturb the counts. Nor does a member
+        // miss the resend interval in which it must join: after two misses, it stays out for ten silence limits.
         Nodes = [.. Names.Select((name, i) => new MonitoredNode(_folder, name, $$"""
             members = [{{members}}]
-            lease = 3s, silence-limit = 10s, campaign-timeout = 5s, tolerated-delay = 1s
+            lease = 3s, silence-limit = 10s, campaign-timeout = 5s, resend-interval = 1s, tolerated-delay = 1s
             http { enabled = on, port = {{_ports[3 + i]}} }
             etcd { enabled = on, port = {{EtcdPorts[i]}} }
             actors { enabled = on, port = {{ActorPorts[i]}} }
@@ -55,11 +56,12 @@ public sealed class MonitoredCluster : IAsyncLifetime
 
     internal Task<Scrape[]> ScrapeAsync() => Task.WhenAll(Http.Select(http => http.ScrapeAsync()));
 
-    /// <summary>The index of the sequencer and that of a follower, once all nodes are ready.</summary>
+    /// <summary>The index of the sequencer and that of a follower, once all nodes are ready and in-sync.</summary>
     internal async Task<(int Sequencer, int Follower)> RolesAsync()
     {
         await UntilReadyAsync();
-        var scrapes = await Poll.UntilAsync(ScrapeAsync, all => all.Sum(scrape => scrape["is_sequencer"]) == 1);
+        var scrapes = await Poll.UntilAsync(
+            ScrapeAsync, all => all.Sum(s => s["is_sequencer"]) == 1 && all.All(s => s["members_in_sync"] == 3));
         var sequencer = Array.FindIndex(scrapes, scrape => scrape["is_sequencer"] == 1);
         return (sequencer, (sequencer + 1) % Names.Length);
     }
