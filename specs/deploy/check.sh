@@ -10,6 +10,16 @@ etcdctl_as() { admin "etcdctl --endpoints https://10.0.0.2:2379 --cacert ~/clust
   "--cert ~/cluster/$1.pem --key ~/cluster/$1.key" "${@:2}"; }
 refused() { local output; if output=$("$@" 2>&1); then return 1; fi; grep -i 'permission denied' <<< "$output"; }
 
+# Adds a key to each space, and compares all that it has got so far.
+compare_spaces() {
+  local space key=step/$EPOCHREALTIME
+  for space in default team-a team-b; do
+    admin recoverkv put "$key" $space --space $space
+    printf '%s\t%s\n' "$key" $space >> "$work/$space.tsv"
+    admin recoverkv dump --prefix step/ --space $space | diff - "$work/$space.tsv"
+  done
+}
+
 start_three() {
   mapfile -t steps < <(commands "Start three nodes")
   [ ${#steps[@]} -le 10 ]
@@ -23,6 +33,8 @@ start_three() {
   admin ". /usr/share/bash-completion/completions/recoverkv; complete -p recoverkv"
 }
 
+spare_from_tarball() { add_spare_with_spaces 5 '*-linux-*.tar.gz'; }
+
 add_application() {
   admin "$(commands "Add an application")"
   [ "$(admin recoverkv get shop/greeting)" = hello ]
@@ -35,8 +47,8 @@ scrape() {
     echo 'rule_files: [/opt/recoverkv/docker/monitoring/alerts.yaml]' >> ~/prometheus/prometheus.yaml
     $work/prometheus --config.file ~/prometheus/prometheus.yaml --storage.tsdb.path ~/prometheus/data \
       --web.listen-address 127.0.0.1:9090 > ~/prometheus/log 2>&1 &"
-  three_up() { admin "curl -s 127.0.0.1:9090/api/v1/query -d 'query=sum(up)'" | grep -F '"3"]'; }
-  wait_for three_up
+  four_up() { admin "curl -s 127.0.0.1:9090/api/v1/query -d 'query=sum(up)'" | grep -F '"4"]'; }
+  wait_for four_up
   admin curl -s 127.0.0.1:9090/api/v1/rules | grep -c RecoverKV
 }
 
@@ -59,22 +71,16 @@ renew() {
   alive 4
 }
 
-spare_from_tarball() {
-  admin "recoverkv init ~/cluster node5@10.0.0.5 --spare
-    scp -r ~/cluster/node5 artifacts/*-linux-*.tar.gz root@10.0.0.5:
-    ssh root@10.0.0.5 'sh node5/install.sh *.tar.gz'"
-  listed() { admin recoverkv status | grep -i 'node5.*spare'; }
-  wait_for listed
-}
-
 reinstall_and_purge() {
   local pid
   pid=$(pid_of 3)
+  admin recoverkv pool ok-to-stop node3
   on 3 'dpkg -i *.deb'
   restarted() { [ "$(pid_of 3)" != "$pid" ]; }
   wait_for restarted
   node3_serves() { [ "$(admin recoverkv get shop/greeting --contact 10.0.0.3)" = hello ] && alive 4; }
   wait_for node3_serves
+  wait_for admin recoverkv status node3
   on 3 'apt-get purge -y recoverkv && ! systemctl is-active recoverkv && [ ! -e /opt/recoverkv ]'
   on 3 'ls /etc/recoverkv/node.conf /var/lib/recoverkv/*'
   admin recoverkv put shop/greeting goodbye
@@ -83,9 +89,10 @@ reinstall_and_purge() {
 start_network
 for machine in 100 1 2 3 4 5; do start_machine $machine; done
 check "at most ten commands start three nodes with TLS and authentication" start_three
+after_each=compare_spaces
+check "a spare starts from the tarball, and hosts key spaces" spare_from_tarball
 check "an application reaches its own keys, and no others" add_application
 check "Prometheus scrapes all nodes with the job, and loads the package's alert rules" scrape
 check "a fourth node joins" add_node
 check "a node takes a renewed certificate without a restart" renew
-check "a spare starts from the tarball" spare_from_tarball
 check "installing the package again restarts the node, and purging it keeps the data" reinstall_and_purge

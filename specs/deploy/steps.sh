@@ -5,10 +5,11 @@ wait_for() {
   until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.5; done
 }
 
+# Runs the function $2, and then the one that $after_each names.
 check() {
   local code
   set +e
-  (set -ex; "$2") > "$work/log" 2>&1
+  (set -ex; "$2"; "${after_each:-true}") > "$work/log" 2>&1
   code=$?
   set -e
   if [ $code -eq 0 ]; then echo "ok - $1"; return; fi
@@ -28,3 +29,14 @@ commands() {
 }
 
 alive() { [ "$(admin recoverkv status | grep -cw ALIVE)" -eq "$1" ]; }
+
+# Installs the package $2 as a spare on the machine $1. It gets a replica of team-a, and the only one of team-b.
+add_spare_with_spaces() {
+  admin "recoverkv space create team-a --quota 256MiB
+    recoverkv init ~/cluster node$1@10.0.0.$1 --spare
+    scp -r ~/cluster/node$1 artifacts/$2 root@10.0.0.$1:
+    ssh root@10.0.0.$1 'sh node$1/install.sh $2'"
+  wait_for admin "recoverkv status | grep -i 'node$1.*spare' && recoverkv pool list | grep 'node$1 .* up '"
+  admin "recoverkv space create team-b --quota 256MiB --replicas 1 | grep node$1
+    recoverkv space move team-a node1 node$1"
+}

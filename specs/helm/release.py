@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import signal
 import ssl
 import threading
@@ -22,6 +23,8 @@ class Release:
         self.namespace, self.program, self.kubelet = namespace, program, None
         self.service = f"recoverkv.{namespace.name}.svc.cluster.local"
         self.values, self.writes, self.began = [], 0, time.monotonic()
+        # The number of writes to each key space other than the default one.
+        self.spaces = {}
 
     def passed(self, what):
         print(f"ok - {self.namespace.name}: {what} ({time.monotonic() - self.began:.0f} s)\n", end="", flush=True)
@@ -37,7 +40,8 @@ class Release:
     def create_certificates(self):
         """Follows the manual, and returns the value that names the Secret."""
         folder = self.namespace.folder / "tls"
-        run(self.program, "certs", folder, "--client", "admin", *(
+        spare = f"spare0@recoverkv-spare-0.recoverkv-spare-peers.{self.namespace.name}.svc.cluster.local"
+        run(self.program, "certs", folder, "--client", "admin", "--node", spare, *(
             f"--node=node{i}@{host}" for i in range(5)
             for host in (f"recoverkv-{i}.recoverkv-peers.{self.namespace.name}.svc.cluster.local", self.service)))
         os.remove(folder / "authority.key")
@@ -52,6 +56,12 @@ class Release:
 
     def pods(self, count):
         return [self.pod(i) for i in range(count)]
+
+    def spare(self):
+        return self.kubelet.pod("recoverkv-spare-0")
+
+    def member_pods(self):
+        return [pod for pod in self.kubelet.nodes() if "-spare-" not in pod.name]
 
     def helm(self, count, *options, chart=CHART, fails=False):
         return self.namespace.helm("upgrade", "--install", "recoverkv", chart, f"--set=replicaCount={count}",
@@ -72,10 +82,25 @@ class Release:
         assert done.returncode == 0, f"{arguments} exited with {done.returncode}:\n{done.stdout}{done.stderr}"
         return done.stdout
 
+    def add_space(self, name, *nodes):
+        """Creates a key space on these nodes. From then on, `expect` checks its data."""
+        wait_for("the spare", lambda: re.search(r"spare0 .* up ", self.recoverkv("pool", "list")))
+        created = self.recoverkv("space", "create", name, f"--replicas={len(nodes)}", "--quota=16MiB")
+        placed = set(re.findall(r"(?:node|spare)\d", created))
+        for source, target in zip(placed - set(nodes), set(nodes) - placed, strict=True):
+            self.recoverkv("space", "move", name, source, target)
+        self.spaces[name] = 0
+        self.count_in(name)
+
+    def count_in(self, space):
+        self.spaces[space] += 1
+        count = self.recoverkv("incr", f"writes/{space}", "--space", space, "--contact", self.service)
+        assert int(count) == self.spaces[space], f"{space} has {count} of {self.spaces[space]} writes"
+
     def expect(self, count, what):
         """Waits until exactly the first pods run and are members, then checks that each has every earlier write.
         With TLS, a certificate that is no user's must be refused."""
-        wait_for(what, lambda: len(self.kubelet.nodes()) == count
+        wait_for(what, lambda: len(self.member_pods()) == count
                  and all(pod and pod.is_ready and not pod.ending_since for pod in self.pods(count)))
         assert all(pod.get(pod.container["livenessProbe"]) for pod in self.pods(count))
         members = [json.loads(line)["node"] for line in self.recoverkv("member", "list", "--json").splitlines()]
@@ -87,6 +112,8 @@ class Release:
         assert self.recoverkv("incr", "writes", "--contact", self.service).strip() == str(self.writes)
         wait_for("equal states", lambda: len({(node["keys"], node["digest"]) for node in json.loads(
             self.recoverkv("status", "--json"))["nodes"] if node["id"] in members}) == 1)
+        for space in self.spaces:
+            self.count_in(space)
         self.passed(what)
 
     def expect_no_cluster(self, count, what):
@@ -105,7 +132,7 @@ class Release:
     def delete_pods(self, pods):
         for pod in pods:
             self.namespace.api("DELETE", f"pods/{pod.name}", {"gracePeriodSeconds": 0})
-        wait_for("new pods", lambda: all(self.pod(pod.index) not in (pod, None) for pod in pods))
+        wait_for("new pods", lambda: all(self.kubelet.pod(pod.name) not in (pod, None) for pod in pods))
 
     @contextlib.contextmanager
     def rolling_update(self):
@@ -118,7 +145,7 @@ class Release:
 
         def write():
             while not done.wait(1):
-                for pod in (pod for pod in self.kubelet.nodes() if pod.is_ready and not pod.ending_since):
+                for pod in (pod for pod in self.member_pods() if pod.is_ready and not pod.ending_since):
                     with contextlib.suppress(OSError):
                         urllib.request.urlopen(f"https://{pod.address}:2379/v3/kv/put", b'{"key":"aw=="}',
                                                timeout=5, context=tls).close()

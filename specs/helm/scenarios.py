@@ -13,7 +13,7 @@ from release import CHART, ROOT, WAIT
 RELEASE_0_2_0 = "ea9dd90"
 PROGRAM_0_2_0 = pathlib.Path(
     os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "recoverkv/release-0.2.0/recoverkv")
-AUTH, ETCD = "auth.enabled=true", "etcd.enabled=true"
+AUTH, ETCD, SPARE = "auth.enabled=true", "etcd.enabled=true", "spareCount=1"
 CERT_MANAGER = "tls.certManager.enabled=true,tls.certManager.issuerRef.name=ca"
 
 
@@ -55,9 +55,10 @@ def static(release):
 
 
 def scaling(release):
-    release.start(release.create_certificates(), AUTH, dns_cache_seconds=3)
+    release.start(release.create_certificates(), AUTH, SPARE, dns_cache_seconds=3)
     release.helm(3)
     release.expect(3, "three pods create a cluster")
+    release.add_space("a", "node0", "node1", "spare0")
     wait_for("the disruption budget", lambda: "1" == release.namespace.kubectl(
         "get", "pdb", "recoverkv", "-o", "jsonpath={.status.disruptionsAllowed}"))
 
@@ -65,11 +66,15 @@ def scaling(release):
         pod.signal(signal.SIGKILL)
     wait_for("the restarts", lambda: all(pod.starts == 2 for pod in release.pods(3)))
     release.expect(3, "all nodes return after kill -9")
+    release.recoverkv("pool", "ok-to-stop", "node1")
     release.lose_volumes(1)
     release.expect(3, "a pod that has lost its volume rejoins a cluster that was never scaled")
 
     first = release.pods(3)
-    for count, what in (5, "scale to 5"), (3, "scale back to 3"), (5, "scale to 5 with the retained volumes"):
+    release.helm(5)
+    release.expect(5, "scale to 5")
+    release.add_space("b", "node3", "node4", "spare0")
+    for count, what in (3, "scale back to 3"), (5, "scale to 5 with the retained volumes"):
         release.helm(count)
         release.expect(count, what)
     release.rollback()
@@ -79,7 +84,7 @@ def scaling(release):
 
 def template(release):
     namespace = release.namespace
-    release.start(release.create_certificates(), AUTH, "replicaCount=1", dns_cache_seconds=3)
+    release.start(release.create_certificates(), AUTH, SPARE, "replicaCount=1", dns_cache_seconds=3)
 
     def apply(*options):
         rendered = namespace.helm("template", "recoverkv", CHART, *release.values, *options)
@@ -92,6 +97,7 @@ def template(release):
     apply()
     apply("--no-hooks", "--set=replicaCount=2")
     release.expect(2, "it can be applied again, and scales up without hooks")
+    release.add_space("a", "node1", "spare0")
     release.recoverkv("member", "remove", "node1")
     apply("--no-hooks")
     release.expect(1, "it scales down after `member remove`")
@@ -103,9 +109,10 @@ def gitops(release):
         argocd.sync(release.namespace, CHART, [*release.values, *(f"--set={value}" for value in values)], **options)
 
     CertManager(release.namespace).start()
-    release.start(CERT_MANAGER, AUTH, ETCD)
+    release.start(CERT_MANAGER, AUTH, ETCD, SPARE)
     sync()
     release.expect(3, "a sync creates a cluster with cert-manager's Secrets")
+    release.add_space("a", "node0", "node1", "spare0")
     first, secret = release.pods(3), release.shared_secret()
     sync("replicaCount=4")
     release.expect(4, "a sync adds a pod with a new certificate")
@@ -116,6 +123,10 @@ def gitops(release):
     with release.rolling_update():
         sync("config=recoverkv.log-level = INFO")
     release.expect(3, "a rolling update outlasts the DNS cache")
+    release.delete_pods([release.spare()])
+    wait_for("the spare", lambda: release.spare().is_ready)
+    release.recoverkv("pool", "ok-to-stop", "node0")
+    release.expect(3, "the spare is restarted afterwards")
     release.lose_volumes(0, 1, 2)
     sync("config=recoverkv.log-level = INFO", becomes_healthy=False)
     release.delete_pods(release.pods(3))
@@ -127,15 +138,17 @@ def repair(release):
     release.kubelet.missing_images.add("recoverkv:mistyped")
     release.helm(3, "--set=image.tag=mistyped", "--timeout=10s", fails=True)
     wait_for("the pods", lambda: all(release.pods(3)))
+    release.values.append(f"--set={SPARE}")
     release.helm(3)
     release.expect(3, "an upgrade repairs an installation with a wrong image")
+    release.add_space("a", "node0", "node1", "spare0")
 
     release.helm(5, "--set=sharedSecret.existingSecret=mistyped", "--timeout=90s", fails=True)
     wait_for("the new pods", lambda: all(release.pods(5)))
     assert len(release.recoverkv("member", "list", "--json").splitlines()) == 5
     # Kubernetes alone would wait for ever for the third pod, which keeps the old revision and has no quorum.
     release.delete_pods(release.pods(2))
-    wait_for("the outage", lambda: not any(pod.is_ready for pod in release.kubelet.nodes()))
+    wait_for("the outage", lambda: not any(pod.is_ready for pod in release.member_pods()))
     release.rollback("2")
     release.expect(3, "a rollback repairs a cluster in which four of five pods cannot start, and undoes its scaling")
 
@@ -167,10 +180,12 @@ def timeout(release):
 def plain(release):
     release.start(dns_cache_seconds=3)
     release.helm(1, "--set=config=recoverkv.mistyped = on", "--timeout=10s", fails=True)
+    release.values.append(f"--set={SPARE}")
     release.helm(1)
     release.expect(1, "an upgrade repairs a failed installation of one pod")
     release.namespace.kubectl("scale", "statefulset", "recoverkv", "--replicas=3")
     release.expect(3, "new pods add themselves")
+    release.add_space("a", "node0", "node1", "spare0")
     release.lose_volumes(0)
     release.expect(3, "the pod that created the cluster rejoins it after it has lost its volume")
     release.uninstall()
@@ -213,13 +228,11 @@ def upgrade(release):
 
 def pool(release):
     CertManager(release.namespace).start()
-    release.start("spareCount=1", CERT_MANAGER, AUTH, dns_cache_seconds=3)
+    release.start(SPARE, CERT_MANAGER, AUTH, dns_cache_seconds=3)
     release.helm(1)
-    wait_for("the spare", lambda: re.search(r"spare0 .* up ", release.recoverkv("pool", "list")))
-    assert "spare0" in release.recoverkv("space", "create", "a", "--replicas=2", "--quota=16MiB")
-    assert release.recoverkv("incr", "n", "--space=a", "--contact", release.service).strip() == "1"
+    release.add_space("a", "node0", "spare0")
     release.passed("a key space has a replica on a spare pod")
-    spare = release.kubelet.pod("recoverkv-spare-0")
+    spare = release.spare()
     release.helm(1, "--set=spareCount=0", fails=True)
     assert release.kubelet.pod(spare.name) is spare and not spare.ending_since
     release.passed("scaling down is refused while a key space needs the spare")
@@ -229,7 +242,7 @@ def pool(release):
         release.recoverkv("space", "move", "a", "node0", "spare0")
     release.helm(1, "--set=spareCount=0")
     wait_for("the end of the spare", lambda: not release.kubelet.pod(spare.name))
-    assert release.recoverkv("incr", "n", "--space=a").strip() == "2"
+    release.count_in("a")
     release.passed("scaling down moves the only replica first")
 
 
