@@ -51,7 +51,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         await using var network = await NetworkAsync();
         var preloads = new Preloads(
             Wanted(FaultKind.ClockJump) ? FakeTime.Library : null,
-            Wanted(FaultKind.SlowDisk) ? await SlowDisk.CompileAsync(_folder) : null,
+            Wanted(FaultKind.SlowDisk) || Wanted(FaultKind.FailingSync) ? await SlowDisk.CompileAsync(_folder) : null,
             Wanted(FaultKind.Distance) || Wanted(FaultKind.PacketLoss) ? await BadLink.CompileAsync(_folder) : null);
         await using var archive = new ArchiveDrill(_folder, network);
         var settings = (options.ShortJournal ? ForgetsSoon : Logged)

@@ -141,6 +141,9 @@ internal sealed partial class ChaosNode(int number, string folder, IChaosNetwork
     public void SetDisk(TimeSpan sync) => File.WriteAllText(DiskFile,
         string.Create(CultureInfo.InvariantCulture, $"{sync.TotalMilliseconds:0}\n"));
 
+    /// <summary>Each sync fails until <see cref="SetDisk"/>. The data still reaches the file.</summary>
+    public void FailSyncs() => File.WriteAllText(DiskFile, "-1\n");
+
     public void Dispose()
     {
         if (IsRunning) Signals.Send(Pid, Signals.Kill);

@@ -36,6 +36,7 @@ internal enum FaultKind
     RemoveNode,
     ReplaceNode,
     MoveSequencer,
+    FailingSync,
 }
 
 internal static class FaultKinds
@@ -68,6 +69,7 @@ internal static class FaultKinds
         FaultKind.ThinLink => "all links limited to 50 Mbit/s, 1 MiB values",
         FaultKind.ForeignFolder => "data directory of another cluster",
         FaultKind.SlowDisk => "fsync takes 0.5 s on one node for 10 s",
+        FaultKind.FailingSync => "fsync fails on one node",
         FaultKind.Distance => "one node is 80 ms away for 15 s",
         FaultKind.PacketLoss => "one node's links lose 20% of the packets for 15 s",
         FaultKind.ShortPauses => "one node pauses 0.7 s in every 3 s for 15 s",
@@ -84,10 +86,10 @@ internal static class FaultKinds
         kind is FaultKind.AddNode or FaultKind.AddObserver or FaultKind.RemoveNode or FaultKind.ReplaceNode
             or FaultKind.MoveSequencer;
 
-    /// <summary>Whether it may strike during such a change. A node with a full disk may exit, and nobody would restart
-    /// it.</summary>
+    /// <summary>Whether it may strike during such a change. A node with a full or failing disk may exit, and nobody
+    /// would restart it.</summary>
     public static bool Disturbs(this FaultKind kind) =>
-        kind.Combines() && kind is not (FaultKind.FullDisk or FaultKind.FullDisks);
+        kind.Combines() && kind is not (FaultKind.FullDisk or FaultKind.FullDisks or FaultKind.FailingSync);
 
     /// <summary>Takes data from a node: one at a time, and only while all others are well, as the promises go no
     /// further.</summary>

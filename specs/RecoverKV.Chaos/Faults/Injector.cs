@@ -30,7 +30,7 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
                 cluster.Network.Throttles && cluster.Preloads.BadLink is not null,
             FaultKind.FullDisk or FaultKind.FullDisks => cluster.Disks.AreSmall,
             FaultKind.ClockJump => cluster.Preloads.FakeTime is not null,
-            FaultKind.SlowDisk => cluster.Preloads.SlowDisk is not null,
+            FaultKind.SlowDisk or FaultKind.FailingSync => cluster.Preloads.SlowDisk is not null,
             _ => true,
         });
 
@@ -63,6 +63,8 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
                 return await DegradeAsync(node, milliseconds: 0, percent: 20);
             case FaultKind.SlowDisk:
                 return SlowDisk(node);
+            case FaultKind.FailingSync:
+                return FailSyncs(node);
             case FaultKind.CleanStop:
                 await node.StopAsync(TimeSpan.FromSeconds(15));
                 return Name(node);
@@ -180,6 +182,17 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
         {
             await Task.Delay(Slowness);
             node.SetDisk(TimeSpan.Zero);
+        });
+        return Name(node);
+    }
+
+    private string FailSyncs(ChaosNode node)
+    {
+        node.FailSyncs();
+        _heal.Add(() =>
+        {
+            node.SetDisk(TimeSpan.Zero);
+            return Task.CompletedTask;
         });
         return Name(node);
     }

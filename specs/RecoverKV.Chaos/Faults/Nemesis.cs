@@ -139,9 +139,9 @@ internal sealed class Nemesis(ChaosCluster cluster, Random random, IReadOnlyList
         return false;
     }
 
-    /// <summary>A node may refuse a damaged journal, and cannot start with a full disk.</summary>
+    /// <summary>A node may refuse a damaged journal, and cannot start with a full or failing disk.</summary>
     private static bool MayEnd(IReadOnlyList<FaultKind> faults) =>
-        faults.Any(f => MayDamage(f) || f is FaultKind.FullDisk or FaultKind.FullDisks);
+        faults.Any(f => MayDamage(f) || f is FaultKind.FullDisk or FaultKind.FullDisks or FaultKind.FailingSync);
 
     /// <summary>Pages move from the write-ahead log into the file one by one: with half of them there and the log
     /// deleted, the file is none.</summary>
