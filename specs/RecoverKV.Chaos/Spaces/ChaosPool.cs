@@ -4,6 +4,7 @@ using System.Text.Json;
 using RecoverKV.Chaos.Cluster;
 using RecoverKV.Chaos.Faults;
 using RecoverKV.Client;
+using RecoverKV.Client.Network;
 using RecoverKV.Host;
 
 namespace RecoverKV.Chaos.Spaces;
@@ -92,7 +93,8 @@ internal sealed class ChaosPool(ChaosCluster cluster, TextWriter commandLog, Can
             {
                 return await call();
             }
-            catch (RecoverKvException e)
+            // A new client may read its certificate and its key in the middle of a rotation.
+            catch (Exception e) when (e is RecoverKvException || e.InnerException is BadCredentialsException)
             {
                 if (clock.Elapsed > Patience) throw new ChaosException($"could not {what} in {Patience}: {e.Message}");
             }
