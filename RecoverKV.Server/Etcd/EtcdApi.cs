@@ -31,12 +31,16 @@ internal sealed class EtcdApi
         Methods = new EtcdMethods(_backend, new RangeReader(_backend), maintenance, admission).All;
         foreach (var method in Methods) _grpc.Add(method.Name, call => method.RunAsync(call, _backend));
         var routes = new HttpRoutes(_backend, maintenance);
+        IsServingAsync = () => routes.IsServingAsync(CancellationToken.None);
         routes.AddTo(_routes, Methods);
         new GrpcHealth(routes.IsServingAsync, stopping).AddTo(_grpc);
         if (metrics is not null) _routes.Get("/metrics", metrics.ScrapeAsEtcdAsync);
     }
 
     public IReadOnlyList<EtcdMethod> Methods { get; }
+
+    /// <summary>Whether a linearizable read succeeds.</summary>
+    public Func<Task<bool>> IsServingAsync { get; }
 
     /// <summary>The port that the node's settings describe.</summary>
     public static WebPort PortOf(NodeStore node, Action<LoggedEvent> log) => new(

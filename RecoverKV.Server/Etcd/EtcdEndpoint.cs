@@ -45,6 +45,7 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
         await endpoint._server.StartAsync(
             HalfClose.ExceptForLocks(http => spaces is not null && Select(http, spaces) is { } space
                 ? spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)
+                : spaces is not null && node.Settings.Pool.IsSpare ? spaces.Calls.ServeDefaultAsync(http, endpoint._api)
                 : endpoint._api.ServeAsync(http)),
             endpoint);
         return endpoint;

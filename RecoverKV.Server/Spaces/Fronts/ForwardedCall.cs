@@ -25,6 +25,9 @@ internal static class ForwardedCall
         return $"{space:N} {api} {http.Connection.RemoteIpAddress} {(tls is null ? "http" : "https")} {certificate}";
     }
 
+    /// <summary>The same for an anonymous call that the node itself makes to etcd's API.</summary>
+    public static string DescribeOwn(Guid space) => $"{space:N} {SpaceApi.Etcd} {IPAddress.None} http -";
+
     /// <summary>Makes a forwarded call look like the client's own.</summary>
     public static (Guid Space, SpaceApi Api) Apply(HttpContext http)
     {

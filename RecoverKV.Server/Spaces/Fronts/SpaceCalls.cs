@@ -38,8 +38,10 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     private readonly Lock _gate = new();
     private TunnelServer? _server;
 
-    private sealed class Route
+    private sealed class Route(string self)
     {
+        public AnsweredWrites Writes { get; } = new(self);
+        public string? Lagging { get; set; }
         public Task<string?> Target { get; set; } = Task.FromResult<string?>(null);
         public long FoundAt { get; set; }
         public int Calls { get; set; }
@@ -93,6 +95,15 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         }
     }
 
+    /// <summary>Serves an etcd call from this node's replica of the default space, whose calls it may have forwarded
+    /// as a spare.</summary>
+    public async Task ServeDefaultAsync(HttpContext http, EtcdApi api)
+    {
+        var isReady = http.Request.Path == "/metrics" || !_routes.TryGetValue(Guid.Empty, out var route)
+            || await TryUseAsync(route, host.Self, SpaceApi.Etcd, http, api.IsServingAsync);
+        await (isReady ? api.ServeAsync(http) : RefuseAsync(http, $"{host.Self} has not caught up yet"));
+    }
+
     /// <summary>Counts a client's connection for a space; false if the space has used up its share.</summary>
     public bool TryClaim(string name, IFeatureCollection connection, bool isOwnPort = false) =>
         name == SpaceName.Default || connection.GetRequiredFeature<ConnectionOwner>().TryClaim(
@@ -137,30 +148,55 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     }
 
     private Task ServeForwardedAsync(Guid space, SpaceApi api, HttpContext http) =>
-        host.Find(space) is { } replica ? ServeAsync(replica.Store, api, http, replica.Stopping)
+        host.Find(space) is { } replica ? ServeAsync(replica, api, http)
         : RefuseAsync(http, $"{host.Self} no longer has this key space");
 
-    private Task ServeAsync(NodeStore store, SpaceApi api, HttpContext http, CancellationToken stopping)
-    {
-        var apis = _apis.GetOrAdd(store, static (key, token) => new Apis(key, token), stopping);
-        return api == SpaceApi.Etcd ? apis.Etcd.Value.ServeAsync(http) : apis.Console.Value.ServeAsync(http);
-    }
+    private Apis ApisOf(HostedSpace replica) =>
+        _apis.GetOrAdd(replica.Store, static (key, token) => new Apis(key, token), replica.Stopping);
+
+    private Task ServeAsync(HostedSpace replica, SpaceApi api, HttpContext http) => api == SpaceApi.Etcd
+        ? ApisOf(replica).Etcd.Value.ServeAsync(http)
+        : ApisOf(replica).Console.Value.ServeAsync(http);
 
     private async Task<bool> TryServeAsync(SpaceRecord space, SpaceApi api, HttpContext http)
     {
+        var route = _routes.GetValueOrDefault(space.Id) ?? AddRoute(space.Id);
         var local = host.Find(space.Id) is { IsMember: true, Store.IsRunning: true } member ? member : null;
-        if (local is null || !space.Nodes.Contains(host.Self))
+        if ((local is null || !space.Nodes.Contains(host.Self))
+            && await TargetOf(space, route) is { } target && target != host.Self)
         {
-            var route = _routes.GetValueOrDefault(space.Id) ?? AddRoute(space.Id);
-            if (await TargetOf(space, route) is { } target && target != host.Self)
-            {
-                await ForwardAsync(space, route, target, api, http);
-                return true;
-            }
+            if (!await TryUseAsync(
+                route, target, api, http, () => _client.Value.IsServingAsync(host.Catalogue.Find(target)!, space.Id)))
+                return false;
+            await ForwardAsync(space, route, target, api, http);
+            return true;
         }
 
-        if (local is not null) await ServeAsync(local.Store, api, http, local.Stopping);
-        return local is not null;
+        if (local is null
+            || !await TryUseAsync(route, host.Self, api, http, () => ApisOf(local).Etcd.Value.IsServingAsync()))
+            return false;
+        await ServeAsync(local, api, http);
+        return true;
+    }
+
+    // False if the call is a read that could miss a write which this node has answered.
+    private static async ValueTask<bool> TryUseAsync(
+        Route route, string node, SpaceApi api, HttpContext http, Func<Task<bool>> read)
+    {
+        // Any etcd call starts the check, because it needs a quorum, which may be gone at the first read.
+        if (api == SpaceApi.Etcd && route.Writes.AreAtAsync(node, read) is var check
+            && AnsweredWrites.AreNeededBy(http.Request) && !await check.WaitAsync(http.RequestAborted))
+        {
+            (route.Lagging, route.FoundAt) = (node, 0);
+            return false;
+        }
+
+        http.Response.OnStarting(() =>
+        {
+            route.Writes.Responding(node);
+            return Task.CompletedTask;
+        });
+        return true;
     }
 
     private Route AddRoute(Guid space)
@@ -168,7 +204,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         var all = host.Catalogue.Current.ById;
         foreach (var id in _routes.Keys.Where(id => all.GetValueOrDefault(id)?.Phase == SpacePhase.Deleted))
             _routes.TryRemove(id, out _);
-        return _routes.GetOrAdd(space, static _ => new Route());
+        return _routes.GetOrAdd(space, new Route(host.Self));
     }
 
     private async Task ForwardAsync(SpaceRecord space, Route route, string target, SpaceApi api, HttpContext http)
@@ -198,24 +234,29 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         {
             var (last, now) = (route.Target, Environment.TickCount64);
             if (!last.IsCompleted || now - route.FoundAt < TargetAge) return last;
+            // After a failure or a pause, the node may have been restarted without its data.
+            var isContinuous = now - route.FoundAt < 2 * TargetAge;
             route.FoundAt = now;
-            return route.Target = Task.Run(async () => await LocateAsync(space, await last));
+            return route.Target = Task.Run(async () => await LocateAsync(space, route, await last, isContinuous));
         }
     }
 
-    // It stays with one node if it can, so that a serializable read sees the client's own writes.
-    private async Task<string?> LocateAsync(SpaceRecord space, string? last)
+    // It stays with one node if it can, because a change makes reads wait.
+    private async Task<string?> LocateAsync(SpaceRecord space, Route route, string? last, bool isContinuous)
     {
-        if (last is not null && await AskAsync(last) is (_, Service.Full)) return last;
-        string? leaving = null;
+        (var lagging, route.Lagging) = (route.Lagging, null);
+        var stays = last is not null && last != lagging && await AskAsync(last) is (_, Service.Full);
+        if (last is not null && !(stays && isContinuous)) route.Writes.Doubt(last);
+        if (stays) return last;
+        string? fallback = null;
         await foreach (var asked in Task.WhenEach(space.Nodes.Shuffle().Concat(space.Leaving).Select(AskAsync)))
         {
             var (node, service) = await asked;
-            if (service == Service.Full) return node;
-            if (service == Service.Leaving) leaving ??= node;
+            if (service == Service.Full && node != lagging) return node;
+            if (service != Service.None) fallback ??= node;
         }
 
-        return leaving;
+        return fallback;
 
         async Task<(string, Service)> AskAsync(string node) => (node, (await host.CallAsync(
             host.Catalogue.Find(node)!, new NodeCall.Locate(space.Id), TimeSpan.FromSeconds(1), default)).Service);

@@ -43,12 +43,9 @@ internal sealed class TunnelClient(SpaceHost host) : IDisposable
         http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var body = new RequestBody(http.Request.Body, end.Token);
-        var pool = $"{space:N}.n{Convert.ToHexString(BitConverter.GetBytes(Etcd.Backend.MemberId(node.Node.Name)))}";
-        using var request = new HttpRequestMessage(
-            HttpMethod.Parse(http.Request.Method), $"http://{pool}{http.Request.Path}{http.Request.QueryString}");
-        (request.Version, request.VersionPolicy, request.Content) =
-            (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact, body);
-        request.Options.Set(Target, node);
+        using var request = NewRequest(
+            node, space, HttpMethod.Parse(http.Request.Method), $"{http.Request.Path}{http.Request.QueryString}");
+        request.Content = body;
         request.Headers.Add(ForwardedCall.Header, ForwardedCall.Describe(space, api, http));
         foreach (var (name, values) in http.Request.Headers.Where(header => !NotForwarded.Contains(header.Key)))
         {
@@ -70,8 +67,34 @@ internal sealed class TunnelClient(SpaceHost host) : IDisposable
         }
     }
 
+    /// <summary>Whether a linearizable read succeeds at a node's replica.</summary>
+    public async Task<bool> IsServingAsync(Member node, Guid space)
+    {
+        using var request = NewRequest(node, space, HttpMethod.Get, "/readyz");
+        request.Headers.Add(ForwardedCall.Header, ForwardedCall.DescribeOwn(space));
+        using var limit = new CancellationTokenSource(Etcd.Backend.ReadTimeout);
+        try
+        {
+            using var response = await _client.SendAsync(request, limit.Token);
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
+
+    private static HttpRequestMessage NewRequest(Member node, Guid space, HttpMethod method, string path)
+    {
+        var pool = $"{space:N}.n{Convert.ToHexString(BitConverter.GetBytes(Etcd.Backend.MemberId(node.Node.Name)))}";
+        var request = new HttpRequestMessage(method, $"http://{pool}{path}");
+        (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
+        request.Options.Set(Target, node);
+        return request;
+    }
 
     private static async Task CopyAsync(HttpResponseMessage from, HttpResponse to, CancellationToken end)
     {

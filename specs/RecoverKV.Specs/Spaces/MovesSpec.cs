@@ -34,6 +34,9 @@ public sealed class MovesSpec
             Assert.Equal(++last, (await client.PutAsync("native", "v")).Revision);
             Assert.Equal(++last, await etcd.PutAsync("etcd"));
             Assert.Equal(
+                last,
+                (await etcd.RangeAsync(new() { Key = EtcdClient.B("etcd"), Serializable = true })).Header.Revision);
+            Assert.Equal(
                 last, (await etcd.RangeAsync(new RangeRequest { Key = EtcdClient.B("etcd") })).Kvs[0].ModRevision);
         }
 
