@@ -14,8 +14,7 @@ namespace RecoverKV.Actors.Access;
 /// also accepts it for as long as it is used there, because many of etcd's clients never log in again. Thread-safe.
 /// </summary>
 /// <remarks>The <see cref="HeartbeatTimeline"/> decides whether a token has expired. The expiry time, which is on the
-/// issuer's wall clock, counts only where the timeline cannot tell. A node of 0.2.0 reads only that time, and writes
-/// random bytes in place of the stamp.</remarks>
+/// issuer's wall clock, counts only where the timeline cannot tell.</remarks>
 /// <param name="lifetime">For how long a token is valid after its issue, or after its last use on this node.</param>
 /// <param name="time">The wall clock and the monotonic clock.</param>
 internal sealed class Tokens(TimeSpan lifetime, TimeProvider time)

@@ -12,6 +12,13 @@ namespace RecoverKV.Actors.Network;
 /// </summary>
 internal static class NodeHandshake
 {
+    /// <summary>What a node puts in the request's field for a key space. Releases before 0.3.0 do not know that field
+    /// and leave it out of their proof, which is how they are recognized. A node of 0.3.0 does not send it.</summary>
+    internal const string ReleaseMark = "*";
+
+    private const string TooOld = "a node of 0.2.0 or earlier cannot work with one of 0.4.0 or later; upgrade all "
+        + "nodes to 0.3.0 first, or stop all nodes and upgrade them together";
+
     private const int NonceBytes = 16;
     private const string WrongSecret =
         "the cluster secret does not match; recoverkv.secret must be the same on all nodes";
@@ -30,8 +37,7 @@ internal static class NodeHandshake
         Stream stream, FrameReader incoming, ListenerContext context, Member to, Role role, int port, string? objection,
         CancellationToken cancellation)
     {
-        var request = new HandshakeRequest(
-            role, From: context.Self, To: to.Node.Name, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Port: port);
+        var request = NewRequest(context, role) with { To = to.Node.Name, Port = port };
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
         var response = await ReceiveAsync(stream, incoming, $"{to}", cancellation).ConfigureAwait(false);
         await ProveAsync(stream, incoming, context, $"{to}", request, response, objection, cancellation)
@@ -52,26 +58,24 @@ internal static class NodeHandshake
         Stream stream, FrameReader incoming, ListenerContext context, string address, Role role,
         Func<Member, string?> objectTo, CancellationToken cancellation)
     {
-        var request = new HandshakeRequest(role, From: context.Self, Nonce: RandomNumberGenerator.GetBytes(NonceBytes));
+        var request = NewRequest(context, role);
         await Handshake.SendAsync(stream, request.Encode(), cancellation).ConfigureAwait(false);
         var response = await ReceiveAsync(stream, incoming, address, cancellation).ConfigureAwait(false);
-        var identity = NodeIdentity.Decode(response.Identity) ?? throw new IOException(
-            $"{address} runs an older release that "
-            + $"{(role >= Role.Spaces ? "has no key spaces" : "cannot change the membership")}; "
-            + "upgrade all nodes first");
+        var identity = NodeIdentity.Decode(response.Identity) ?? throw new IOException($"rejected {address}: {TooOld}");
         await ProveAsync(stream, incoming, context, address, request, response, objectTo(identity.Member), cancellation)
             .ConfigureAwait(false);
         return identity;
     }
+
+    private static HandshakeRequest NewRequest(ListenerContext context, Role role) =>
+        new(role, From: context.Self, Nonce: RandomNumberGenerator.GetBytes(NonceBytes), Space: ReleaseMark);
 
     private static async Task ProveAsync(
         Stream stream, FrameReader incoming, ListenerContext context, string to, HandshakeRequest request,
         HandshakeResponse response, string? objection, CancellationToken cancellation)
     {
         var identity = request.AsksIdentity ? response.Identity : default;
-        if (response.Nonce.Length != NonceBytes || !CryptographicOperations.FixedTimeEquals(
-            response.Proof.Span, context.Proof(accepts: true, request, response.Nonce, identity)))
-            objection ??= WrongSecret;
+        if (!Proves(request)) objection ??= Proves(request with { Space = "" }) ? TooOld : WrongSecret;
         if (objection is not null)
         {
             // The peer gets the reason for its log. It has not proven that it knows the secret, so it gets nothing
@@ -85,6 +89,9 @@ internal static class NodeHandshake
             HandshakeRequest.Version, Proof: context.Proof(accepts: false, request, response.Nonce, identity));
         await Handshake.SendAsync(stream, proof.Encode(), cancellation).ConfigureAwait(false);
         await ReceiveAsync(stream, incoming, to, cancellation).ConfigureAwait(false);
+
+        bool Proves(HandshakeRequest read) => response.Nonce.Length == NonceBytes && CryptographicOperations
+            .FixedTimeEquals(response.Proof.Span, context.Proof(accepts: true, read, response.Nonce, identity));
     }
 
     /// <summary>The side that was connected to.</summary>

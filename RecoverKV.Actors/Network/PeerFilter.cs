@@ -1,5 +1,6 @@
 using System.Text;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Network;
@@ -18,9 +19,6 @@ internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<strin
 {
     /// <summary>Akka's identifiers of serializers: Akka.Cluster's messages, and messages by a path of names.</summary>
     private const int ClusterMessages = 5, Selection = 6;
-
-    /// <summary>An older release gossips over the replica's connection. That is dropped, but it is no fault.</summary>
-    private const string Unreported = "";
 
     private const long NoSequenceNumber = -1;
 
@@ -46,8 +44,7 @@ internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<strin
         try
         {
             var what = Refused(frame);
-            if (what is { Length: > 0 })
-                complain($"Dropped a message from {peer} that peers are not allowed to send: {what}");
+            if (what is not null) complain($"Dropped a message from {peer} that peers are not allowed to send: {what}");
             return what is null;
         }
         catch (FormatException)
@@ -55,6 +52,14 @@ internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<strin
             complain($"Dropped a malformed message from {peer}");
             return false;
         }
+    }
+
+    /// <summary>The address that a peer announces in its first frame; null if there is none.</summary>
+    /// <exception cref="FormatException">The frame is malformed.</exception>
+    internal static ContactPoint? AnnouncedIn(byte[] frame)
+    {
+        var (host, port) = Origin(Field(Field(Field(frame, 2), 2), 1));
+        return ContactPoint.TryParse($"{host}:{port}");
     }
 
     private string? Refused(byte[] frame)
@@ -157,8 +162,9 @@ internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<strin
         var isForCluster = path.StartsWith("/system/cluster/"u8);
         if (serializer == Selection && path.SequenceEqual("/"u8))
             (isForCluster, (bytes, serializer, manifest)) = (true, Payload(Field(bytes, 1)));
-        if (isForCluster && serializer == ClusterMessages && Words.Contains(Encoding.ASCII.GetString(manifest.Span)))
-            return peers is null ? null : Unreported;
+        if (peers is null && isForCluster && serializer == ClusterMessages
+            && Words.Contains(Encoding.ASCII.GetString(manifest.Span)))
+            return null;
         return $"a message to {Short(path)} (serializer {serializer}, manifest '{Short(manifest.Span)}')";
     }
 

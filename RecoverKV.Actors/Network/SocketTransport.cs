@@ -40,6 +40,7 @@ internal sealed class SocketTransport : Transport
     private readonly PendingHandshakes _handshakes;
     private readonly ConnectionAcceptor _acceptor;
     private readonly PeerConnector _connector;
+    private readonly ReleaseCheck _releases;
     private readonly ListenerContext _context;
     private readonly ClientListener _clients;
     private readonly RateLimitedLog _warnings;
@@ -73,6 +74,7 @@ internal sealed class SocketTransport : Transport
             (ExtendedActorSystem)system, _context, _strand, line => _warnings.Add(LogEvents.ClientDisconnected, line));
         _acceptor = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
         _connector = new PeerConnector(_context, config.GetTimeSpan("connection-timeout"), Reserve);
+        _releases = new ReleaseCheck(_context, _connector, _ofPeers);
     }
 
     /// <inheritdoc/>
@@ -249,9 +251,7 @@ internal sealed class SocketTransport : Transport
         }
 
         var incoming = _clients.NewReader();
-        var accepted = await _handshakes
-            .ListenAsync(socket, limit => _acceptor.HandshakeAsync(socket, incoming, limit), _acceptor.WarnAtLimit)
-            .ConfigureAwait(false);
+        var accepted = await _handshakes.ListenAsync(socket, GreetAsync, _acceptor.WarnAtLimit).ConfigureAwait(false);
         if (accepted is null) return;
         try
         {
@@ -301,6 +301,10 @@ internal sealed class SocketTransport : Transport
             // It has gone already.
             await accepted.Stream.DisposeAsync().ConfigureAwait(false);
         }
+
+        async Task<AcceptedConnection?> GreetAsync(CancellationToken limit) => await _releases
+            .FilterAsync(await _acceptor.HandshakeAsync(socket, incoming, limit).ConfigureAwait(false), incoming, limit)
+            .ConfigureAwait(false);
     }
 
     private long SizeOf(string setting) =>

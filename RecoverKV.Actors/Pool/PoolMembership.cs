@@ -24,7 +24,7 @@ internal sealed class PoolMembership(
     /// without its knowledge, and then ignores it for good.</summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>Searches that change nothing, as beside a sequencer of an older release, slow down to this.</summary>
+    /// <summary>Searches that change nothing slow down to this.</summary>
     private static readonly TimeSpan MaxSearchInterval = TimeSpan.FromSeconds(5);
 
     private readonly Absences _missingAnchor = new();

@@ -54,7 +54,7 @@ internal sealed class ReplicaParts : IReplicaControl
             Gaps);
         Election = new Election(context, Service, Log, timer, Diagnostics, Leadership, Voter);
         Departure = new Departure(context, Service, Log, Reads, Leadership, Election);
-        Membership = new MembershipService(context, Service, Log, Lease, Leadership, Upkeep, Election);
+        Membership = new MembershipService(context, Service, Log, Lease, Leadership, Election);
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
             context, Service, Journal, Log, Quota, Survey, timer, Isolation, Lease, integrity, Leadership, Applier,

@@ -11,7 +11,7 @@ internal readonly record struct MembershipVerdict(MembershipStatus Status, strin
 /// nothing about a request: the caller repeats it until its result holds in an active view. Not thread-safe.</summary>
 internal sealed class MembershipService(
     ProtocolContext context, ServiceState service, ReplicaLog log, ReadLease lease, Leadership leadership,
-    Upkeep upkeep, Election election)
+    Election election)
 {
     private static readonly MembershipVerdict Done = new(MembershipStatus.Done);
 
@@ -30,7 +30,7 @@ internal sealed class MembershipService(
             ? MoveSequencer(new NodeId(request.Node))
             : Change(request);
         // A new sequencer has yet to hear from the others, and to admit its predecessor again.
-        return verdict.Status is MembershipStatus.Unsafe or MembershipStatus.NeedsUpgrade
+        return verdict.Status is MembershipStatus.Unsafe
             && context.Now - election.ElectedAt < context.Options.SilenceLimit
             ? verdict with { Status = MembershipStatus.Pending }
             : verdict;
@@ -51,16 +51,6 @@ internal sealed class MembershipService(
         }
 
         if (change is null) return refusal!.Value;
-        var needed = change.Roster.PeerVersion;
-        if (needed > (view.Roster?.PeerVersion ?? 0) && OlderNode(request, needed) is { } older)
-        {
-            var lack = needed > Header.MembershipVersion
-                ? "does not support observers"
-                : "cannot change members or limits";
-            return new(
-                MembershipStatus.NeedsUpgrade, $"{older} runs an older release that {lack}; upgrade all nodes first");
-        }
-
         if (!change.Members.Contains(context.Self))
             return HandOver(view.InSync.First(node => node != context.Self.Node));
         NodeId[] inSync = [.. change.Members.Where(view.IsInSync).Select(member => member.Node)];
@@ -90,21 +80,6 @@ internal sealed class MembershipService(
     {
         leadership.HandOver(to);
         return Wait($"{to} has not taken over as the sequencer yet");
-    }
-
-    // A node that has not been heard from does not prevent a change, or a dead one could never be replaced. If it
-    // returns with an older release, it rejects the newer messages and logs that it needs an upgrade.
-    private NodeId? OlderNode(MembershipRequest request, int needed)
-    {
-        var leaves = request.Action == MembershipAction.Remove ? request.Node : request.Replaces;
-        foreach (var node in context.Nodes)
-        {
-            var version = upkeep.ReportedVersion(node);
-            var matters = log.View.InSync.Contains(node) || (version > 0 && node.Name != leaves);
-            if (matters && version < needed) return node;
-        }
-
-        return null;
     }
 
     // The only member may have been restarted at another address, and new nodes must reach it there.

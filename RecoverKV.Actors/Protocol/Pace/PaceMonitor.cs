@@ -14,17 +14,13 @@ internal sealed class PaceMonitor(ProtocolContext context)
     // How long a probe may wait behind the batches in flight. Any sequencer would have that delay.
     private readonly DelayMeter _queueing = new(context.Options);
 
-    // R12: the nodes whose last reported version has no probes. They may not have been heard in the current view.
-    private readonly HashSet<NodeId> _older = [];
-
     // Null until the delays of all in-sync members are known.
     private TimeSpan? _majorityDelay;
     private TimeSpan _roundAt;
     private TimeSpan _surveyUntil = Times.Never;
 
-    /// <summary>Whether writes have recently been slow enough for another sequencer to be noticeably faster, and no
-    /// node is known to reject probes.</summary>
-    public bool WantsSurvey => context.Now < _surveyUntil && _older.Count == 0;
+    /// <summary>Whether writes have recently been slow enough for another sequencer to be noticeably faster.</summary>
+    public bool WantsSurvey => context.Now < _surveyUntil;
 
     // Whether this process has missed a round. The open rounds then measure its pause, and not the replicas.
     private bool WasPaused => context.Now - _roundAt > 2 * _options.HeartbeatInterval + _options.ToleratedDelay;
@@ -32,11 +28,9 @@ internal sealed class PaceMonitor(ProtocolContext context)
     /// <summary>The mean delay of a node; null if it is not known.</summary>
     public TimeSpan? DelayOf(NodeId node) => _meters.GetValueOrDefault(node)?.Delay;
 
-    /// <summary>Whether a node is known to delay writes noticeably beyond a majority. An older node cannot serve
-    /// outside the in-sync set, so it must also exceed an eighth of the silence limit.</summary>
+    /// <summary>Whether a node is known to delay writes noticeably beyond a majority.</summary>
     public bool IsSlow(NodeId node) =>
-        DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options) && !context.HasBug(InjectedBugs.SlowMemberKept)
-        && (!_older.Contains(node) || DelayOf(node) > _options.SilenceLimit / 8);
+        DelayMeter.Exceeds(DelayOf(node), _majorityDelay, _options) && !context.HasBug(InjectedBugs.SlowMemberKept);
 
     /// <summary>Whether a node is known to add next to nothing to the delay of a majority. That takes all windows,
     /// because in a few of them a recurring pause looks like a single one.</summary>
@@ -55,7 +49,6 @@ internal sealed class PaceMonitor(ProtocolContext context)
             else meter.AbandonRounds();
         }
 
-        _older.RemoveWhere(node => !view.Lists(node));
         _roundAt = context.Now;
     }
 
@@ -87,8 +80,6 @@ internal sealed class PaceMonitor(ProtocolContext context)
     public void Acknowledged(FollowerProgress follower)
     {
         var node = follower.Member.Node;
-        if (follower.Version >= Header.ReadIndexVersion) _older.Remove(node);
-        else if (follower.Version > 0) _older.Add(node);
         if (!WasPaused) _meters.GetValueOrDefault(node)?.Reached(context.Now, follower.Round, follower.Contiguous);
     }
 

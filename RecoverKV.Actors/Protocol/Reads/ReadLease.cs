@@ -15,7 +15,7 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
 
     private TimeSpan? _until;
 
-    // The latest view whose sequencer is known to answer read index requests.
+    // The latest view whose sequencer has been heard, and so answers read index requests.
     private Epoch? _indexedView;
 
     // The applied state has everything that was committed at _freshAt. The other field is the next such time, which
@@ -51,7 +51,7 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
     /// nothing above the heartbeat's committed uid was committed. An older echo never shortens the lease.</summary>
     public void TakeEcho(Heartbeat heartbeat)
     {
-        if (heartbeat.Version >= Header.ReadIndexVersion) _indexedView = heartbeat.Epoch;
+        _indexedView = heartbeat.Epoch;
         if (heartbeat.LeaseRun != context.Options.Run) return;
         // Until a new sequencer has committed its predecessor's last uids, it does not know which of them were.
         if (heartbeat.Committed >= log.View.FirstUid.Previous)

@@ -21,8 +21,7 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
 {
     private readonly Queue<(ICaller Caller, List<WriteRequest> Requests)> _lookups = new();
 
-    // R16: writes are stamped from the first change of users on, that one included, even before it is applied. Until
-    // then entries stay as older nodes know them.
+    // R16: writes are stamped from the first change of users on, that one included, even before it is applied.
     private bool _expectsUsers;
 
     /// <summary>What admission depends on.</summary>
@@ -124,29 +123,11 @@ internal sealed class Admission(ProtocolContext context, WriteQueue queue)
     private (WriteStatus Status, string? Reason)? Refusal(
         ICaller caller, WriteRequest request, long space, Conditions conditions)
     {
-        // The gRPC endpoint of an older node cannot say who it is.
-        if (AccessRules.WritesReservedKeys(caller.Share.Principal, request)
-            && !(conditions.Status.Access.IsEmpty && conditions.View?.Followers.HasOlder(Header.AccessVersion) == true))
-        {
-            return conditions.View is null || conditions.View.Followers.OlderThan(Header.AccessVersion) is not null
-                ? (WriteStatus.Busy, null)
-                : (WriteStatus.Invalid, AccessRules.ReservedKeys);
-        }
-
-        if (request.NeedsNewBuild)
-        {
-            // The members of the next view are not known yet, or the log has yet to say where key history begins.
-            if (conditions.View is null || conditions.Status.LacksHistory) return (WriteStatus.Busy, null);
-            // Once the cluster has users, no member that is older than them can be in-sync.
-            var version = new LogEntry(conditions.Epoch, request).Version;
-            if ((conditions.Status.Access.IsEmpty || version > Header.AccessVersion)
-                && conditions.View.Followers.OlderThan(version) is { } older)
-            {
-                return (WriteStatus.Busy,
-                    $"{older} runs an older version that does not support this request; upgrade it first");
-            }
-        }
-
+        if (AccessRules.WritesReservedKeys(caller.Share.Principal, request))
+            return (WriteStatus.Invalid, AccessRules.ReservedKeys);
+        // The members of the next view are not known yet, or the log has yet to say where key history begins.
+        if (request.NeedsNewBuild && (conditions.View is null || conditions.Status.LacksHistory))
+            return (WriteStatus.Busy, null);
         if (space > 0 && !context.HasBug(InjectedBugs.QuotaIgnored)
             && conditions.Status.Space.Refusal(space, queue.ReservedSpace, conditions.Shortages) is { } noSpace
             && !AccessRules.ChangesCatalogue(caller.Share.Principal, request))

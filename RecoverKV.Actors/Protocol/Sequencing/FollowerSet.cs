@@ -45,10 +45,6 @@ internal sealed class FollowerSet
     /// <summary>Whether a replica has been heard that is neither in-sync nor an observer.</summary>
     public bool HasLearner => _all.Exists(follower => !follower.IsInSync && !_view.HasObserver(follower.Member.Node));
 
-    /// <summary>R12: an in-sync member that has not reported a version with the commands of R13; null if there is
-    /// none. Until then the cluster only does what the older version can.</summary>
-    public NodeId? OlderMember => OlderThan(Header.CommandsVersion);
-
     /// <summary>R12: the peer protocol versions that have been reported.</summary>
     public (NodeId Node, int Version)[] Versions =>
         [.. _all.Where(follower => follower.Version > 0).Select(follower => (follower.Member.Node, follower.Version))];
@@ -57,21 +53,6 @@ internal sealed class FollowerSet
     public MemberShortage[] Shortages => Array.Exists(InSync, static f => f.Lacks != Lack.None)
         ? [.. InSync.Where(f => f.Lacks != Lack.None).Select(f => new MemberShortage(f.Member.Node, f.Lacks))]
         : [];
-
-    /// <summary>R12: an in-sync member that has not reported at least this version; null if there is none.</summary>
-    public NodeId? OlderThan(int version)
-    {
-        if (_view.Roster is not null && version <= Header.MembershipVersion) return null;
-        foreach (var follower in InSync)
-            if (follower != Own && follower.Version < version) return follower.Member.Node;
-        return null;
-    }
-
-    /// <summary>R12: whether any replica has reported a version below this one.</summary>
-    public bool HasOlder(int version) => _all.Exists(follower => follower.Version > 0 && follower.Version < version);
-
-    /// <summary>R12: whether every replica that is known has reported at least this version.</summary>
-    public bool AllSupport(int version) => _all.TrueForAll(follower => follower.Version >= version);
 
     /// <summary>The progress of a replica; null if it is not known.</summary>
     public FollowerProgress? Find(MemberId member)

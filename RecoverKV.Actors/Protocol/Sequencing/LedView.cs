@@ -80,7 +80,6 @@ internal sealed class LedView
     {
         var round = Grants.BeginRound();
         pace.BeginRound(this, round);
-        var wantsSurvey = pace.WantsSurvey && Followers.AllSupport(Header.ReadIndexVersion);
         _committedAtRounds.Enqueue(Batches.Committed);
         if (_committedAtRounds.Count > RecentRounds) _committedAtRounds.Dequeue();
         var slice = Digests.BeginRound(round, Batches.Committed);
@@ -90,7 +89,7 @@ internal sealed class LedView
             var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice)
             {
                 Version = Header.NewestVersion,
-                WantsSurvey = wantsSurvey,
+                WantsSurvey = pace.WantsSurvey,
                 Exclusion = Followers.Latest(node) is { } follower ? returns.ExclusionOf(follower) : Exclusion.None,
             };
             _context.Replicate(node, heartbeat);

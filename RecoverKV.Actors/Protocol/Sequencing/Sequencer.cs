@@ -255,8 +255,7 @@ internal sealed class Sequencer
     }
 
     private void ReportStatus(LedView view) => _context.TellReplica(new SequencerOutput.Status(
-        view.Epoch, view.OpensAt, view.StalledDisks is not null, view.Followers.OlderMember is not null,
-        view.Followers.Versions, view.Followers.Shortages)
+        view.Epoch, view.OpensAt, view.StalledDisks is not null, view.Followers.Versions, view.Followers.Shortages)
     {
         Excluded = view.Excluded,
     });

@@ -20,11 +20,10 @@ internal abstract record SequencerOutput(Epoch Epoch)
     /// <param name="Epoch">The epoch of the view.</param>
     /// <param name="OpensAt">R8: nothing is committed before this time.</param>
     /// <param name="IsBlocked">Whether stalled disks keep writes from being committed.</param>
-    /// <param name="HasOlderMember">R12: whether an in-sync member may not know the commands of R13.</param>
     /// <param name="Versions">R12: the peer protocol versions that nodes have reported in this view.</param>
     /// <param name="Shortages">The in-sync members that are out of space.</param>
     public sealed record Status(
-        Epoch Epoch, TimeSpan OpensAt, bool IsBlocked, bool HasOlderMember, (NodeId Node, int Version)[] Versions,
+        Epoch Epoch, TimeSpan OpensAt, bool IsBlocked, (NodeId Node, int Version)[] Versions,
         MemberShortage[] Shortages) : SequencerOutput(Epoch)
     {
         /// <inheritdoc cref="LedView.Excluded"/>

@@ -16,22 +16,14 @@ internal sealed class Upkeep(
     private (long Number, Uid? Uid)? _clockEntry;
 
     /// <summary>Whether this node can log the passing of time and expire leases now.</summary>
-    public bool CanExpireLeases => leadership.Status is { HasOlderMember: false } status && CanLogTime(status);
+    public bool CanExpireLeases => leadership.Status is { } status && CanLogTime(status);
 
-    /// <summary>R12: the peer protocol version that all nodes are known to support; 0 if one has not reported any.
-    /// Nodes that are not in-sync count too, because an older one could not catch up with a log that has newer
-    /// commands.</summary>
-    public int CommonVersion => context.Nodes.Min(VersionOf);
-
-    /// <summary>R12: the peer protocol version that a node has reported; 0 if it has not.</summary>
-    public int ReportedVersion(NodeId node) => _versions.GetValueOrDefault(node);
-
-    // No node can take part in a cluster whose roster it cannot read.
-    private int VersionOf(NodeId node) => Math.Max(ReportedVersion(node), log.View.Roster?.PeerVersion ?? 0);
+    /// <summary>R12: the peer protocol version that all nodes are known to support. It is at least that of 0.3.0,
+    /// because older nodes cannot connect. Nodes that are not in-sync count too, because they could not catch up with a
+    /// log that has newer commands.</summary>
+    public int CommonVersion => context.Nodes.Min(node => _versions.GetValueOrDefault(node, Header.ReadIndexVersion));
 
     private bool IsCaughtUp => machine.Applied >= log.View.FirstUid.Previous;
-
-    private bool AllKnowLeaseClock => CommonVersion >= Header.LeaseClockVersion;
 
     /// <summary>The sequencer has reported its status in the view that this node leads.</summary>
     /// <param name="status">The status.</param>
@@ -75,7 +67,7 @@ internal sealed class Upkeep(
     {
         machine.Leases.Observe(context.Now);
         machine.Compaction.Sweep();
-        if (leadership.Status is { HasOlderMember: false } status && !service.IsLeaving) ProposeCleanUp(status);
+        if (leadership.Status is { } status && !service.IsLeaving) ProposeCleanUp(status);
         if (leadership.IsLeading && _clockEntry?.Uid <= log.Committed)
         {
             _clockEntry = null;
@@ -98,7 +90,6 @@ internal sealed class Upkeep(
     private void ProposeClockEntry()
     {
         if (_clockEntry is not null || leadership.Status is not { } status || !CanLogTime(status)) return;
-        if (!machine.Leases.IsClockRunning && !AllKnowLeaseClock) return;
         if (machine.Leases.NextClockEntry(context.Now) is not { } entry) return;
         _clockEntry = (entry.Number, null);
         leadership.Propose([entry]);

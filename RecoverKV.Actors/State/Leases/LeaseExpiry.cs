@@ -35,9 +35,6 @@ internal sealed class LeaseExpiry
         };
     }
 
-    /// <summary>Whether the lease clock has started, or an entry that starts it may yet be committed.</summary>
-    public bool IsClockRunning => _clock.IsRunning;
-
     /// <summary>Whether a request that is not applied yet grants or ends one of these leases, or may change who can
     /// renew them.</summary>
     public static bool Concerns(Uid uid, WriteRequest request, HashSet<long> leases) => request.Command switch

@@ -17,6 +17,7 @@ namespace RecoverKV.Specs.Network;
 public sealed class ConnectionAcceptorSpec : IAsyncLifetime
 {
     private const string OtherSecret = "another secret than theirs";
+    private const string UpgradePath = "to 0.3.0 first, or stop all nodes and upgrade them together";
     private static readonly TimeSpan Limit = BarePeer.Limit;
     private static readonly byte[] Nonce = new byte[16];
     private readonly Neighbours _nodes = new("a", "b", "c");
@@ -55,6 +56,40 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
         await ProveAsync(peer, _nodes.ListenerContext("b").Proof(accepts: false, knock, response.Nonce));
         Assert.Equal(HandshakeRequest.Version, (await peer.WelcomeAsync())!.Version);
         await AssertToldOnlyOfAsync(peer);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_node_without_the_release_mark_gets_in_unless_a_probe_finds_it_older_than_0_3_0(bool isOlder)
+    {
+        using var listener = Listen("b");
+        using var peer = await ConnectAsync();
+        var (knock, response) = await HelloAsync(peer, h => h with { Space = "" });
+        await ProveAsync(peer, _nodes.ListenerContext("b").Proof(accepts: false, knock, response.Nonce));
+        await peer.WelcomeAsync();
+        await peer.SendAsync(AkkaFrames.Associate(_nodes["b"]));
+
+        Assert.Equal(isOlder, await AnswerAsync(listener, isOlder) is not null);
+
+        if (!isOlder)
+        {
+            await AssertToldOnlyOfAsync(peer);
+            return;
+        }
+
+        Assert.Null(await peer.NextAsync());
+        Assert.Contains(UpgradePath, _context.Refusal, StringComparison.Ordinal);
+        await AssertToldOfNobodyAsync();
+    }
+
+    [Fact]
+    public async Task A_node_older_than_0_3_0_is_not_connected_to_and_both_sides_learn_the_upgrade_path()
+    {
+        using var listener = Listen("b");
+        var associating = AssociateAsync("b");
+        Assert.Contains(UpgradePath, await AnswerAsync(listener, isOlder: true), StringComparison.Ordinal);
+        await AssertFailsAsync(associating, UpgradePath);
     }
 
     [Fact]
@@ -450,7 +485,8 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     private static async Task<(HandshakeRequest HandshakeRequest, HandshakeResponse HandshakeResponse)> HelloAsync(
         BarePeer peer, Func<HandshakeRequest, HandshakeRequest>? change = null)
     {
-        var knock = new HandshakeRequest(Role.Node, From: "b", To: "a", Nonce: RandomNumberGenerator.GetBytes(16));
+        var knock = new HandshakeRequest(
+            Role.Node, From: "b", To: "a", Nonce: RandomNumberGenerator.GetBytes(16), Space: NodeHandshake.ReleaseMark);
         knock = change?.Invoke(knock) ?? knock;
         await peer.SendAsync(knock.Encode());
         var response = (await peer.WelcomeAsync())!;
@@ -486,6 +522,16 @@ public sealed class ConnectionAcceptorSpec : IAsyncLifetime
     {
         var inbound = Assert.IsType<InboundAssociation>(await _told.Reader.ReadAsync().AsTask().WaitAsync(Limit));
         Assert.Equal(peer.Port, inbound.Association.RemoteAddress.Port);
+    }
+
+    // Accepts a connection as b. An older release skips the field for a key space.
+    private async Task<string?> AnswerAsync(TcpListener listener, bool isOlder)
+    {
+        var (peer, knock) = await BarePeer.AcceptAsync(listener);
+        using var _ = peer;
+        return await NodeHandshake.AcceptAsync(
+            peer.Stream, peer.Incoming, _nodes.ListenerContext("b"), isOlder ? knock with { Space = "" } : knock,
+            default);
     }
 
     private TcpListener Listen(string node)

@@ -118,9 +118,10 @@ public sealed class PeerFilterSpec : IAsyncLifetime
             byte[][] frames =
                 [AkkaFrames.To(Daemon, payload), AkkaFrames.Select(payload, "system", "cluster", "core", "daemon")];
             Assert.All(frames, frame => Assert.True(_ofPool.LetsPass(frame)));
-            // An older release sends them to the replica's system, which is no reason to complain.
-            Assert.All(frames, frame => Assert.False(_filter.LetsPass(frame)));
             Assert.Empty(_complaints);
+            Assert.All(frames, frame => Assert.False(_filter.LetsPass(frame)));
+            Assert.Equal(frames.Length, _complaints.Count);
+            _complaints.Clear();
             AssertDropped(AkkaFrames.To("/user/node", payload), "/user/node");
             AssertDropped(AkkaFrames.To("/system/clusters", payload), "/system/clusters");
             AssertDropped(AkkaFrames.To("/system/cluster", payload), "/system/cluster");

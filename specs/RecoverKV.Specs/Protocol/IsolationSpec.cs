@@ -56,6 +56,9 @@ public sealed class IsolationSpec
         fresh.HealFrom();
         fresh.Receive(1, Beat(1, echo: fresh.Now + Ms(3000), committed: 0));
         fresh.Receive(1, new Commit(E(1), U(4)));
+        // It does not hear from the next sequencer, so it cannot ask for a read index.
+        fresh.Receive(2, new InstallView(View(2, 2, 3, [1, 2], (1, 1), (2, 5))));
+        fresh.DiskCatchesUp();
         fresh.Wait(3000);
         Reads(fresh, "k1").Exactly(Given.Reads(Ann, null, age: 1));
     }

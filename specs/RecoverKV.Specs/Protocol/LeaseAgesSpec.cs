@@ -156,16 +156,12 @@ public sealed class LeaseAgesSpec
     }
 
     [Fact]
-    public void R12_the_clock_starts_only_when_every_node_knows_it_including_those_that_are_not_in_sync()
+    public void R13_the_clock_starts_although_a_node_has_never_been_heard_from()
     {
         var kit = Sequencer([1, 2], log: 1);
         kit.Run(120, 1, 2);
-        kit.Receive(3, Ack(kit, 2, round: 1, contiguous: 0) with { Version = 3, CutOff = true });
         kit.Submit(Ann, WriteRequestCodec.Create(1, 2, 0, [], command: Create(isKey: false)));
         kit.AllAcknowledge(2);
-        Assert.Empty(Entries(kit.Run(2000, 2, 2)));
-
-        kit.Receive(3, Ack(kit, 2, round: 2, contiguous: 0) with { CutOff = true });
         var effects = kit.Run(10, 2, 2);
         Assert.True(Assert.Single(Entries(effects)).IsTakeover);
         Assert.Equal(4, Header.VersionOf(Assert.Single(effects.SentTo(2).OfType<Append>())));

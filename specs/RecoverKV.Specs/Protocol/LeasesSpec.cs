@@ -75,7 +75,7 @@ public sealed class LeasesSpec
         var kit = Zombie([]);
         kit.Receive(1, Beat(1, echo: kit.Now)).Exactly(To(1, Ack(kit, 1, round: 1, contiguous: 0)));
         Assert.Equal(NodeMode.Zombie, kit.Mode);
-        kit.Read(Ann, "k").Exactly(RefusesRead(Ann));
+        kit.Read(Ann, "k").Exactly(To(1, new ReadIndexRequest(E(1), CoreKit.Run, 1)));
     }
 
     [Fact]
@@ -109,7 +109,8 @@ public sealed class LeasesSpec
     [Fact]
     public void R5_a_reading_is_echoed_when_a_round_begun_after_its_arrival_has_a_majority()
     {
-        var kit = Sequencer();
+        // Its pauses would otherwise start a survey.
+        var kit = Sequencer(options: o => o with { ToleratedDelay = Ms(5000) });
         HeartbeatAck AckAt(long round, int clock) => new(E(2), round, 55, Ms(clock), U(0), U(0));
 
         // Round 1 began with the view. Its acknowledgement makes a majority, but the reading came after its begin.

@@ -283,24 +283,6 @@ public class MembershipSpec
     }
 
     [Fact]
-    public void Changes_wait_for_every_upgrade_except_that_of_a_dead_node_that_is_being_removed()
-    {
-        var cluster = new LinkedCores(3);
-        cluster.Tamper = (header, message) => message is HeartbeatAck ack && header.From.Node == Node(3)
-            ? ack with { Version = Header.CommandsVersion }
-            : message;
-        cluster.Wait(200);
-        var verdict = cluster.Ask(Add, "n4");
-        Assert.Equal(NeedsUpgrade, verdict.Status);
-        Assert.StartsWith("n3 runs an older release", verdict.Reason, StringComparison.Ordinal);
-
-        cluster.CutOff.Add(3);
-        cluster.Wait(2000);
-        Assert.Equal(NeedsUpgrade, cluster.Ask(Add, "n4").Status);
-        Assert.Equal(Done, cluster.Ask(Remove, "n3").Status);
-    }
-
-    [Fact]
     public void A_roster_survives_the_journal()
     {
         var roster = new Roster

@@ -104,27 +104,6 @@ public sealed class ObserversSpec
         Assert.True(cluster.View.HasObserver(Node(4)));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void The_first_observer_waits_for_the_upgrade_of_every_node(bool hasRoster)
-    {
-        var cluster = new LinkedCores(3);
-        cluster.Tamper = (header, message) => message is HeartbeatAck ack && header.From.Node == Node(3)
-            ? ack with { Version = Header.AccessVersion }
-            : message;
-        cluster.Wait(200);
-        if (hasRoster) Assert.Equal(Done, cluster.Ask(Add, "n5").Status);
-        Assert.Equal(
-            new MembershipVerdict(
-                NeedsUpgrade, "n3 runs an older release that does not support observers; upgrade all nodes first"),
-            cluster.Ask(AddObserver, "n4"));
-
-        cluster.Tamper = (_, message) => message;
-        cluster.Wait(200);
-        Assert.Equal(Done, cluster.Ask(AddObserver, "n4").Status);
-    }
-
     // The observer is the node after the members.
     private static LinkedCores Observed(int members)
     {

@@ -92,23 +92,19 @@ public sealed class ReadIndexSpec
         for (var i = 0; i < 20; i++)
         {
             kit.Wait(100);
-            kit.Receive(1, Beat(1, kit.Now, committed: 1000) with { Version = Header.ReadIndexVersion });
+            kit.Receive(1, Beat(1, kit.Now, committed: 1000));
         }
 
         kit.Read(Ann, "k2").Exactly(RefusesRead(Ann));
     }
 
     [Fact]
-    public void Nothing_is_asked_of_an_older_sequencer_even_if_its_predecessor_was_newer()
+    public void A_new_view_refuses_the_reads_that_wait_for_an_index()
     {
         var kit = Outside();
         kit.Read(Ann, "k2");
         var view = View(2, 2, 3, [1, 2], (1, 1), (2, 4));
         kit.Receive(2, new InstallView(view)).Exactly(RefusesRead(Ann), Journals(new ViewAccepted(view, [], U(3))));
-        kit.DiskCatchesUp();
-        kit.Receive(2, Beat(2, kit.Now, committed: 3));
-        kit.Read(Ann, "k2").Exactly(RefusesRead(Ann));
-        Assert.DoesNotContain(kit.Wait(500), Sends<ReadIndexRequest>);
     }
 
     [Fact]
@@ -169,7 +165,7 @@ public sealed class ReadIndexSpec
     private static CoreKit Outside(Func<ProtocolOptions, ProtocolOptions>? options = null)
     {
         var kit = Zombie([Batch(1, 1, 3)], options);
-        kit.Receive(1, Beat(1, kit.Now, committed: 3) with { Version = Header.ReadIndexVersion });
+        kit.Receive(1, Beat(1, kit.Now, committed: 3));
         return kit;
     }
 

@@ -175,30 +175,6 @@ public sealed class SlownessSpec
         cluster.Until(() => cluster.InSync == "n1 n2 n3", within: 75_000);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void There_is_no_survey_until_an_older_node_is_upgraded(bool isAway)
-    {
-        var cluster = Writing(3);
-        var (version, newest) = (Header.AccessVersion, 0);
-        cluster.Tamper = (header, message) =>
-        {
-            newest = Math.Max(newest, header.Version);
-            return message is HeartbeatAck ack && header.From == Member(3) ? ack with { Version = version } : message;
-        };
-        cluster.Wait(500);
-        if (isAway) cluster.CutOff.Add(3);
-        Inject(cluster, Fault.Distance, node => node == 1);
-        cluster.Wait(15_000);
-        cluster.CutOff.Clear();
-        cluster.Wait(5000);
-        Assert.Equal((1, Header.OldestVersion), (cluster.Sequencer, newest));
-
-        version = Header.NewestVersion;
-        cluster.Until(() => cluster.InSync == "n2 n3", within: 10_000);
-    }
-
     [Fact]
     public void A_distant_member_counts_when_a_near_one_is_removed()
     {
@@ -208,19 +184,6 @@ public sealed class SlownessSpec
         cluster.Wait(2000);
         Assert.Equal(MembershipStatus.Done, cluster.Ask(MembershipAction.Remove, "n2").Status);
         Assert.Equal(("n1 n3", "n1 n3"), (cluster.Members, cluster.InSync));
-    }
-
-    [Fact]
-    public void An_older_member_leaves_only_for_a_long_delay_because_it_cannot_serve_outside()
-    {
-        var cluster = Writing(3);
-        cluster.Tamper = (header, message) => message is HeartbeatAck ack && header.From == Member(3)
-            ? ack with { Version = Header.AccessVersion }
-            : message;
-        Inject(cluster, Fault.Distance, node => node == 3);
-        cluster.StaysInView(20_000);
-        cluster.Delay = (from, to) => from == 3 || to == 3 ? 100 : 0;
-        cluster.Until(() => cluster.InSync == "n1 n2", within: 10_000);
     }
 
     private static LinkedCores Writing(int members, int? toleratedDelay = null)

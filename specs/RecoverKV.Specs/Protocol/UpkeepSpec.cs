@@ -16,34 +16,52 @@ public sealed class UpkeepSpec
             .SelectMany(f => f.Batch.Requests).Select(r => r.Command).OfType<Command>(),
     ];
 
-    // n3 has never been heard from, so the lease clock does not run: LeaseAgesSpec covers that.
+    // Lets time pass, commits the entries of the lease clock, and returns the other proposals.
+    private static List<Command> Pass(CoreKit kit, int milliseconds, int follower = 2)
+    {
+        List<Command> others = [];
+        for (var passed = 0; passed < milliseconds; passed += 10)
+        {
+            others.AddRange(
+                Proposed(kit.Run(10, kit.Core.Applied.Value, follower)).Where(c => c is not AdvanceLeaseClock));
+            if (others.Count == 0) CommitAll(kit);
+        }
+
+        return others;
+    }
+
+    private static void CommitAll(CoreKit kit)
+    {
+        kit.DiskCatchesUp();
+        kit.AllAcknowledge(kit.Core.Contiguous.Value);
+    }
+
     private static CoreKit WithLease()
     {
         var kit = Sequencer([1, 2], log: 1);
-        // With a heartbeat's answers it knows what builds the others have.
         kit.Run(120, 1, 2);
         kit.Submit(Ann, Grant);
         kit.AllAcknowledge(2);
         return kit;
     }
 
-    private static LeaseState KeepAlive(CoreKit kit)
+    private static LeaseState? KeepAlive(CoreKit kit)
     {
         kit.Core.Ask(kit.Now, Ann, new LeaseRequest(1, LeaseQuestion.KeepAlive, [7]));
-        var answer = kit.Core.Effects.OfType<Effect.AnswerLeases>().Single().Reply;
+        var answer = kit.Core.Effects.OfType<Effect.AnswerLeases>().SingleOrDefault()?.Reply;
         kit.Core.Effects.Clear();
-        return Assert.Single(answer.Leases);
+        return answer is null ? null : Assert.Single(answer.Leases);
     }
 
     [Fact]
     public void R13_a_lease_ends_by_the_log_once_its_time_is_over()
     {
         var kit = WithLease();
-        Assert.Empty(Proposed(kit.Run(490, 2, 2)));
-        var end = Assert.IsType<EndLeases>(Assert.Single(Proposed(kit.Run(20, 2, 2))));
+        Assert.Empty(Pass(kit, 490));
+        var end = Assert.IsType<EndLeases>(Assert.Single(Pass(kit, 20)));
         Assert.Equal((7, 2), Assert.Single(end.Leases));
         Assert.NotNull(kit.Core.State.Leases.Find(7));
-        kit.AllAcknowledge(3);
+        CommitAll(kit);
         Assert.Null(kit.Core.State.Leases.Find(7));
     }
 
@@ -51,12 +69,15 @@ public sealed class UpkeepSpec
     public void R13_a_lease_that_is_kept_alive_has_its_whole_time_again()
     {
         var kit = WithLease();
-        kit.Run(400, 2, 2);
-        Assert.Equal((500, 500), KeepAlive(kit) is var s ? (s.TimeToLive, s.Left) : default);
-        Assert.Empty(Proposed(kit.Run(490, 2, 2)));
-        Assert.IsType<EndLeases>(Assert.Single(Proposed(kit.Run(20, 2, 2))));
+        Pass(kit, 200);
+        // The first renewal waits for the log.
+        Assert.Null(KeepAlive(kit));
+        Pass(kit, 200);
+        Assert.Equal((500, 500), KeepAlive(kit) is { } s ? (s.TimeToLive, s.Left) : default);
+        Assert.Empty(Pass(kit, 490));
+        Assert.IsType<EndLeases>(Assert.Single(Pass(kit, 20)));
         // It is ending: who hears now that it lives would rely on it.
-        Assert.Equal(0, KeepAlive(kit).TimeToLive);
+        Assert.Equal(0, KeepAlive(kit)?.TimeToLive);
     }
 
     [Fact]
@@ -64,7 +85,7 @@ public sealed class UpkeepSpec
     {
         var kit = WithLease();
         kit.Later(400);
-        Assert.Empty(Proposed(kit.Run(380, 2, 2)));
+        Assert.Empty(Pass(kit, 380));
     }
 
     [Fact]
@@ -76,8 +97,8 @@ public sealed class UpkeepSpec
         kit.Receive(1, new Handover(E(1)));
         kit.Succeed(2, [Member(3)], [Member(3)], View1(), contiguous: 2);
         // n1 has not promised: it may answer for a second, and the lease has half a second from then on.
-        Assert.Empty(Proposed(kit.Run(1490, 2, 3)));
-        Assert.IsType<EndLeases>(Assert.Single(Proposed(kit.Run(20, 2, 3))));
+        Assert.Empty(Pass(kit, 1490, follower: 3));
+        Assert.IsType<EndLeases>(Assert.Single(Pass(kit, 20, follower: 3)));
     }
 
     [Fact]
@@ -112,18 +133,14 @@ public sealed class UpkeepSpec
     }
 
     [Fact]
-    public void R13_an_unbounded_transaction_needs_members_that_know_it()
+    public void R12_the_common_version_is_that_of_the_oldest_node()
     {
         var kit = Sequencer(log: 9);
-        var command = new Transaction([], [], []) { IsUnbounded = true };
-        var request = WriteRequestCodec.Create(1, 10, 0, [], command: command);
+        Assert.Equal(Header.ReadIndexVersion, kit.Core.CommonVersion);
         kit.Run(120, 9, 2, 3);
-        kit.Receive(3, Ack(kit, 2, round: 2, contiguous: 9) with { Version = Header.CommandsVersion });
-        Assert.Equal(Header.CommandsVersion, kit.Core.CommonVersion);
-        Assert.Contains(
-            kit.Submit(Ann, request),
-            e => e is Effect.AnswerWrite { Answer: { Status: WriteStatus.Busy, Text: not null } });
-        Assert.Equal(Header.UnboundedVersion, new LogEntry(E(2), request).Version);
+        Assert.Equal(Header.NewestVersion, kit.Core.CommonVersion);
+        kit.Receive(3, Ack(kit, 2, round: 2, contiguous: 9) with { Version = Header.NewestVersion - 1 });
+        Assert.Equal(Header.NewestVersion - 1, kit.Core.CommonVersion);
     }
 
     [Fact]
@@ -138,16 +155,5 @@ public sealed class UpkeepSpec
         Assert.Contains(
             kit.Submit(Ann, WriteRequestCodec.Create(1, 3, 0, [], command: new GrantLease(7, 500))),
             e => e is Effect.AnswerWrite { Answer.Status: WriteStatus.Busy });
-    }
-
-    [Fact]
-    public void R13_until_all_members_have_this_build_there_is_nothing_that_the_old_one_does_not_know()
-    {
-        var kit = Sequencer(log: 9, options: o => o with { HistoryTime = Ms(100) });
-        kit.Receive(3, Ack(kit, 2, round: 1, contiguous: 9) with { Version = 2 });
-        Assert.Contains(
-            kit.Submit(Ann, WriteRequestCodec.Create(1, 10, 0, [], command: new GrantLease(7, 500))),
-            e => e is Effect.AnswerWrite { Answer: { Status: WriteStatus.Busy, Text: not null } });
-        Assert.Empty(Proposed(kit.Run(500, 9, 2)));
     }
 }

@@ -11,33 +11,20 @@ public sealed class UsersSpec
     private readonly Caller _admin = As(Principal.Node);
     private long _number = 100;
 
-    [Fact]
-    public void Users_wait_until_all_members_are_upgraded()
-    {
-        Report(Header.MembershipVersion);
-        var answer = AnswerOf(_kit.Submit(_admin, Change(AccessAction.AddUser, 1)));
-        Assert.Equal(WriteStatus.Busy, answer.Status);
-        Assert.Contains("older version", answer.Text);
-    }
-
     [Theory]
-    [InlineData(Header.AccessVersion, false, false)]
-    [InlineData(Header.AccessVersion, true, true)]
-    [InlineData(Header.MembershipVersion, false, true)]
-    public void The_reserved_prefix_is_the_endpoints_unless_an_older_one_may_need_it(
-        int version, bool isEndpoint, bool isLogged)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_the_endpoint_writes_the_reserved_prefix(bool isEndpoint)
     {
-        Report(version);
         var caller = As(isEndpoint ? new Principal(PrincipalKind.GrpcEndpoint) : Principal.Anonymous);
         var effects = _kit.Submit(caller, Write(1, "\0grpc-client/1"));
-        Assert.Equal(isLogged, effects.OfType<Effect.Journal>().Any());
-        if (!isLogged) Assert.Contains("reserved for the gRPC endpoint", AnswerOf(effects).Text);
+        Assert.Equal(isEndpoint, effects.OfType<Effect.Journal>().Any());
+        if (!isEndpoint) Assert.Contains("reserved for the gRPC endpoint", AnswerOf(effects).Text);
     }
 
     [Fact]
     public void Entries_name_their_sender_only_from_the_first_change_of_users_on()
     {
-        Report(Header.AccessVersion);
         Assert.Null(Logged(_kit.Submit(_admin, Write(1, "k"))).Principal);
         _kit.AllAcknowledge(2);
         Assert.Equal(Principal.Node, Logged(_kit.Submit(_admin, Change(AccessAction.AddUser, 1))).Principal);
@@ -79,7 +66,6 @@ public sealed class UsersSpec
     // Returns a session of the administrator.
     private long Enable()
     {
-        Report(Header.AccessVersion);
         var session = Commit(WriteRequestCodec.Create(0, 1, 0, []));
         foreach (var action in new[] { AccessAction.AddUser, AccessAction.GrantRole, AccessAction.Enable })
             Commit(Change(action, session));
@@ -91,12 +77,6 @@ public sealed class UsersSpec
     {
         _kit.Submit(_admin, request);
         return AnswerOf(_kit.AllAcknowledge(_kit.Core.Applied.Value + 1)).Uid;
-    }
-
-    private void Report(int version)
-    {
-        var beat = _kit.WaitFor(Sends<Heartbeat>).SentTo(2).OfType<Heartbeat>().Single();
-        foreach (var node in new[] { 2, 3 }) _kit.Receive(node, Ack(_kit, 2, beat.Round, 1) with { Version = version });
     }
 
     private WriteRequest Write(long session, string key) =>

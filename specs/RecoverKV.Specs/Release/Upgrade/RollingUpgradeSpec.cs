@@ -17,13 +17,17 @@ namespace RecoverKV.Specs.Release;
 [Trait(Tier.Name, Tier.Full)]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
+    private const string UpgradePath = "to 0.3.0 first, or stop all nodes and upgrade them together";
+
     private readonly TemporaryFolder _folder = new();
     private readonly List<ReleasedApplication> _applications = [];
     private readonly List<RecoverKvClient> _spaces = [];
+    private readonly List<int> _spacePorts = [];
+    private readonly Dictionary<(UpgradedNode Node, int Port), EtcdApplication> _etcdApplications = [];
     private UpgradedNode[] _nodes = [];
     private List<UpgradedNode> _members = [];
     private EarlierRelease _release = null!;
-    private EtcdApplication? _etcdApplication;
+    private UpgradedNode? _spare;
     private RecoverKvClient _client = null!;
     private string[] _login = [];
 
@@ -32,79 +36,24 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     public Task InitializeAsync() => Task.CompletedTask;
 
     [EarlierReleaseFact]
-    public async Task A_cluster_of_0_1_1_is_upgraded_rolled_back_and_reshaped_under_load_without_a_failed_call()
+    public async Task A_cluster_of_0_1_1_is_refused_and_is_upgraded_by_a_full_stop()
     {
         await StartClusterAsync("0.1.1");
-        await StartApplicationAsync();
-        var last = await SequencerAsync();
-        var others = _members.Except([last]).ToList();
-
-        await RestartAsync(others[0], upgrade: true);
-        await AssertRefusesNewFeaturesAsync(others[0]);
-        // Before its first checkpoint, a node is rolled back with its data.
-        await RestartAsync(others[0], upgrade: false);
-
-        foreach (var node in others) await RestartAsync(node, upgrade: true);
-        // The node that still runs the earlier release hands over when it stops.
-        await RestartAsync(last, upgrade: false);
-        var upgraded = await SequencerAsync();
-        Assert.NotEqual(last, upgraded);
-        await AssertRefusesNewFeaturesAsync(upgraded);
-        await RollsBackFromItsPeersAfterACheckpointAsync(upgraded);
-
-        await RestartAsync(upgraded, upgrade: true);
-        await RestartAsync(last, upgrade: true);
-        Assert.True((await CompareManyKeysAsync(last)).Succeeded);
+        await RefuseAndUpgradeTogetherAsync();
+        Assert.True((await CompareManyKeysAsync(_members[0])).Succeeded);
         await SucceedsAsync("limits raise --max-value 1536KiB");
         await ReplaceAsync(await SequencerAsync(), upgrade: true);
         await FinishAsync();
     }
 
     [EarlierReleaseFact]
-    public async Task A_cluster_of_0_2_0_with_users_and_changed_members_is_upgraded_under_load_without_a_failed_call()
+    public async Task A_cluster_of_0_2_0_with_users_and_changed_members_is_refused_and_is_upgraded_by_a_full_stop()
     {
         await StartClusterAsync("0.2.0");
         await EnableAuthAsync();
-        await StartApplicationAsync();
         await ReplaceAsync(_members[0], upgrade: false);
-        var (first, last, joined) = (_members[0], _members[1], _members[2]);
-        using var etcd = new EtcdClient(last.EtcdPort);
-        _etcdApplication = new EtcdApplication(etcd.With(await etcd.LoginAsync("app", "app-password")), "etcd/key");
-
-        // An old sequencer with one new follower, which is rolled back, and then copies the state from old nodes.
-        await MoveSequencerAsync(last);
-        await RestartAsync(first, upgrade: true);
-        await RestartAsync(first, upgrade: false);
-        await RestartWithoutDataAsync(first, upgrade: true);
-        Assert.Equal(last, await SequencerAsync());
-
-        // A new sequencer with two old followers.
-        await MoveSequencerAsync(first);
-        await AssertSharesAccessAsync(first);
-        await AssertRefusesSpacesAsync(last);
-
-        // An old sequencer with two new followers.
-        await RestartAsync(joined, upgrade: true);
-        await MoveSequencerAsync(last);
-        await AssertSharesAccessAsync(last);
-        await AssertRefusesSpacesAsync(last);
-
-        // A new sequencer with one old follower, which copies the state from new nodes.
-        await MoveSequencerAsync(joined);
-        await _etcdApplication.FinishAsync();
-        _etcdApplication = null;
-        await RestartWithoutDataAsync(last, upgrade: false);
-        await AssertRefusesSpacesAsync(last);
-
-        // An old and a new node elect a sequencer, and are the only quorum.
-        await joined.KillAsync();
-        await ProgressAsync();
-        joined.StartCurrent();
-        await SettleAsync();
-
-        await RestartAsync(last, upgrade: true);
-        await AssertSharesAccessAsync(last);
-        await ReplaceAsync(first, upgrade: true);
+        await RefuseAndUpgradeTogetherAsync();
+        await AssertSharesAccessAsync(_members[0]);
         await AssertServesSpacesAsync();
         await FinishAsync();
     }
@@ -116,11 +65,17 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");
-        var spare = await StartSpareAsync();
+        _spare = await StartSpareAsync();
         var (first, second, last) = (_members[0], _members[1], _members[2]);
 
-        // A new controller creates a space on old nodes. Then the old release opens what the new one has written.
+        // A new spare and a new follower work with old sequencers.
+        await MoveSequencerAsync(last);
+        await RestartSpareAsync(upgrade: true);
         await RestartAsync(first, upgrade: true);
+        await AssertSharesAccessAsync(last);
+        await RestartSpareAsync(upgrade: false);
+
+        // A new controller creates a space on old nodes. Then the old release opens what the new one has written.
         await MoveSequencerAsync(first);
         await StartSpaceAsync("newer");
         await AssertSharesAccessAsync(first);
@@ -130,19 +85,27 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         // A new node gets the catalogue and all replicas from old nodes.
         await RestartWithoutDataAsync(first, upgrade: true);
         await RestartAsync(second, upgrade: true);
+        await MoveSequencerAsync(last);
 
         // An old and a new node are the only quorum of every space.
         await MoveSequencerAsync(second);
+        await FinishEtcdAtAsync(second);
         await second.KillAsync();
         await ProgressAsync();
         second.StartCurrent();
         await SettleAsync();
 
         await RestartAsync(last, upgrade: true);
-        await spare.StopAsync();
-        spare.StartCurrent();
-        await Poll.UntilAsync(() => RunAsync($"status {spare.Name}"), run => run.Code == 0);
-        Assert.Equal("kept", (await RunAsync("get key --space spared")).Output.Trim());
+        await RestartSpareAsync(upgrade: true);
+
+        // The whole pool goes back, and forward again. Each time, the first node follows sequencers of the other
+        // release in every space.
+        foreach (var upgrade in new[] { false, true })
+        {
+            foreach (var node in _members) await RestartAsync(node, upgrade);
+            await RestartSpareAsync(upgrade);
+        }
+
         await AssertServesSpacesAsync();
         await FinishAsync();
     }
@@ -165,13 +128,54 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         _members = [.. _nodes[..3]];
         foreach (var node in _members)
         {
-            node.Configure(_members);
+            node.Configure(_members, version == "0.3.0" ? $"etcd.space-port-offset = {OffsetOf(node)}" : "");
             Start(node, upgrade: false);
         }
 
         _client = await RunningNodes.ConnectAsync(ports[..3]);
         await UntilAliveAsync();
         await WriteManyKeysAsync();
+    }
+
+    private async Task RefuseAndUpgradeTogetherAsync()
+    {
+        await StartApplicationAsync();
+        var early = _members[^1];
+        await early.StopAsync();
+        Start(early, upgrade: true);
+        await Poll.UntilAsync(() => _members.TrueForAll(node => node.Lines.Any(NamesPath)));
+        await Poll.UntilAsync(() => RunAsync($"status {early.Name}"), run => run.Code != 0 && NamesPath(run.Output));
+        var applied = (await StatusAsync()).Single(node => node.Node == early.Name).AppliedUid;
+        await ProgressAsync();
+        Assert.Equal(applied, (await StatusAsync()).Single(node => node.Node == early.Name).AppliedUid);
+        await RestartAsync(early, upgrade: false);
+        await FinishAsync();
+        Assert.Single(_applications).Dispose();
+        _applications.Clear();
+
+        var keys = (await StatusAsync())[0].Keys;
+        await Task.WhenAll(_members.Select(node => node.StopAsync()));
+        foreach (var node in _members) Start(node, upgrade: true);
+        await UntilAliveAsync();
+        await UntilInEverySpaceAsync(nodes => nodes.All(node => node.Keys == keys));
+        // The application counts from zero.
+        await _client.DeleteAsync(KeyRange.Prefix("count/"));
+        await StartApplicationAsync();
+
+        // The table of `status` wraps its lines.
+        static bool NamesPath(string text) =>
+            string.Join(' ', text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
+                .Contains(UpgradePath, StringComparison.Ordinal);
+    }
+
+    private async Task RestartSpareAsync(bool upgrade)
+    {
+        await FinishEtcdAtAsync(_spare!);
+        await _spare!.StopAsync();
+        Start(_spare, upgrade);
+        if (upgrade) await Poll.UntilAsync(() => RunAsync($"status {_spare.Name}"), run => run.Code == 0);
+        await SettleAsync();
+        Assert.Equal("kept", (await RunAsync("get key --space spared")).Output.Trim());
     }
 
     private Task StartApplicationAsync(string? space = null)
@@ -182,7 +186,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task StartSpaceAsync(string space)
     {
-        await _client.CreateSpaceAsync(space, new() { QuotaBytes = 64 << 20 }, new("app", "app-password"));
+        _spacePorts.Add(Ports.Next(_nodes.Length));
+        await _client.CreateSpaceAsync(
+            space, new() { QuotaBytes = 64 << 20, EtcdPort = _spacePorts[^1] }, new("app", "app-password"));
         _spaces.Add(await RecoverKvClient.ConnectAsync(
             _members.Select(node => node.Address), LoginOf("app") with { Space = space }));
         await UntilAliveAsync();
@@ -193,7 +199,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     private async Task<UpgradedNode> StartSpareAsync()
     {
         var spare = Newcomer;
-        spare.ConfigureToJoin(_members[0], "--spare", "--set", "recoverkv.memory-limit=1GiB");
+        spare.ConfigureToJoin(
+            _members[0], "--spare", "--set", "recoverkv.memory-limit=1GiB",
+            "--set", $"recoverkv.etcd.space-port-offset={OffsetOf(spare)}");
         Start(spare, upgrade: false);
         await Poll.UntilAsync(() => _client.ListPoolNodesAsync(), nodes => nodes is [_, _, _, { Problem: null }]);
         var free = (await _client.ListPoolNodesAsync())[3].CapacityBytes;
@@ -214,6 +222,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task FinishAsync()
     {
+        foreach (var node in _members) await FinishEtcdAtAsync(node);
         foreach (var keys in await Task.WhenAll(_applications.Select(application => application.FinishAsync())))
             output.WriteLine($"An application read back {keys} keys.");
         await UntilInEverySpaceAsync(nodes => nodes.DistinctBy(n => (n.AppliedUid, n.Digest)).Count() == 1);
@@ -253,23 +262,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         }
     }
 
-    private async Task AssertRefusesSpacesAsync(UpgradedNode old)
-    {
-        CommandRun[] runs =
-        [
-            await RunAsync("space create tenant --quota 16MiB"),
-            // This login is valid in the default space, so only the name of the space prevents the write.
-            await CommandRun.OfAsync(["put", "stray", "1", "--space", "tenant", .. _login, "--contact", old.Address]),
-        ];
-        foreach (var (code, _, error) in runs)
-        {
-            Assert.NotEqual(0, code);
-            Assert.Contains("upgrade", error, StringComparison.OrdinalIgnoreCase);
-        }
-
-        Assert.Null((await _client.GetManyAsync(["stray"]))[0].Version);
-    }
-
     private async Task AssertServesSpacesAsync()
     {
         await _client.CreateSpaceAsync("tenant", new() { QuotaBytes = 16 << 20 }, new("root", "root-password"));
@@ -285,18 +277,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         Assert.Equal(node, await SequencerAsync());
     }
 
-    private async Task RollsBackFromItsPeersAfterACheckpointAsync(UpgradedNode node)
-    {
-        await _client.CheckpointAsync(node.Name);
-        await node.StopAsync();
-        node.StartEarlier(_release);
-        Assert.NotEqual(0, await node.ExitCodeAsync());
-
-        Directory.Move(node.Data, $"{node.Data}.upgraded");
-        node.StartEarlier(_release);
-        await SettleAsync();
-    }
-
     private async Task ReplaceAsync(UpgradedNode original, bool upgrade)
     {
         var newcomer = Newcomer;
@@ -309,28 +289,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         _members.Remove(original);
         await SettleAsync();
         await original.StopAsync();
-        await SettleAsync();
-    }
-
-    private async Task AssertRefusesNewFeaturesAsync(UpgradedNode upgraded)
-    {
-        string[] commands =
-        [
-            $"member add {Newcomer.Name} {Newcomer.Address}",
-            $"member remove {upgraded.Name}",
-            $"member replace {upgraded.Name} {Newcomer.Name} {Newcomer.Address}",
-            "limits raise --max-value 1536KiB",
-        ];
-        foreach (var command in commands)
-        {
-            var (code, _, error) = await RunAsync(command);
-            Assert.NotEqual(0, code);
-            Assert.Contains("upgrade", error, StringComparison.OrdinalIgnoreCase);
-        }
-
-        var refusal = await Assert.ThrowsAsync<RpcException>(() => CompareManyKeysAsync(upgraded));
-        output.WriteLine(refusal.Status.Detail);
-        Assert.Contains("until every node has been upgraded", refusal.Status.Detail, StringComparison.Ordinal);
         await SettleAsync();
     }
 
@@ -365,6 +323,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         var files = Directory.GetFiles(node.Data, "identity", SearchOption.AllDirectories);
         Assert.Equal(1 + _spaces.Count, files.Length);
         var identities = Array.ConvertAll(files, File.ReadAllText);
+        await FinishEtcdAtAsync(node);
         await node.StopAsync();
         Start(node, upgrade);
         await SettleAsync();
@@ -373,6 +332,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task RestartWithoutDataAsync(UpgradedNode node, bool upgrade)
     {
+        await FinishEtcdAtAsync(node);
         await node.StopAsync();
         Directory.Delete(node.Data, recursive: true);
         Start(node, upgrade);
@@ -391,8 +351,25 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     {
         await UntilAliveAsync();
         await ProgressAsync();
-        if (_etcdApplication is not null) await _etcdApplication.ProgressAsync();
+        if (_spare is null) return;
+        foreach (var node in _members.Append(_spare))
+        {
+            foreach (var port in _spacePorts.Select(first => first + OffsetOf(node)).Append(node.EtcdPort))
+                _etcdApplications[(node, port)] = _etcdApplications.GetValueOrDefault((node, port)) ?? new(port);
+        }
+
+        await Task.WhenAll(_etcdApplications.Values.Select(application => application.ProgressAsync()));
     }
+
+    // Calls end with the node that serves them, and the spare may forward its own to any.
+    private async Task FinishEtcdAtAsync(UpgradedNode node)
+    {
+        var ending = _etcdApplications.Keys.Where(key => key.Node == node || key.Node == _spare).ToList();
+        await Task.WhenAll(ending.Select(key => _etcdApplications[key].FinishAsync()));
+        foreach (var key in ending) _etcdApplications.Remove(key);
+    }
+
+    private int OffsetOf(UpgradedNode node) => Array.IndexOf(_nodes, node);
 
     private Task UntilAliveAsync() => UntilInEverySpaceAsync(
         nodes => nodes.Count == _members.Count && nodes.All(n => n.Mode == NodeMode.Alive

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using RecoverKV.Chaos;
 using RecoverKV.Specs.Monitoring;
@@ -32,7 +33,10 @@ internal sealed class UpgradedNode(
     public int ProcessId => _process!.Id;
 
     /// <summary>Whether it has logged the start of a state transfer since it was started.</summary>
-    public bool HasCopiedState { get; private set; }
+    public bool HasCopiedState => Lines.Any(line => line.Contains("StateTransferStarted", StringComparison.Ordinal));
+
+    /// <summary>The lines that it has logged since it was started.</summary>
+    public ConcurrentQueue<string> Lines { get; } = [];
 
     private string[] EtcdOptions => ["--set", "recoverkv.etcd.enabled=on", "--set", $"recoverkv.etcd.port={etcdPort}"];
 
@@ -90,7 +94,7 @@ internal sealed class UpgradedNode(
     private void Start(string[] command)
     {
         _process?.Dispose();
-        HasCopiedState = false;
+        Lines.Clear();
         _process = Process.Start(Commands.Of([.. command, .. Settings, "--stop-with-stdin"]))!;
         _process.OutputDataReceived += Log;
         _process.ErrorDataReceived += Log;
@@ -102,6 +106,6 @@ internal sealed class UpgradedNode(
     {
         if (line.Data is null) return;
         output.WriteLine($"{name}: {line.Data}");
-        if (line.Data.Contains("StateTransferStarted", StringComparison.Ordinal)) HasCopiedState = true;
+        Lines.Enqueue(line.Data);
     }
 }
