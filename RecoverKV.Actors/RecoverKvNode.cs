@@ -187,11 +187,11 @@ public sealed class RecoverKvNode : IAsyncDisposable
     // In this order, because a cluster whose root has a password no longer counts as new.
     private async Task ChangeAccessAsync()
     {
-        var link = new LocalLink(Settings, () => this);
+        var writer = new NodeWriter(() => this, Principal.Node);
         if (InitialRoot.Of(Settings) is { } root)
-            await root.RunAsync(link, Access, Logging.GetLogger(System, typeof(InitialRoot)).Write, _owner.End)
+            await root.RunAsync(writer, Access, Logging.GetLogger(System, typeof(InitialRoot)).Write, _owner.End)
                 .ConfigureAwait(false);
-        await new RootReset(link, _folder, Logging.GetLogger(System, typeof(RootReset)).Write)
+        await new RootReset(writer, _folder, Logging.GetLogger(System, typeof(RootReset)).Write)
             .RunAsync(_owner.End).ConfigureAwait(false);
     }
 

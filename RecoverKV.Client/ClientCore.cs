@@ -11,7 +11,7 @@ namespace RecoverKV.Client;
 /// <summary>
 /// A client without its network, threads and timer: what calls and messages do. It is given all that it takes from
 /// outside, so that the simulator runs the same code. Thread-safe, but for <see cref="Received"/>: one message at a
-/// time, except for replies to writes.
+/// time.
 /// </summary>
 internal sealed class ClientCore
 {
@@ -60,15 +60,13 @@ internal sealed class ClientCore
     /// <param name="from">The node; null if no view has named it.</param>
     internal void Received(IClientMessage message, NodeRoute? from)
     {
-        Principal? principal = null;
-        if (message is Forwarded forwarded) (principal, message) = forwarded;
         var now = _clock();
         from?.Heard(now);
         switch (message)
         {
             case WriteReplies replies:
                 Map.Offer(replies.View, from);
-                Writes.Receive(replies, from, principal);
+                Writes.Receive(replies, from);
                 break;
             case ReadReplies replies:
                 Map.Offer(replies.View, from);
@@ -80,7 +78,7 @@ internal sealed class ClientCore
                 break;
             case WatchReplies replies:
                 Map.Offer(replies.View, from);
-                Watches.Receive(replies, from, principal);
+                Watches.Receive(replies, from);
                 break;
             case LeaseReply reply:
                 Map.Offer(reply.View, from);

@@ -11,11 +11,10 @@ internal sealed class ClientSource : IAsyncDisposable
     private readonly IReadOnlyList<string>? _contactPoints;
     private readonly RecoverKvClientOptions _options;
     private readonly bool _followsNewCluster;
-    private readonly Func<Task<RecoverKvClient>>? _borrow;
-    private Task<RecoverKvClient> _connected = null!;
+    private Task<RecoverKvClient>? _connected;
     private volatile string? _lastFailure;
 
-    /// <summary>Starts to connect.</summary>
+    /// <summary>Starts to connect. A front's client starts with its first use, because it has a thread.</summary>
     /// <param name="contactPoints">The nodes to ask first.</param>
     /// <param name="options">The options of the client.</param>
     /// <param name="followsNewCluster">Whether to connect again when the nodes have become a different cluster, which
@@ -24,15 +23,11 @@ internal sealed class ClientSource : IAsyncDisposable
     {
         (_contactPoints, _followsNewCluster) = (contactPoints, followsNewCluster);
         _options = options with { DefersLoginFailure = true };
-        _connected = ConnectAsync(contactPoints);
+        if (options.Home is null) _connected = ConnectAsync(contactPoints);
     }
 
     /// <summary>Provides a client that its owner has connected and will dispose.</summary>
     internal ClientSource(RecoverKvClient client) => (_options, _connected) = (client.Options, Task.FromResult(client));
-
-    /// <summary>Provides a client that another source owns and may replace.</summary>
-    internal ClientSource(Func<Task<RecoverKvClient>> current, RecoverKvClientOptions options) =>
-        (_borrow, _options) = (current, options);
 
     /// <inheritdoc cref="RecoverKvClientOptions.UserSetting"/>
     internal string? UserSetting => _options.UserSetting;
@@ -48,12 +43,13 @@ internal sealed class ClientSource : IAsyncDisposable
     {
         get
         {
-            if (_borrow is not null) return _borrow();
             lock (_gate)
             {
                 if (_followsNewCluster && _connected is { IsCompletedSuccessfully: true, Result.IsReplaced: true })
                     _connected = ReplaceAsync(_connected);
-                return _connected;
+                if (_connected is not null) return _connected;
+                // It must not keep the context of the call that happens to start it.
+                using (ExecutionContext.SuppressFlow()) return _connected = ConnectAsync(_contactPoints!);
             }
         }
     }
@@ -77,10 +73,9 @@ internal sealed class ClientSource : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_borrow is not null) return;
         await _end.CancelAsync().ConfigureAwait(false);
         Task<RecoverKvClient> last;
-        lock (_gate) last = _connected;
+        lock (_gate) last = _connected ??= Task.FromCanceled<RecoverKvClient>(_end.Token);
         await ((Task)last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (last.IsCompletedSuccessfully && _contactPoints is not null) await CloseAsync(last).ConfigureAwait(false);
         _end.Dispose();

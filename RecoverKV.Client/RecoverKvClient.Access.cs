@@ -8,7 +8,7 @@ namespace RecoverKV.Client;
 // Users, roles and the switch for authentication.
 public sealed partial class RecoverKvClient
 {
-    private AccessQuestions AccessQuestions => new(Map, Requests, _clock, _options.Deadline);
+    private AccessQuestions AccessQuestions => new(Map, _core.PendingRequests, _clock, _options.Deadline);
 
     /// <summary>Enables authentication. From then on, each request needs a user whose roles allow it.</summary>
     /// <exception cref="UserManagementException">There is no user <c>root</c> with the role <c>root</c>.</exception>

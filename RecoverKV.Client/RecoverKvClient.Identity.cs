@@ -29,7 +29,8 @@ public sealed partial class RecoverKvClient
             var probe = new LoginProbe(_options.MaySendPasswordTo(node.Host) ? _login?.Request : null);
             try
             {
-                (await Dialer.ConnectAsync(node, Loop, tls, false, probe, _options.SpaceOnWire, null, cancellation)
+                (await Dialer.ConnectAsync(
+                        node, Loop, tls, false, probe, _options.SpaceOnWire, cancellation: cancellation)
                     .ConfigureAwait(false)).Close();
                 if (probe.Status != LoginStatus.Unavailable)
                     return new ClientIdentity(_options.User, certificate, probe.Status);

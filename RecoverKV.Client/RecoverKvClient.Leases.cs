@@ -101,7 +101,7 @@ public sealed partial class RecoverKvClient
 
     internal LeaseKeeper LeaseKeeper => _core.Leases;
 
-    private LeaseQuestions LeaseQuestions => new(Map, Requests, _clock, _options.Deadline);
+    private LeaseQuestions LeaseQuestions => new(Map, _core.PendingRequests, _clock, _options.Deadline);
 
     /// <summary>Nobody relies on a lease any more; it ends by itself.</summary>
     internal void Lose(KeptLease lease) => _core.Leases.Release(lease);

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Diagnostics;
@@ -19,8 +18,8 @@ public sealed partial class RecoverKvClient
     private readonly TaskCompletionSource _found = new();
     private readonly ContactPoint[] _contacts;
     private readonly PasswordLogin? _login;
-    private readonly StrongBox<int> _disposed = new();
-    private RecoverKvClientOptions _options;
+    private readonly RecoverKvClientOptions _options;
+    private int _disposed;
 
     // The contact points, and then the latest addresses to which nodes have redirected this client.
     private volatile ContactPoint[] _candidates;
@@ -28,7 +27,7 @@ public sealed partial class RecoverKvClient
     private RecoverKvClient(RecoverKvClientOptions options, ContactPoint[] contacts)
     {
         (_options, _contacts, _candidates) = (options, contacts, contacts);
-        var local = options.LocalNode;
+        var local = options.Home;
         var idleSweep = TimeSpan.FromMilliseconds(local is null ? Timing.IdleSweep : Timing.FrontIdleSweep);
         _sweeps = new SweepTimer(Loop, idleSweep, Sweep, IsIdle);
         _poolQueue = new PoolQueue(Loop, _sweeps.Wake);
@@ -41,15 +40,15 @@ public sealed partial class RecoverKvClient
             Replaced = ConnectionReplaced,
             Redirected = Redirected,
             Space = options.SpaceOnWire,
+            IsFront = local is not null,
+            AddressOf = node => node == local?.Address ? local.Listener : node,
         };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
-        (_core.Map.AskContacts, _core.Map.LocalNode) = (AskContacts, local);
-        _core.Map.ReliesOnLocalNode = local is not null && options.SpaceOnWire.Length > 0;
+        (_core.Map.AskContacts, _core.Map.LoginFailure) = (AskContacts, () => _connections.Login?.Failure);
+        _core.Watches.IsCutOff = local?.IsCutOff;
         if (options.Zone is not null || local is not null)
             _core.Map.Preference = new ReadPreference(options.Zone, local?.Address);
-        _core.Map.LoginFailure = () => _connections.ForwarderFailure ?? _connections.Login?.Failure;
-        if (local is not null) _connections.Forward(local, options.Delegation!, _core.Writes);
         _sweeps.Wake();
     }
 
@@ -67,7 +66,7 @@ public sealed partial class RecoverKvClient
         [.. Map.Table!.All.Where(node => node.IsStranger).Select(node => node.Where.ToString()).Union(original)];
 
     /// <summary>Whether it was disposed of.</summary>
-    internal bool IsDisposed => Volatile.Read(ref _disposed.Value) != 0;
+    internal bool IsDisposed => Volatile.Read(ref _disposed) != 0;
 
     /// <summary>Why a node refused the client's password, as a sentence; null if none did.</summary>
     internal string? LoginFailure => _login?.Failure is { } failure ? $"T{failure[1..]}." : null;
@@ -76,7 +75,7 @@ public sealed partial class RecoverKvClient
 
     private long Deadline => _clock() + (long)_options.Deadline.TotalMilliseconds;
 
-    private Administration Admin => new(Map, Requests, _clock, _options.Deadline, _options.ChaosSecret);
+    private Administration Admin => new(Map, _core.PendingRequests, _clock, _options.Deadline, _options.ChaosSecret);
 
     /// <summary>
     /// Closes the client. Each pending call fails with <see cref="NotDoneException"/> or, if it is a write that may
@@ -86,7 +85,7 @@ public sealed partial class RecoverKvClient
 
     private async Task CloseAsync()
     {
-        if (_principal is not null || Interlocked.Exchange(ref _disposed.Value, 1) != 0) return;
+        if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
         _core.Close("the client was closed.");
         // Closing a socket while the loop waits for it would reset the connection.
         await Loop.YieldAsync().ConfigureAwait(false);
@@ -162,7 +161,7 @@ public sealed partial class RecoverKvClient
     private bool LacksSpace(ContactPoint node) =>
         _connections.Failure(node)?.Contains(SpaceName.Unknown, StringComparison.Ordinal) == true;
 
-    /// <summary>Called with one message at a time, except for a local node's replies to writes.</summary>
+    /// <summary>Called with one message at a time.</summary>
     private void Received(IClientMessage message, ContactPoint from)
     {
         var route = Map.Find(from);

@@ -1,5 +1,4 @@
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client;
 
@@ -15,17 +14,4 @@ public sealed partial class RecoverKvClient
         Map.WantView();
         return broken;
     }
-
-    /// <summary>Whether all nodes are known to support a version of the peer protocol. It takes up to a second to
-    /// return false.</summary>
-    internal Task<bool> AllNodesSupportAsync(int version, CancellationToken cancellation) => ClientCall.Run(async () =>
-    {
-        for (var round = 0; round < 20 && View.CommonVersion < version; round++)
-        {
-            foreach (var node in Map.Table!.Nodes) _connections.Send(node.Where, new ClusterViewRequest(0));
-            await Loop.DelayAsync(50, cancellation).ConfigureAwait(false);
-        }
-
-        return View.CommonVersion >= version;
-    });
 }

@@ -7,7 +7,7 @@ namespace RecoverKV.Client;
 // The members, the sequencer and the limits of the cluster.
 public sealed partial class RecoverKvClient
 {
-    private MembershipRequests MembershipRequests => new(Map, Requests, _clock, _options.Deadline);
+    private MembershipRequests MembershipRequests => new(Map, _core.PendingRequests, _clock, _options.Deadline);
 
     /// <summary>Lists the members and learners of the cluster.</summary>
     /// <param name="consistency"><see cref="ReadConsistency.Linearizable"/> asks the sequencer. The other levels return
@@ -195,7 +195,7 @@ public sealed partial class RecoverKvClient
     /// <summary>The sequencer's view or, without linearizable consistency, the newest that the client has.</summary>
     internal Task<ClusterView> ReadViewAsync(ReadConsistency consistency, CancellationToken cancellation)
     {
-        Requests.ThrowIfClosed();
+        _core.PendingRequests.ThrowIfClosed();
         return consistency == ReadConsistency.Linearizable
             ? ClientCall.Run(() => MembershipRequests.ListAsync(cancellation))
             : Task.FromResult(View);

@@ -8,7 +8,7 @@ namespace RecoverKV.Client;
 // Range reads at one revision, and the key history.
 public sealed partial class RecoverKvClient
 {
-    private Pages NewPages(string? node = null) => new(Map, Requests, _clock, _options.Deadline, node);
+    private Pages NewPages(string? node = null) => new(Map, _core.PendingRequests, _clock, _options.Deadline, node);
 
     /// <summary>
     /// Reads a range of keys with their metadata at a single revision: the current one, or an earlier one that has not

@@ -1,28 +1,27 @@
-using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client;
 
-// Writes for the actor API, whose users may number them in sessions of their own (R9). These methods queue the write
-// before they return, so writes enter the pipeline in the order of the calls.
-public sealed partial class RecoverKvClient
+// Where all writes enter the pipeline. The actor API's users may number theirs in sessions of their own (R9).
+public sealed partial class RecoverKvClient : IWriter
 {
     internal RecoverKvClientOptions Options => _options;
 
-    /// <summary>The id of the cluster. It is known once a write has been answered.</summary>
+    /// <inheritdoc cref="IWriter.ClusterId"/>
     internal Guid ClusterId => View.Cluster;
 
-    /// <summary>Opens a session. Its id is the uid of the result.</summary>
-    internal Task<WriteResult> OpenSessionAsync() => _core.Writes.Submit(
-        [], returnPrevious: false, 64, Deadline, CancellationToken.None,
-        callerNumber: new CallerNumber(default, 0, Random.Shared.NextInt64(1, long.MaxValue)),
-        principal: _principal);
+    Guid IWriter.ClusterId => ClusterId;
 
-    /// <summary>Submits a write of one operation.</summary>
-    internal Task<WriteResult> SubmitAsync(WriteOperation operation, bool returnPrevious, CallerNumber? number) =>
-        WriteAllAsync([operation], returnPrevious, CancellationToken.None, callerNumber: number);
+    Task<WriteResult> IWriter.WriteAsync(Write write, CancellationToken cancellation) => write.Operations is []
+        ? SubmitAsync(write, Deadline, cancellation)
+        : _telemetry.Start(write.Operations).Track(SubmitAsync(write, Deadline, cancellation));
 
-    /// <summary>Submits a command.</summary>
-    internal Task<WriteResult> SubmitAsync(Command command, CallerNumber? number) =>
-        DoAsync(command, Deadline, CancellationToken.None, number);
+    private Task<WriteResult> SubmitAsync(
+        Write write, long deadline, CancellationToken cancellation,
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null) =>
+        write.Broken(View, _options.Delegation?.Principal, out var bytes) is { } broken
+            ? Task.FromException<WriteResult>(Refuse(broken))
+            : ForCaller(_core.Writes.Submit(
+                write.Operations, write.ReturnPrevious, bytes, deadline, cancellation, write.Command, fillPrevious,
+                write.Number));
 }

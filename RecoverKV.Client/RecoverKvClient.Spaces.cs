@@ -174,6 +174,7 @@ public sealed partial class RecoverKvClient
         // A hash signs tokens, so it is as secret as its password.
         if (command.PasswordHash is not null) _options.CheckPasswordTargets(Map.Table!.Called.Select(n => n.Where));
         return ClientCall.Run(
-            () => new PoolRequests(Map, Requests, _clock, _options.Deadline).SendAsync(command, cancellation));
+            () => new PoolRequests(Map, _core.PendingRequests, _clock, _options.Deadline)
+                .SendAsync(command, cancellation));
     }
 }

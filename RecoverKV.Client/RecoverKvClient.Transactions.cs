@@ -125,16 +125,8 @@ public sealed partial class RecoverKvClient
         });
 
     /// <summary>Numbers a command and sends it until it is answered.</summary>
-    private Task<WriteResult> DoAsync(
-        Command command, long deadline, CancellationToken cancellation, CallerNumber? callerNumber = null)
-    {
-        var broken = CommandLimits.Broken(command, View, out var bytes);
-        if (!WritesReservedKeys) broken ??= ReservedPrefix.Broken(command);
-        return broken is not null
-            ? Task.FromException<WriteResult>(Refuse(broken))
-            : ForCaller(_core.Writes.Submit(
-                [], false, bytes, deadline, cancellation, command, null, callerNumber, _principal));
-    }
+    private Task<WriteResult> DoAsync(Command command, long deadline, CancellationToken cancellation) =>
+        SubmitAsync(new Write(command), deadline, cancellation);
 
     /// <summary>Executes any command, and returns its result with the revision.</summary>
     internal Task<WriteResult> ExecuteAsync(Command command, CancellationToken cancellation) =>

@@ -32,6 +32,6 @@ public sealed partial class RecoverKvClient
         options ??= new WatchOptions();
         if (options.FromRevision < 0) throw Limits.NoRevision(options.FromRevision);
         if (Limits.Broken(range, View) is { } broken) throw Refuse(broken);
-        return _core.Watches.EventsAsync(range, options, cancellationToken, _principal);
+        return _core.Watches.EventsAsync(range, options, cancellationToken);
     }
 }

@@ -252,22 +252,9 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
 
     private Task<WriteResult> WriteAllAsync(
         WriteOperation[] operations, bool returnPrevious, CancellationToken cancellationToken,
-        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null) =>
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null) =>
         _telemetry.Start(operations).Track(
-            SubmitWriteAsync(operations, returnPrevious, fillPrevious, callerNumber, cancellationToken));
-
-    private Task<WriteResult> SubmitWriteAsync(
-        WriteOperation[] operations, bool returnPrevious, Func<WriteResult, Task<WriteResult>>? fillPrevious,
-        CallerNumber? callerNumber, CancellationToken cancellationToken)
-    {
-        if (!WritesReservedKeys && ReservedPrefix.Broken(operations) is { } reserved)
-            return Task.FromException<WriteResult>(reserved);
-        return Limits.Broken(operations, View, out var bytes) is { } broken
-            ? Task.FromException<WriteResult>(Refuse(broken))
-            : ForCaller(_core.Writes.Submit(
-                operations, returnPrevious, bytes, Deadline, cancellationToken, null, fillPrevious, callerNumber,
-                _principal));
-    }
+            SubmitAsync(new Write(operations, returnPrevious), Deadline, cancellationToken, fillPrevious));
 
     // The pipeline's task is made for the application. If the client itself awaits it, it must continue on the loop.
     private Task<WriteResult> ForCaller(Task<WriteResult> write) =>
@@ -448,7 +435,7 @@ public sealed partial class RecoverKvClient : IRecoverKvClient, IAsyncDisposable
         Key[] keys, ReadConsistency consistency, Func<ReadAnswer, T> result, CancellationToken cancellation)
     {
         if (Limits.Broken(keys, consistency, View) is { } broken) return Task.FromException<T>(Refuse(broken));
-        var read = new PendingRead<T>(keys, consistency, Deadline, result) { Principal = _principal };
+        var read = new PendingRead<T>(keys, consistency, Deadline, result);
         read.CancelWith(cancellation);
         if (_core.Reads.Submit(read)) return read.Task;
         // Nobody gets the task.

@@ -69,9 +69,8 @@ public sealed record RecoverKvClientOptions
     /// <summary>The setting that names the user of a front's client, for errors; null for other clients.</summary>
     internal string? UserSetting { get; init; }
 
-    /// <summary>The node in this process, whose forwarder the client is; null for other clients. A forwarder logs in
-    /// as a node, and makes its calls through <see cref="RecoverKvClient.ActingFor"/>.</summary>
-    internal ILocalNode? LocalNode { get; init; }
+    /// <summary>The node whose front reads through this client; null for other clients.</summary>
+    internal HomeNode? Home { get; init; }
 
     /// <summary>Receives changes of the connections and of the sequencer, or null.</summary>
     internal IClusterListener? Listener { get; init; }

@@ -35,7 +35,7 @@ internal static class Timing
     /// <summary>The time between two sweeps of a client without calls. Each of them asks for the view.</summary>
     internal const int IdleSweep = IdlePoll + 2 * Poll + 1;
 
-    /// <summary>The same for a node's forwarder, which would otherwise keep an idle node awake.</summary>
+    /// <summary>The same for the client of a front, which would otherwise keep an idle node awake.</summary>
     internal const int FrontIdleSweep = 10_000;
 
     /// <summary>If the known nodes have not named a reachable sequencer for this long, the client also asks its contact
@@ -45,13 +45,6 @@ internal static class Timing
     /// <summary>A connection to an address that is not in the view is closed when it has been unused for this long.
     /// It is shorter than <see cref="Connect"/>, so that the name of a contact point is resolved again.</summary>
     internal const int UnusedConnection = 1500;
-
-    /// <summary>The same for a forwarder's connection for a single principal. A watch uses its connection more often,
-    /// because it reports its progress.</summary>
-    internal const int UnusedDirectConnection = 30_000;
-
-    /// <summary>A forwarder forgets the session of a principal that has not written for this long.</summary>
-    internal const int UnusedSession = 600_000;
 
     /// <summary>A silent node is probed this often.</summary>
     internal const int Probe = 200;

@@ -48,7 +48,7 @@ internal sealed class InitialRoot(string name)
             + "disabled, so every client may do everything; run `recoverkv auth enable`";
 
     /// <summary>Submits the steps that are due. It waits for a quorum until the node ends.</summary>
-    public async Task RunAsync(LocalLink node, NodeAccess access, Action<LoggedEvent> log, Task nodeEnded)
+    public async Task RunAsync(NodeWriter node, NodeAccess access, Action<LoggedEvent> log, Task nodeEnded)
     {
         using var stop = new CancellationTokenSource();
         var running = SubmitAsync(node, access, new RepeatedProblem(LogEvents.SettingWarning, log), stop.Token);
@@ -61,20 +61,16 @@ internal sealed class InitialRoot(string name)
         state.Users.TryGetValue(step.User, out var user)
         && (step.Action == AccessAction.AddUser ? user.Hash.IsEmpty : user.Roles.Contains(step.Role));
 
-    private async Task SubmitAsync(LocalLink node, NodeAccess access, RepeatedProblem problems, CancellationToken stop)
+    private async Task SubmitAsync(NodeWriter node, NodeAccess access, RepeatedProblem problems, CancellationToken stop)
     {
         while (!await access.RefreshAsync().ConfigureAwait(false) && !access.State.IsEnabled)
             await Task.Delay(Pause, stop).ConfigureAwait(false);
         if (Warning(access.State) is { } warning) problems.Report(warning);
-        if (NextStep(access.State) is null) return;
-        var forwarder = node.StartForwarder();
-        await using var closing = forwarder.ConfigureAwait(false);
         while (NextStep(access.State) is { } step)
         {
             try
             {
-                var client = await forwarder.GetAsync(stop).ConfigureAwait(false);
-                await client.ActingFor(Principal.Node).ExecuteAsync(step, stop).ConfigureAwait(false);
+                await node.ExecuteAsync(step, stop).ConfigureAwait(false);
             }
             catch (UserManagementException e) when (e.Reason == UserManagementError.UserExists)
             {

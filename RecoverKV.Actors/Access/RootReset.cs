@@ -14,7 +14,7 @@ namespace RecoverKV.Actors.Access;
 /// <param name="node">The node.</param>
 /// <param name="folder">Its data directory.</param>
 /// <param name="log">Its log.</param>
-internal sealed class RootReset(LocalLink node, DataFolder folder, Action<LoggedEvent> log)
+internal sealed class RootReset(NodeWriter node, DataFolder folder, Action<LoggedEvent> log)
 {
     /// <summary>The name of the file in the data directory.</summary>
     public const string FileName = "reset-root";
@@ -58,9 +58,7 @@ internal sealed class RootReset(LocalLink node, DataFolder folder, Action<Logged
         {
             var hash = Convert.FromBase64String(await File.ReadAllTextAsync(_file, stop).ConfigureAwait(false));
             if (!PasswordHash.IsValid(hash)) throw new FormatException("it does not hold a password hash");
-            var forwarder = node.StartForwarder();
-            await using var closing = forwarder.ConfigureAwait(false);
-            while (await TrySubmitAsync(forwarder, hash, stop).ConfigureAwait(false) is { } problem)
+            while (await TrySubmitAsync(hash, stop).ConfigureAwait(false) is { } problem)
             {
                 _problems.Report($"Cannot reset the password of root yet: {problem}");
                 await Task.Delay(Pause, stop).ConfigureAwait(false);
@@ -85,12 +83,11 @@ internal sealed class RootReset(LocalLink node, DataFolder folder, Action<Logged
     }
 
     /// <summary>Returns what prevented the change, or null on success. Every step can be repeated.</summary>
-    private static async Task<string?> TrySubmitAsync(ClientSource forwarder, byte[] hash, CancellationToken stop)
+    private async Task<string?> TrySubmitAsync(byte[] hash, CancellationToken stop)
     {
         try
         {
-            var client = await forwarder.GetAsync(stop).ConfigureAwait(false);
-            await SubmitAsync(client.ActingFor(Principal.Node), hash, stop).ConfigureAwait(false);
+            await SubmitAsync(hash, stop).ConfigureAwait(false);
             return null;
         }
         catch (RecoverKvException e)
@@ -99,18 +96,19 @@ internal sealed class RootReset(LocalLink node, DataFolder folder, Action<Logged
         }
     }
 
-    private static async Task SubmitAsync(RecoverKvClient client, byte[] hash, CancellationToken stop)
+    private async Task SubmitAsync(byte[] hash, CancellationToken stop)
     {
         var change = new ChangeAccess(AccessAction.SetPassword) { User = Principal.Root, Hash = hash };
         try
         {
-            await client.ExecuteAsync(change, stop).ConfigureAwait(false);
+            await node.ExecuteAsync(change, stop).ConfigureAwait(false);
         }
         catch (UserManagementException e) when (e.Reason == UserManagementError.UserNotFound)
         {
-            await client.ExecuteAsync(change with { Action = AccessAction.AddUser }, stop).ConfigureAwait(false);
+            await node.ExecuteAsync(change with { Action = AccessAction.AddUser }, stop).ConfigureAwait(false);
         }
 
-        await client.GrantRoleAsync(Principal.Root, Principal.Root, stop).ConfigureAwait(false);
+        var grant = new ChangeAccess(AccessAction.GrantRole) { User = Principal.Root, Role = Principal.Root };
+        await node.ExecuteAsync(grant, stop).ConfigureAwait(false);
     }
 }

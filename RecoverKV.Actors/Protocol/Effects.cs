@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -75,8 +76,27 @@ public abstract record Effect
             new(caller, answer) { Denied = answer.Error == AccessError.PermissionDenied ? request : null };
     }
 
-    /// <summary>These writes have been applied here. Only if <see cref="ReplicaCore.ReportsResults"/>.</summary>
-    internal sealed record Results(IReadOnlyList<State.AppliedWrite> Writes) : Effect;
+    /// <summary>R17: a call of a front has ended, with a response or a failure.</summary>
+    internal sealed record CallEnded(IFrontCall Call) : Effect
+    {
+        public WriteAnswer? Answer { get; init; }
+
+        public LeaseReply? Leases { get; init; }
+
+        /// <summary>Why there is no response.</summary>
+        public string? Failure { get; init; }
+
+        /// <summary>Whether a write without a response may have been applied, or still may be.</summary>
+        public bool MayBeApplied { get; init; }
+    }
+
+    /// <summary>R17: admit and serve what a node, maybe this one, has forwarded. The replies go to
+    /// <see cref="ReplicaCore.Reply"/>.</summary>
+    internal sealed record ServeForwarded(NodeId From, IClientMessage Request) : Effect;
+
+    /// <summary>R17: send a request to a sequencer of 0.3.0, which takes it only as a client's. The replies go to
+    /// <see cref="ReplicaCore.Reply"/>, for this node.</summary>
+    internal sealed record ForwardToOlder(NodeId To, IClientMessage Request) : Effect;
 
     /// <summary>Answer a read.</summary>
     public sealed record AnswerRead(ICaller Caller, ReadAnswer Answer) : Effect;

@@ -1,207 +1,215 @@
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
-/// Bugs that specs inject to prove that the simulator would find them. Only specs can set them.
+/// Bugs that specs inject to prove that the simulator would find them. Only specs can set them, one at a time.
 /// </summary>
-[Flags]
-internal enum InjectedBugs : long
+internal enum InjectedBugs
 {
     None = 0,
 
     /// <summary>R5: reads are answered without a lease.</summary>
-    NoLeaseCheck = 1 << 0,
+    NoLeaseCheck,
 
     /// <summary>R5: a lease counts from when the heartbeat arrives.</summary>
-    LeaseFromArrival = 1 << 1,
+    LeaseFromArrival,
 
     /// <summary>R1, R3: messages of older epochs are taken.</summary>
-    NoEpochGate = 1 << 2,
+    NoEpochGate,
 
     /// <summary>R1: promises are not journalled.</summary>
-    VotesForgotten = 1 << 3,
+    VotesForgotten,
 
     /// <summary>R3: acknowledgements do not wait for the disk.</summary>
-    AcknowledgeBeforeDurable = 1 << 4,
+    AcknowledgeBeforeDurable,
 
     /// <summary>R5: reads do not wait for uncommitted writes to their keys.</summary>
-    PendingReadsServed = 1 << 5,
+    PendingReadsServed,
 
     /// <summary>R7: orphans stay in the log.</summary>
-    OrphansKept = 1 << 6,
+    OrphansKept,
 
     /// <summary>R3: an orphan whose drop is not on disk counts in acknowledgements.</summary>
-    OrphanAcknowledged = 1 << 7,
+    OrphanAcknowledged,
 
     /// <summary>R2: a synchronisation of an epoch that is already accepted is carried out.</summary>
-    LateSynchronization = 1 << 8,
+    LateSynchronization,
 
     /// <summary>R8: the in-sync set shrinks without the promises of a majority.</summary>
-    ShrinkWithoutMajority = 1 << 9,
+    ShrinkWithoutMajority,
 
     /// <summary>R8: commits do not wait for the lease of a dropped member.</summary>
-    NoWaitForLease = 1 << 10,
+    NoWaitForLease,
 
     /// <summary>R9: a new sequencer does not know which requests were executed.</summary>
-    SessionsNotReplicated = 1 << 11,
+    SessionsNotReplicated,
 
     /// <summary>R11: a member whose disk lost its tail is trusted.</summary>
-    AmnesiaTrusted = 1 << 12,
+    AmnesiaTrusted,
 
     /// <summary>R6: gaps beyond the committed uid are filled, from anybody and with whatever epoch.</summary>
-    HealBeyondCommitted = 1 << 13,
+    HealBeyondCommitted,
 
     /// <summary>R1: a member that acknowledged a heartbeat promises another epoch at once.</summary>
-    PromiseUnderLease = 1 << 14,
+    PromiseUnderLease,
 
     /// <summary>R12: messages of another store are taken.</summary>
-    AnyClusterTrusted = 1 << 15,
+    AnyClusterTrusted,
 
     /// <summary>R5: each node goes by its own setting of the lease.</summary>
-    LeaseOfEachNode = 1 << 16,
+    LeaseOfEachNode,
 
     /// <summary>R8: a late copy of an earlier run's acknowledgement is taken for the present run's.</summary>
-    OlderRunBelieved = 1 << 17,
+    OlderRunBelieved,
 
     /// <summary>R7: the history of views is cut at what is committed, whoever lacks it.</summary>
-    HistoryTrimmedTooFar = 1 << 18,
+    HistoryTrimmedTooFar,
 
     /// <summary>R8: a member that is slow but not silent stays in-sync.</summary>
-    SlowMemberKept = 1 << 19,
+    SlowMemberKept,
 
     /// <summary>R11: what counts the facts beside the journal is not looked at.</summary>
-    LossIgnored = 1 << 20,
+    LossIgnored,
 
     /// <summary>R10: a key that changes while a checkpoint is made is in it as it is then, not as it was at the
     /// checkpoint's uid.
     /// </summary>
-    CaptureMovesOn = 1 << 21,
+    CaptureMovesOn,
 
     /// <summary>R10: a checkpoint does not tell in which order sessions were used.</summary>
-    SessionOrderLost = 1 << 22,
+    SessionOrderLost,
 
     /// <summary>R10: a checkpoint counts before the journal has the facts that it has seen.</summary>
-    CheckpointBeforeJournal = 1 << 23,
+    CheckpointBeforeJournal,
 
     /// <summary>R10: what a checkpoint knows to be committed is applied while its log is still being
     /// replayed.</summary>
-    CheckpointCommitsEarly = 1 << 24,
+    CheckpointCommitsEarly,
 
     /// <summary>R10: the journal forgets all that a checkpoint has seen, also what is not in it.</summary>
-    CompactedTooFar = 1 << 25,
+    CompactedTooFar,
 
     /// <summary>R10: a replica that took a peer's state gives up what its log had beyond it.</summary>
-    TransferWithoutTail = 1 << 26,
+    TransferWithoutTail,
 
     /// <summary>What adds data is taken without a look at the room that there is.</summary>
-    QuotaIgnored = 1 << 27,
+    QuotaIgnored,
 
     /// <summary>R13: a new sequencer does not give leases their whole time again.</summary>
-    LeaseTimesKept = 1 << 28,
+    LeaseTimesKept,
 
     /// <summary>R13: who was the sequencer and has no lease any more keeps leases alive.</summary>
-    KeepAliveWithoutLease = 1 << 29,
+    KeepAliveWithoutLease,
 
     /// <summary>R13: a lease is kept alive although its end is on its way through the log.</summary>
-    EndingKeptAlive = 1 << 30,
+    EndingKeptAlive,
 
     /// <summary>R13: the end of a lease ends also the next one that has its id.</summary>
-    EndOfAnotherLease = 1L << 31,
+    EndOfAnotherLease,
 
     /// <summary>R13: the keys of a lease that ends stay.</summary>
-    KeysOutliveLease = 1L << 32,
+    KeysOutliveLease,
 
     /// <summary>R10: a checkpoint does not tell which leases have ended since the one before.</summary>
-    EndedLeasesKept = 1L << 33,
+    EndedLeasesKept,
 
     /// <summary>R13: the sequencer gives up history by itself, before the log says so.</summary>
-    CompactedOutOfOrder = 1L << 34,
+    CompactedOutOfOrder,
 
     /// <summary>R13: of a scan as of a revision only the first page is of that revision.</summary>
-    PagesMoveOn = 1L << 35,
+    PagesMoveOn,
 
     /// <summary>R9: a transaction that is sent again is told what there is now.</summary>
-    RetryReadsAnew = 1L << 36,
+    RetryReadsAnew,
 
     /// <summary>R14: who begins to watch does not wait for what may be committed elsewhere.</summary>
-    WatchWithoutWait = 1L << 37,
+    WatchWithoutWait,
 
     /// <summary>R14: who goes on with a watch misses the first revision that it asks for.</summary>
-    WatchBeginsLate = 1L << 38,
+    WatchBeginsLate,
 
     /// <summary>R14: a watch that was ended while it waited begins all the same.</summary>
-    EndedWatchBegins = 1L << 39,
+    EndedWatchBegins,
 
     /// <summary>R14: whether a client takes changes is looked up at each change that is read from history.</summary>
-    TakesSomeChanges = 1L << 40,
+    TakesSomeChanges,
 
     /// <summary>R14: a message that has a part of a revision says that it has all of it.</summary>
-    TornRevision = 1L << 41,
+    TornRevision,
 
     /// <summary>R14: who is late is told to have all that there is, as if it was not.</summary>
-    ProgressOfLate = 1L << 42,
+    ProgressOfLate,
 
     /// <summary>R14: a replica that has had no lease for long keeps its watches.</summary>
-    WatchesLeftBehind = 1L << 43,
+    WatchesLeftBehind,
 
     /// <summary>R1: a replica that starts promises at once, as if no run before it had just acknowledged a
     /// heartbeat.</summary>
-    SilentBeforeStart = 1L << 44,
+    SilentBeforeStart,
 
     /// <summary>R4: reads see the keys that a partly applied request has changed so far.</summary>
-    PartialDeleteVisible = 1L << 45,
+    PartialDeleteVisible,
 
     /// <summary>R13: a new sequencer gives every lease its full time to live, whatever the lease clock says.</summary>
-    LeaseAgesIgnored = 1L << 46,
+    LeaseAgesIgnored,
 
     /// <summary>R13: a keep-alive is answered although the log goes on counting the age of its lease.</summary>
-    RenewalNotLogged = 1L << 47,
+    RenewalNotLogged,
 
     /// <summary>R1, R5: a replica whose sequencer has ended campaigns without waiting for the read leases that it
     /// granted.</summary>
-    NoWaitAfterSequencerEnded = 1L << 48,
+    NoWaitAfterSequencerEnded,
 
     /// <summary>R1, R3: a replica takes batches from its own node's sequencer after it has promised a higher
     /// epoch.</summary>
-    OwnSequencerNotFenced = 1L << 49,
+    OwnSequencerNotFenced,
 
     /// <summary>R13: a request about leases does not wait for writes that the sequencer may have committed without the
     /// replica knowing yet.</summary>
-    LeaseAnswerBeforeCommit = 1L << 50,
+    LeaseAnswerBeforeCommit,
 
     /// <summary>R15: a change of the members, and an election in a joint view, need only a majority of the new
     /// members.</summary>
-    OneMajorityOnly = 1L << 51,
+    OneMajorityOnly,
 
     /// <summary>R15: the promises and heartbeat acknowledgements of learners count towards a majority.</summary>
-    LearnerVotes = 1L << 52,
+    LearnerVotes,
 
     /// <summary>R15: the read lease of a member that has been removed is not waited out.</summary>
-    RemovedLeaseIgnored = 1L << 53,
+    RemovedLeaseIgnored,
 
     /// <summary>R15: a replica that replays its journal keeps the members of the oldest view in it.</summary>
-    OldViewReplayed = 1L << 54,
+    OldViewReplayed,
 
     /// <summary>R16: a watch goes on after its permission has been revoked.</summary>
-    WatchOutlivesPermission = 1L << 55,
+    WatchOutlivesPermission,
 
     /// <summary>R16: any user may use any session.</summary>
-    SessionOwnerIgnored = 1L << 56,
+    SessionOwnerIgnored,
 
     /// <summary>R16: the retry of a transaction reads the key history without a check of its permissions.</summary>
-    RetryNotChecked = 1L << 57,
+    RetryNotChecked,
 
     /// <summary>R16: a linearizable read does not wait for a revocation that may be committed elsewhere.</summary>
-    RevocationNotAwaited = 1L << 58,
+    RevocationNotAwaited,
 
     /// <summary>R2: only a member that is in-sync in its own view is a candidate.</summary>
-    InSyncCandidatesOnly = 1L << 59,
+    InSyncCandidatesOnly,
 
     /// <summary>R5: a replica outside the in-sync set answers a read before it has applied the read index.</summary>
-    ReadIndexNotAwaited = 1L << 60,
+    ReadIndexNotAwaited,
 
     /// <summary>R5: a read uses a read index that was requested before the read arrived.</summary>
-    EarlierReadIndexUsed = 1L << 61,
+    EarlierReadIndexUsed,
 
     /// <summary>R8: a slow sequencer does not hand over.</summary>
-    SlowSequencerKept = 1L << 62,
+    SlowSequencerKept,
+
+    /// <summary>R17: a forwarded write gets a new number when it is sent again after a view change.</summary>
+    ForwardedTwice,
+
+    /// <summary>R17: a forwarded write is answered before this replica has applied it.</summary>
+    ForwardedNotAwaited,
+
+    /// <summary>R17: all writes are forwarded for the principal of the first.</summary>
+    ForwardedAsOther,
 }

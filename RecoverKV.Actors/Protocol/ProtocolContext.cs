@@ -34,7 +34,7 @@ internal sealed class ProtocolContext(ProtocolOptions options)
     public List<Effect> Effects { get; } = [];
 
     /// <summary>Whether a spec has injected this bug.</summary>
-    public bool HasBug(InjectedBugs bug) => (Bugs & bug) != 0;
+    public bool HasBug(InjectedBugs bug) => Bugs == bug;
 
     /// <summary>Takes the nodes and the limits from the view that is accepted or led.</summary>
     public void Follow(View view) => (Nodes, Limits) = view.Roster is { } roster

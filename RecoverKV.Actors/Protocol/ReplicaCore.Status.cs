@@ -27,6 +27,9 @@ public sealed partial class ReplicaCore
     /// <inheritdoc cref="Leadership.HasSequencer"/>
     internal bool HasSequencer => _parts.Leadership.HasSequencer;
 
+    /// <summary>R17: whether a call of a front is open.</summary>
+    internal bool IsForwarding => !_parts.Forwarding.IsIdle;
+
     /// <summary>Every uid up to this one is on disk.</summary>
     public Uid Contiguous => _parts.Log.Contiguous;
 
@@ -150,7 +153,7 @@ public sealed partial class ReplicaCore
     /// lease must not be shorter.</summary>
     internal bool IsSettled(TimeSpan now) =>
         Mode(now) == NodeMode.Alive && now - _parts.ElectionTimer.LastHeartbeat <= 2 * Options.HeartbeatInterval
-        && _parts.Log.LeaseTime >= Options.Lease && !_parts.Survey.IsRunning
+        && _parts.Log.LeaseTime >= Options.Lease && !_parts.Survey.IsRunning && !IsForwarding
         && Applied == _parts.Log.Entries.Held.Highest && !IsDiskFull && !_parts.Service.IsLeaving
         && !_machine.Watches.HasLate && State.History.IsSwept && !(IsSequencer && State.Leases.Count > 0);
 

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -55,13 +56,6 @@ public sealed partial class ReplicaCore
     {
         get => _context.Bugs;
         init => _context.Bugs = State.InjectedBugs = value;
-    }
-
-    /// <summary>Whether the host wants the results of all writes, because this node has forwarded some.</summary>
-    internal bool ReportsResults
-    {
-        get => _parts.Applier.ReportsResults;
-        set => _parts.Applier.ReportsResults = value;
     }
 
     /// <summary>R10: checkpoints, which the host schedules and writes.</summary>
@@ -136,7 +130,9 @@ public sealed partial class ReplicaCore
     /// replica is idle.</summary>
     public void Tick(TimeSpan now)
     {
-        if (_parts.Service.Mismatch is not null || !Begin(now)) return;
+        var isRunning = Begin(now);
+        _parts.Forwarding.Tick();
+        if (_parts.Service.Mismatch is not null || !isRunning) return;
         if (_parts.Service.DataLoss is not null)
         {
             _parts.Departure.Tick();
@@ -214,6 +210,25 @@ public sealed partial class ReplicaCore
         if (_embedded?.TrySubmit(caller, requests) != true) _context.RedirectWrites(caller, requests);
         Settle();
     }
+
+    /// <summary>R17: calls of this node's fronts, in their order.</summary>
+    internal void Forward(TimeSpan now, ReadOnlySpan<IFrontCall> calls)
+    {
+        var isRunning = Begin(now);
+        _parts.Forwarding.Submit(calls);
+        if (isRunning) Settle();
+    }
+
+    /// <summary>R17: a reply to what a node has forwarded.</summary>
+    internal void Reply(TimeSpan now, NodeId to, Forwarded reply)
+    {
+        if (!Begin(now)) return;
+        _context.Send(to, new ForwardReply(View.Epoch, reply));
+        Settle();
+    }
+
+    /// <summary>R17: ends the calls of the fronts, because this replica is about to be discarded.</summary>
+    internal void EndCalls(string reason) => _parts.Forwarding.Stop(reason);
 
     /// <summary>R5: reads that arrived together, each handled as if it had arrived alone.</summary>
     public void Read(TimeSpan now, ICaller caller, ReadConsistency consistency, IReadOnlyList<Read> reads)

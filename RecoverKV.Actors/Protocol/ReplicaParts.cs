@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
@@ -37,11 +38,12 @@ internal sealed class ReplicaParts : IReplicaControl
         Leadership = new Leadership(Service, Log, machine, Quota, Identity, Lease, tellSequencer);
         ClientLeases = new LeaseService(context, Log, machine, Lease, Leadership);
         Upkeep = new Upkeep(context, Service, Log, machine, Quota, Leadership, ClientLeases);
-        Applier = new Applier(context, Log, machine, Lease, Reads, ClientLeases, integrity, Leadership);
+        Forwarding = new Forwarding(context, Log, machine);
+        Applier = new Applier(context, Log, machine, Lease, Reads, ClientLeases, integrity, Leadership, Forwarding);
 
         // Repair.
         var fetches = new FetchTracker(context.Options);
-        Acknowledger = new Acknowledger(context, Journal, Log, Leadership);
+        Acknowledger = new Acknowledger(context, Journal, Log, Leadership, Forwarding);
         Synchronization = new Synchronization(context, Journal, Log);
         Source = new RepairSource(context, Log, Checkpoints, Quota);
         Transfer = new StateTransfer(context, Service, this, Journal, Log, Isolation, fetches);
@@ -53,7 +55,7 @@ internal sealed class ReplicaParts : IReplicaControl
             context, Service, this, Journal, Log, timer, Diagnostics, Reads, Leadership, Applier, Synchronization,
             Gaps);
         Election = new Election(context, Service, Log, timer, Diagnostics, Leadership, Voter);
-        Departure = new Departure(context, Service, Log, Reads, Leadership, Election);
+        Departure = new Departure(context, Service, Log, Reads, Leadership, Forwarding, Election);
         Membership = new MembershipService(context, Service, Log, Lease, Leadership, Election);
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
@@ -79,6 +81,7 @@ internal sealed class ReplicaParts : IReplicaControl
     public Leadership Leadership { get; }
     public LeaseService ClientLeases { get; }
     public Upkeep Upkeep { get; }
+    public Forwarding Forwarding { get; }
     public Applier Applier { get; }
     public Acknowledger Acknowledger { get; }
     public Synchronization Synchronization { get; }

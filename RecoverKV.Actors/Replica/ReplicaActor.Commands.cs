@@ -18,7 +18,6 @@ internal sealed partial class ReplicaActor
     {
         // After a failed recovery, the node is about to stop.
         if (_replay is not null) return;
-        _core.ReportsResults = _owner.Progress.Forwarder is { AwaitsResults: true };
         var deferred = message as AccessGate.Deferred;
         message = deferred?.Request ?? message;
         if (OnRestartCause(message))
@@ -69,6 +68,12 @@ internal sealed partial class ReplicaActor
                 break;
             case SequencerOutput output:
                 _core.Receive(Now, output);
+                break;
+            case FrontInbox inbox:
+                _core.Forward(Now, inbox.Take());
+                break;
+            case PeerFront.Reply reply:
+                _core.Reply(Now, reply.To, reply.Message);
                 break;
             case MemberLags lags:
                 _report.Lags = lags;

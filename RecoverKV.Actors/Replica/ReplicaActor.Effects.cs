@@ -5,7 +5,6 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
-using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
 
@@ -27,7 +26,6 @@ internal sealed partial class ReplicaActor
 
         _archive?.Advance();
         var effects = _core.Effects;
-        IEnumerable<AppliedWrite>? results = null;
         foreach (var effect in effects)
         {
             switch (effect)
@@ -49,8 +47,14 @@ internal sealed partial class ReplicaActor
                 case Effect.AnswerWrite write:
                     _callers.Answer(write.Caller, write.Answer);
                     break;
-                case Effect.Results(var writes):
-                    results = results?.Concat(writes) ?? writes;
+                case Effect.CallEnded ended:
+                    NodeWriter.Complete(ended);
+                    break;
+                case Effect.ServeForwarded(var from, var request):
+                    _gateway.Tell(request, FrontOf(from));
+                    break;
+                case Effect.ForwardToOlder(var to, var request):
+                    ForwardToOlder(to, request);
                     break;
                 case Effect.AnswerRead read:
                     _callers.Answer(read.Caller, read.Answer);
@@ -117,7 +121,6 @@ internal sealed partial class ReplicaActor
         }
 
         effects.Clear();
-        // After the effects, so that whoever waits for a change of the users finds it in NodeAccess.
         _owner.Progress.Advance(_core, Now);
         if (_facts.Count > 0)
         {
@@ -126,8 +129,18 @@ internal sealed partial class ReplicaActor
         }
 
         _callers.Flush(() => ViewFor(0), _gateway);
-        if (results is not null)
-            _owner.Progress.Forwarder!.Applied(_core.Cluster, results.Select(static write => write.Answer));
+    }
+
+    private PeerFront FrontOf(NodeId node) => _fronts.TryGetValue(node, out var front)
+        ? front
+        : _fronts[node] = new PeerFront(node, node == _self.Node, Self);
+
+    private void ForwardToOlder(NodeId to, IClientMessage request)
+    {
+        var own = FrontOf(_self.Node);
+        _olderSequencer ??= new OlderSequencerLink(_settings, reply => own.Tell(reply, ActorRefs.NoSender));
+        if (ViewFor(0).AllNodes.FirstOrDefault(node => node.Node == to.Name) is { } address)
+            _olderSequencer.Send(address, request);
     }
 
     // A response of less than one unit is free, which spares most reads a message.
@@ -151,7 +164,6 @@ internal sealed partial class ReplicaActor
     // Facts are numbered as the journal numbers them.
     private void FactPersisted(Fact fact)
     {
-        _core.ReportsResults = _owner.Progress.Forwarder is { AwaitsResults: true };
         _core.Persisted(Now, LastSequenceNr);
         CarryOut();
     }

@@ -60,6 +60,9 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private readonly NodeAccess _access = NodeAccess.Of(Context.System);
     private readonly NodeHost _host = NodeHost.Of(Context.System);
     private readonly ClientLoad _load = new();
+    private readonly FrontInbox _inbox = new(Context.System, Context.Self);
+    private readonly Dictionary<NodeId, PeerFront> _fronts = [];
+    private OlderSequencerLink? _olderSequencer;
     private readonly Callers _callers;
     private readonly PeerLinks _links;
     private readonly SequencerLink _sequencer;
@@ -200,7 +203,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             _core.HealFrom(Now, peers);
         }
 
-        _owner.Progress.Started(_core);
+        _owner.Progress.Started(_core, _inbox);
         Follow(_core.View);
         CarryOut();
         _room.Tick(Now, isIdle: false);
@@ -219,6 +222,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         _folder.SilentSince = Now;
         _owner.Progress.Stopped();
+        _inbox.Close(_core);
+        _olderSequencer?.Close();
         _callers.EndWatches(_gateway);
         if (_replay is null) _checkpoints.Stop();
         base.PostStop();
@@ -250,6 +255,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);
         _callers.Tick(now);
+        _olderSequencer?.Tick(_core.IsForwarding);
         _load.Tick(now, _core.Committed);
         _owner.Progress.Tick(_core, now);
         if (_folder.Cluster != _core.Cluster) RememberStore();

@@ -1,13 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Actors.Replica;
 
 /// <summary>
-/// What the fronts need to know about their node's replica without asking it: how far it has applied the log, whether
-/// it is still starting, and whether it has lost its cluster. It also holds the forwarder that the replica gives
-/// results to. The replica's actor updates it, and any thread may read it.
+/// What the fronts need to know about their node's replica without asking it: whether it is still starting, whether it
+/// has lost its cluster, and where it takes their calls. The replica's actor updates it, and any thread may read it.
 /// </summary>
 /// <remarks>Time counts only from a tick at which the replica knew no sequencer. A node that was merely busy or paused
 /// therefore handles the waiting heartbeats before it can count as cut off.</remarks>
@@ -18,14 +17,12 @@ internal sealed class ReplicaProgress
     private const int CutOffAfter = 2, CutOffAfterStart = 5;
     private static readonly TimeSpan MinLease = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _gate = new();
-    private readonly PriorityQueue<TaskCompletionSource, long> _waiting = new();
     private volatile CancellationTokenSource _cutOff = new();
     private volatile bool _isStarting = true;
     private volatile bool _lacksSequencer;
     private volatile bool _hasLeft;
-    private WritePipeline? _forwarder;
-    private long _applied;
+    private volatile FrontInbox? _inbox;
+    private TimeSpan _lease;
     private Uid _storedAtStart;
     private TimeSpan? _lackingSince;
 
@@ -43,30 +40,15 @@ internal sealed class ReplicaProgress
     /// <summary>Whether the replica has left its cluster gracefully, and so gets no more writes.</summary>
     public bool HasLeft => _hasLeft;
 
-    /// <summary>The writes of the node's forwarder, which get their results from the replica; null while the node has
-    /// no forwarder.</summary>
-    public WritePipeline? Forwarder => _forwarder;
+    /// <summary>Takes the calls that need the sequencer; null before the first start.</summary>
+    public FrontInbox? Inbox => _inbox;
 
-    /// <summary>Sets <see cref="Forwarder"/>, unless there is one. A further one gets its results from the
-    /// sequencer.</summary>
-    public void ReportTo(WritePipeline forwarder) => Interlocked.CompareExchange(ref _forwarder, forwarder, null);
-
-    /// <summary>Completes when the replica has applied a uid, or <see cref="HasLeft"/>.</summary>
-    public Task AppliedAsync(long uid)
-    {
-        if (Volatile.Read(ref _applied) >= uid) return Task.CompletedTask;
-        var applied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_gate)
-        {
-            if (_applied >= uid || _hasLeft) return Task.CompletedTask;
-            _waiting.Enqueue(applied, uid);
-        }
-
-        return applied.Task;
-    }
+    /// <summary>For how long it is worth waiting for a sequencer.</summary>
+    public TimeSpan Patience => _cutOff.IsCancellationRequested ? TimeSpan.Zero : (1 + CutOffAfter) * _lease;
 
     /// <summary>The replica has replayed its journal.</summary>
-    public void Started(ReplicaCore core) => _storedAtStart = core.Contiguous;
+    public void Started(ReplicaCore core, FrontInbox inbox) =>
+        (_storedAtStart, _lease, _inbox) = (core.Contiguous, Times.Max(core.Options.Lease, MinLease), inbox);
 
     /// <summary>The replica has handled an input.</summary>
     public void Advance(ReplicaCore core, TimeSpan now)
@@ -74,12 +56,6 @@ internal sealed class ReplicaProgress
         if (_isStarting && core.KnownSequencer(now) is not null
             && core.Applied >= Uid.Min(_storedAtStart, core.Contiguous))
             (_lackingSince, _lacksSequencer, _isStarting) = (null, false, false);
-        if (core.Applied.Value == _applied) return;
-        lock (_gate)
-        {
-            Volatile.Write(ref _applied, core.Applied.Value);
-            while (_waiting.TryPeek(out _, out var uid) && uid <= _applied) _waiting.Dequeue().SetResult();
-        }
     }
 
     /// <summary>Time has passed.</summary>
@@ -95,7 +71,7 @@ internal sealed class ReplicaProgress
             return;
         }
 
-        var limit = Times.Max(core.Options.Lease, MinLease) * (_isStarting ? CutOffAfterStart : CutOffAfter);
+        var limit = _lease * (_isStarting ? CutOffAfterStart : CutOffAfter);
         if (now - (_lackingSince ??= now) < limit || _cutOff.IsCancellationRequested) return;
         // Asynchronously, because this runs on the replica's executor.
         _ = _cutOff.CancelAsync();
@@ -107,16 +83,8 @@ internal sealed class ReplicaProgress
     {
         (_isStarting, _lacksSequencer, _lackingSince) = (true, false, null);
         if (_cutOff.IsCancellationRequested) _cutOff = new CancellationTokenSource();
-        Volatile.Write(ref _applied, 0);
     }
 
     /// <summary>The replica has left its cluster gracefully, and its process is about to end.</summary>
-    public void Left()
-    {
-        lock (_gate)
-        {
-            _hasLeft = true;
-            while (_waiting.TryDequeue(out var applied, out _)) applied.SetResult();
-        }
-    }
+    public void Left() => _hasLeft = true;
 }

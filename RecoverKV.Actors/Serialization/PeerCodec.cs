@@ -27,6 +27,8 @@ public static class PeerCodec
         ReadIndexReply => "r",
         Probe => "P",
         ProbeReply => "p",
+        Forward => "W",
+        ForwardReply => "w",
         Fetch => "F",
         Entries => "f",
         Compacted => "K",
@@ -108,6 +110,15 @@ public static class PeerCodec
                 writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(ProbeReplyField.Number, m.Number);
                 break;
+            case Forward m:
+                writer.Int(EpochField, m.Epoch.Value);
+                var field = m.Request is ForwardedWrites ? ForwardField.Writes : ForwardField.Question;
+                writer.AlwaysBytes(field, ClientCodec.Encode(m.Request).Written);
+                break;
+            case ForwardReply m:
+                writer.Int(EpochField, m.Epoch.Value);
+                writer.AlwaysBytes(ForwardReplyField.Reply, ForwardingCodec.Encode(m.Reply).Written);
+                break;
             case Fetch m:
                 writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(FetchField.Id, m.Id);
@@ -177,6 +188,13 @@ public static class PeerCodec
                 case EntriesField.Batches when manifest == "f":
                     (f.Batches ??= []).Add(WireTypes.ReadBatch(reader.Bytes()));
                     break;
+                case ForwardField.Writes when manifest == "W":
+                    f.Forwarded = ForwardingCodec.DecodeWrites(reader.Bytes());
+                    break;
+                case ForwardField.Question when manifest == "W":
+                case ForwardReplyField.Reply when manifest == "w":
+                    f.Forwarded = ForwardingCodec.Decode(reader.Bytes());
+                    break;
                 case StatePageField.Chunk when manifest == "s": f.Chunk = StateCodec.ReadChunk(reader.Bytes()); break;
                 case FetchStateField.After when manifest == "S":
                     f.Cursor = StateCodec.ReadCursor(reader.Bytes());
@@ -229,6 +247,9 @@ public static class PeerCodec
             f.Epoch, f[ReadIndexReplyField.Run], f[ReadIndexReplyField.Number], new Uid(f[ReadIndexReplyField.Index])),
         "P" => new Probe(f.Epoch, f[ProbeField.Number]),
         "p" => new ProbeReply(f.Epoch, f[ProbeReplyField.Number]),
+        "W" or "w" when f.Forwarded is null => throw new FormatException("A forwarded message is empty."),
+        "W" => new Forward(f.Epoch, f.Forwarded),
+        "w" => new ForwardReply(f.Epoch, (Forwarded)f.Forwarded),
         "F" => new Fetch(
             f.Epoch, f[FetchField.Id],
             new UidRange(new Uid(f[FetchField.RangeFirst]), new Uid(f[FetchField.RangeLast]))),
@@ -251,6 +272,7 @@ public static class PeerCodec
         public List<Batch>? Batches;
         public List<Setting>? Settings;
         public PeerMessage? Control;
+        public IClientMessage? Forwarded;
         public StateCursor? Cursor;
         public StateChunk? Chunk;
 

@@ -55,6 +55,16 @@ internal static class PeerFields
         public const int Number = 3;
     }
 
+    public static class ForwardField
+    {
+        public const int Writes = 3, Question = 4;
+    }
+
+    public static class ForwardReplyField
+    {
+        public const int Reply = 3;
+    }
+
     public static class FetchField
     {
         public const int Id = 3, RangeFirst = 4, RangeLast = 5;

@@ -8,5 +8,5 @@ public sealed partial class KeyValueState
     internal InjectedBugs InjectedBugs { get; set; }
 
     /// <summary>Whether a spec has injected this bug.</summary>
-    internal bool HasBug(InjectedBugs bug) => (InjectedBugs & bug) != 0;
+    internal bool HasBug(InjectedBugs bug) => InjectedBugs == bug;
 }

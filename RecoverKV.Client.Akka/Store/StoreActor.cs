@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client.Akka.Store;
 
@@ -26,25 +27,28 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly StoreLimits _limits;
     private readonly RequestObserver? _observer;
+    private readonly Func<IWriter?>? _writer;
     private readonly StoreReads _reader;
     private readonly Queue<Pending> _awaitingClient = new();
-    private readonly Queue<(Pending Pending, RecoverKvClient Client, Task<WriteResult> Result)> _writes = new();
+    private readonly Queue<(Pending Pending, IWriter Writer, Task<WriteResult> Result)> _writes = new();
     private readonly HashSet<Pending> _reads = [];
     private readonly HashSet<IActorRef> _openWatches = [];
     private int _watchActors;
     private int _requests;
     private long _bytes;
 
-    public StoreActor(Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer)
+    public StoreActor(Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer, Func<IWriter?>? writer)
     {
-        (_clients, _limits, _observer) = (clients(), limits, observer);
+        (_clients, _limits, _observer, _writer) = (clients(), limits, observer, writer);
         _reader = new StoreReads(_clients.Deadline);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    internal static Props PropsFor(Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer = null) =>
-        Props.Create(() => new StoreActor(clients, limits, observer)).WithDeploy(Deploy.Local);
+    /// <summary>A writer, while there is one, takes the writes and keep-alives in place of the client.</summary>
+    internal static Props PropsFor(
+        Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer = null, Func<IWriter?>? writer = null)
+        => Props.Create(() => new StoreActor(clients, limits, observer, writer)).WithDeploy(Deploy.Local);
 
     // A watch that restarted would repeat events.
     protected override SupervisorStrategy SupervisorStrategy() =>
@@ -84,10 +88,10 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         const string stopped = "the store actor has stopped.";
         foreach (var pending in _awaitingClient.Concat(_reads))
             pending.Reply(Failures.NotStarted(pending.Request, FailureReason.Unavailable, stopped));
-        foreach (var (pending, client, result) in _writes)
+        foreach (var (pending, writer, result) in _writes)
         {
             pending.Reply(result.IsCompleted
-                ? StoreWrites.ReplyTo(pending.Request, client, result)
+                ? StoreWrites.ReplyTo(pending.Request, writer, result)
                 : Failures.Of(
                     pending.Request, new OutcomeUnknownException($"The outcome of the write is unknown: {stopped}")));
         }
@@ -145,10 +149,11 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
 
     private void Start(Pending pending, RecoverKvClient client)
     {
+        var writer = _writer?.Invoke() ?? client;
         switch (pending.Request)
         {
             case StoreWrite or OpenSession:
-                _writes.Enqueue((pending, client, StoreWrites.Start(pending.Request, client)));
+                _writes.Enqueue((pending, writer, StoreWrites.Start(pending.Request, writer)));
                 if (_writes.Count == 1) AnswerWrites();
                 break;
             case Watch watch:
@@ -156,7 +161,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
                 break;
             default:
                 _reads.Add(pending);
-                _ = _reader.ReplyToAsync(pending.Request, client).PipeTo(
+                _ = _reader.ReplyToAsync(pending.Request, client, writer).PipeTo(
                     Self, success: reply => new ReadCompleted(pending, reply),
                     failure: e => new ReadCompleted(pending, Failures.Of(pending.Request, Failures.Logged(e, _log))));
                 break;
@@ -176,7 +181,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
 
             _writes.Dequeue();
             if (write.Result.Exception is { } failure) Failures.Logged(failure, _log);
-            Finish(write.Pending, StoreWrites.ReplyTo(write.Pending.Request, write.Client, write.Result));
+            Finish(write.Pending, StoreWrites.ReplyTo(write.Pending.Request, write.Writer, write.Result));
         }
     }
 

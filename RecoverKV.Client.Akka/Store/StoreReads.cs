@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Client.Akka.Store;
 
@@ -10,7 +11,7 @@ internal sealed class StoreReads(TimeSpan deadline)
     private readonly SemaphoreSlim _largeReads = new(StoreLimits.LargeReads);
 
     /// <summary>Returns the reply, or fails with the exception of the native client.</summary>
-    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client)
+    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client, IWriter writer)
     {
         switch (request)
         {
@@ -19,7 +20,7 @@ internal sealed class StoreReads(TimeSpan deadline)
                 var value = read.Version is { } found ? new StoredValue(new OwnedBytes(found.Value), found.Uid) : null;
                 return new ValueRead(get.Key, value) { Age = read.Age };
             case LeaseKeepAlive keep:
-                return await client.KeepAliveAsync(keep.Lease).ConfigureAwait(false) is { } kept
+                return await writer.KeepAliveAsync(keep.Lease, default).ConfigureAwait(false) is { } kept
                     ? new LeaseRenewed(keep.Lease, TimeSpan.FromMilliseconds(kept.TimeToLive))
                     : NoLease(keep.Lease);
         }

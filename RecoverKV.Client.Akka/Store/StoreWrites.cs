@@ -6,29 +6,16 @@ namespace RecoverKV.Client.Akka.Store;
 /// <summary>Translates between the write messages and the writes of the native client.</summary>
 internal static class StoreWrites
 {
-    /// <summary>Queues a <see cref="StoreWrite"/> or an <see cref="OpenSession"/> in the client.</summary>
-    internal static Task<WriteResult> Start(StoreRequest request, RecoverKvClient client)
+    /// <summary>Queues a <see cref="StoreWrite"/> or an <see cref="OpenSession"/>.</summary>
+    internal static Task<WriteResult> Start(StoreRequest request, IWriter writer)
     {
         CallerNumber? number = request is StoreWrite { Session: { } session } write
             ? new CallerNumber(session.Cluster, session.Id, write.Number)
             : null;
         try
         {
-            return request switch
-            {
-                Put { Lease: 0, TimeToLive: null, KeepLease: false } put =>
-                    client.SubmitAsync(new(OperationKind.Put, put.Key, put.Value), put.ReturnPrevious, number),
-                Put put => client.SubmitAsync(AsTransaction(put), number),
-                Delete delete =>
-                    client.SubmitAsync(new(OperationKind.Delete, delete.Key, default), delete.ReturnPrevious, number),
-                CompareAndSet swap => client.SubmitAsync(
-                    new(OperationKind.Put, swap.Key, swap.Value, swap.ExpectedUid), returnPrevious: true, number),
-                Transact transact => client.SubmitAsync(transact.Transaction, number),
-                LeaseGrant grant =>
-                    client.SubmitAsync(new GrantLease(grant.Lease, Operation.MillisecondsOf(grant.TimeToLive)), number),
-                LeaseRevoke revoke => client.SubmitAsync(new RevokeLease(revoke.Lease), number),
-                _ => client.OpenSessionAsync(),
-            };
+            return writer.WriteAsync(
+                request is OpenSession ? Write.OpenSession() : WriteOf(request) with { Number = number }, default);
         }
         catch (ObjectDisposedException e)
         {
@@ -37,14 +24,14 @@ internal static class StoreWrites
     }
 
     /// <summary>Returns the reply for a call that has completed.</summary>
-    internal static StoreReply ReplyTo(StoreRequest request, RecoverKvClient client, Task<WriteResult> completed)
+    internal static StoreReply ReplyTo(StoreRequest request, IWriter writer, Task<WriteResult> completed)
     {
         if (completed.Exception is { } failure) return Failures.Of(request, failure);
         var result = completed.GetAwaiter().GetResult();
         var (uid, revision) = (result.Uid, result.Revision);
         return (request, result) switch
         {
-            (OpenSession, _) => new SessionOpened(new WriteSession(client.ClusterId, uid)),
+            (OpenSession, _) => new SessionOpened(new WriteSession(writer.ClusterId, uid)),
             (Put { ReturnPrevious: true }, { Transaction: { } outcome }) => new Written(uid, revision)
             {
                 Previous = outcome.Outcomes is [{ Items: [var item] }]
@@ -70,6 +57,18 @@ internal static class StoreWrites
                 FailureReason.Invalid, "The write was not applied: its number was used for a different write."),
         };
     }
+
+    private static Write WriteOf(StoreRequest request) => request switch
+    {
+        Put { Lease: 0, TimeToLive: null, KeepLease: false } put =>
+            new([new(OperationKind.Put, put.Key, put.Value)], put.ReturnPrevious),
+        Put put => new(AsTransaction(put)),
+        Delete delete => new([new(OperationKind.Delete, delete.Key, default)], delete.ReturnPrevious),
+        CompareAndSet swap => new([new(OperationKind.Put, swap.Key, swap.Value, swap.ExpectedUid)], true),
+        Transact transact => new(transact.Transaction),
+        LeaseGrant grant => new(new GrantLease(grant.Lease, Operation.MillisecondsOf(grant.TimeToLive))),
+        _ => new(new RevokeLease(((LeaseRevoke)request).Lease)),
+    };
 
     // Only a transaction can give a key a lease.
     private static Transaction AsTransaction(Put put) => new(

@@ -26,9 +26,6 @@ internal sealed class DelegatedLogin(Delegation delegation) : ILogin
 
     public string? Failure => _failure;
 
-    /// <inheritdoc cref="LoginReply.AcceptsForwarded"/>
-    public bool AcceptsForwarded { get; private set; }
-
     // The principal is fixed, so a refusal is meant for the caller.
     public bool MayRetry => false;
 
@@ -36,7 +33,6 @@ internal sealed class DelegatedLogin(Delegation delegation) : ILogin
         ContactPoint node, ReadOnlyMemory<byte> nonce, Func<LoginRequest, Task<LoginReply>> ask)
     {
         var reply = await ask(delegation.Request($"{node}", nonce.Span)).ConfigureAwait(false);
-        AcceptsForwarded = reply.AcceptsForwarded;
         // After a refusal the connection is anonymous, which is enough while authentication is disabled.
         _failure = reply.Status == LoginStatus.Refused
             ? $"the login of this node at {node} failed: {PasswordLogin.ReasonOf(reply)}"

@@ -47,11 +47,7 @@ internal sealed class ClusterMap
     /// wait for months, so its clients are idle too.</summary>
     internal bool IsIdle =>
         !_wanted && _table is { } table && (table.Sequencer is not null || table.IsWaiting)
-        && !Array.Exists(table.Called, node => NeedsProbe(node, table));
-
-    /// <summary>Whether this is one of a node's many forwarders, which take their views from that node while it has a
-    /// sequencer. Otherwise a dead node would keep them all busy.</summary>
-    internal bool ReliesOnLocalNode { get; set; }
+        && !Array.Exists(table.Called, node => node.IsProbed);
 
     /// <summary>R12: says that most nodes are of another store than this client found, so that no call of it can be
     /// done any more; null: they are not, as far as is known.</summary>
@@ -72,15 +68,6 @@ internal sealed class ClusterMap
     /// that the connection has no user.</summary>
     internal NotDoneException Refusal(AccessError error, string outcome, string? text) =>
         Refusals.ExceptionOf(error, outcome, Refusals.NeedsLogin(error) ? LoginFailure() ?? text : text);
-
-    /// <summary>The node whose forwarder the client is; null for other clients.</summary>
-    internal ILocalNode? LocalNode { get; set; }
-
-    /// <summary>Why the callers of a forwarder should turn to another node; null unless neither its node nor the
-    /// forwarder itself reaches a sequencer.</summary>
-    internal string? CutOff => LocalNode is { IsCutOff: true } && _table?.Sequencer is not { IsThere: true }
-        ? "this node has lost contact with its cluster; use another node."
-        : null;
 
     /// <summary>The nodes that get the reads first; null for none. Set before the first view.</summary>
     internal ReadPreference? Preference { get; set; }
@@ -108,8 +95,6 @@ internal sealed class ClusterMap
             {
                 if (!Belongs(view, known, from) || view.Epoch < known.View.Epoch) return;
                 if (view.Cluster == Guid.Empty) view = view with { Cluster = known.View.Cluster };
-                if (view.CommonVersion < known.View.CommonVersion)
-                    view = view with { CommonVersion = known.View.CommonVersion };
                 var doubted = view.Epoch == known.View.Epoch && view.Sequencer is null;
                 if (doubted && known.Sequencer is { } leads && leads != from)
                     view = view with { Sequencer = leads.Node };
@@ -198,7 +183,7 @@ internal sealed class ClusterMap
         if (_table is not { } table) return;
         foreach (var node in table.Called)
         {
-            if (!NeedsProbe(node, table) || now < node.NextProbe) continue;
+            if (!node.IsProbed || now < node.NextProbe) continue;
             node.NextProbe = now + Timing.Probe;
             Ask(node, now);
         }
@@ -212,14 +197,6 @@ internal sealed class ClusterMap
         if (now < _nextPoll) return;
         if (!_wanted && now < _nextPoll + Timing.IdlePoll) return;
         _nextPoll = now + Timing.Poll + _random.Next(Timing.Poll + 1);
-        if (ReliesOnLocalNode && !LocalNode!.IsCutOff
-            && Array.Find(table.Nodes, node => node.Where == LocalNode.Address) is { IsThere: true } local)
-        {
-            _wanted = false;
-            Ask(local, now);
-            return;
-        }
-
         Interlocked.CompareExchange(ref _askContactsAt, now + Timing.ContactFallback, 0);
         // Two of them: one may be dead, or on the wrong side of a partition.
         var nodes = table.Nodes;
@@ -228,9 +205,6 @@ internal sealed class ClusterMap
         if (_wanted && nodes.Length > 1) Ask(nodes[(first + 1 + _random.Next(nodes.Length - 1)) % nodes.Length], now);
         _wanted = false;
     }
-
-    private bool NeedsProbe(NodeRoute node, RouteTable table) =>
-        node.IsProbed && (!ReliesOnLocalNode || table.InSync.Contains(node));
 
     // The answer bears the id, so that one knows when it was asked.
     private void Ask(NodeRoute node, long now) => _send(node, new ClusterViewRequest(now));

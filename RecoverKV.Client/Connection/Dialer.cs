@@ -17,13 +17,14 @@ internal static class Dialer
     /// <see cref="SocketException"/> and <see cref="OperationCanceledException"/> tell too.</exception>
     internal static async Task<FrameLink> ConnectAsync(
         ContactPoint node, EventLoop loop, TlsOptions? tls, bool isFront = false, ILogin? login = null,
-        string space = "", Action<ContactPoint[]>? redirected = null, CancellationToken cancellation = default)
+        string space = "", Action<ContactPoint[]>? redirected = null, ContactPoint? at = null,
+        CancellationToken cancellation = default)
     {
         var handshake = new HandshakeRequest(Role.Client, IsFront: isFront, Space: space);
         await loop.YieldAsync().ConfigureAwait(false);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var timer = loop.CancelAfter(limit, TimeSpan.FromMilliseconds(Timing.Connect));
-        var tcp = await PolledConnector.ConnectAsync(node, loop, limit.Token).ConfigureAwait(false);
+        var tcp = await PolledConnector.ConnectAsync(at ?? node, loop, limit.Token).ConfigureAwait(false);
         try
         {
             var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);

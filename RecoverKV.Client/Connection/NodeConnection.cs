@@ -20,7 +20,6 @@ internal sealed class NodeConnection
     private readonly CancellationTokenSource _closing = new();
     private readonly Lock _gate = new();
     private readonly NodeConnections _owner;
-    private readonly Principal? _principal;
     private readonly List<IClientMessage> _waiting = [];
 
     // Replaced connections, each with the timer that closes it.
@@ -35,13 +34,8 @@ internal sealed class NodeConnection
     private long _sentAt = NodeConnections.Now;
     private bool _connecting;
     private bool _closed;
-    private bool _acceptsForwarded;
 
-    /// <param name="owner">The client's connections.</param>
-    /// <param name="node">The node.</param>
-    /// <param name="principal">The only principal that a forwarder uses it for; null for any other connection.</param>
-    internal NodeConnection(NodeConnections owner, ContactPoint node, Principal? principal = null) =>
-        (_owner, Node, _principal) = (owner, node, principal);
+    internal NodeConnection(NodeConnections owner, ContactPoint node) => (_owner, Node) = (owner, node);
 
     internal ContactPoint Node { get; }
 
@@ -52,16 +46,15 @@ internal sealed class NodeConnection
     internal bool TrySend(IClientMessage message)
     {
         FrameLink? link;
-        bool acceptsForwarded;
         lock (_gate)
         {
             if (_closed) return false;
-            (link, acceptsForwarded, _sentAt) = (_link, _acceptsForwarded, NodeConnections.Now);
+            (link, _sentAt) = (_link, NodeConnections.Now);
             if (link is null) _waiting.Add(message);
-            else if (_askedAt == 0 && IsAnsweredHere(message)) _askedAt = _sentAt;
+            else if (_askedAt == 0 && IsAnswered(message)) _askedAt = _sentAt;
         }
 
-        if (link is not null) Write(link, message, acceptsForwarded);
+        if (link is not null) Write(link, message);
         else ConnectIfDue();
         return true;
     }
@@ -88,10 +81,7 @@ internal sealed class NodeConnection
     {
         lock (_gate)
         {
-            var isUsed = _principal is null
-                ? now - _sentAt < Timing.UnusedConnection
-                : now - Math.Max(_sentAt, _heardAt) < Timing.UnusedDirectConnection;
-            if (_connecting || isUsed) return false;
+            if (_connecting || now - _sentAt < Timing.UnusedConnection) return false;
             _closed = true;
         }
 
@@ -131,7 +121,7 @@ internal sealed class NodeConnection
 
         if (isCurrent && !(_owner.Login is { } login && Refusals.NeedsLogin(message) && login.MayRetry))
         {
-            _owner.Received(Forwarded.For(_principal, message), Node);
+            _owner.Received(message, Node);
             return;
         }
 
@@ -166,7 +156,6 @@ internal sealed class NodeConnection
 
             _link = null;
             _askedAt = 0;
-            if (_closed && _principal is not null) return;
         }
 
         // The loop runs this before it can open the next connection.
@@ -190,7 +179,6 @@ internal sealed class NodeConnection
         lock (_gate)
         {
             if (_waiting.Count == 0 || _connecting || NodeConnections.Now < _retryAt) return;
-            if (_principal is not null && !_owner.Dialing.Wait(0)) return;
             _connecting = true;
         }
 
@@ -201,15 +189,11 @@ internal sealed class NodeConnection
     {
         FrameLink? link = null;
         string? failure = null;
-        var delegated = _owner.Forwarder is { } own
-            ? new DelegatedLogin(own with { Principal = _principal ?? own.Principal })
-            : null;
         try
         {
             link = await Dialer.ConnectAsync(
-                Node, _owner.Loop, _owner.Tls, isFront: delegated is not null, delegated ?? _owner.Login,
-                _owner.Space, _owner.Redirected, _closing.Token).ConfigureAwait(false);
-            _owner.ForwarderFailure = delegated?.Failure;
+                Node, _owner.Loop, _owner.Tls, _owner.IsFront, _owner.Login, _owner.Space, _owner.Redirected,
+                _owner.AddressOf?.Invoke(Node), _closing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException
             or InvalidDataException)
@@ -217,18 +201,17 @@ internal sealed class NodeConnection
             failure = e is OperationCanceledException ? "the connection attempt timed out" : e.Message.TrimEnd('.');
         }
 
-        if (_principal is not null) _owner.Dialing.Release();
         IClientMessage[] waiting;
-        bool closed, acceptsForwarded = delegated is { AcceptsForwarded: true };
+        bool closed;
         lock (_gate)
         {
             _connecting = false;
             closed = _closed;
             waiting = [.. _waiting];
             _waiting.Clear();
-            (Failure, _connectedAt, _acceptsForwarded) = (failure, NodeConnections.Now, acceptsForwarded);
+            (Failure, _connectedAt) = (failure, NodeConnections.Now);
             if (failure is not null) _retryAt = NodeConnections.Now + Timing.ConnectRetry;
-            else if (!closed) (_link, _askedAt, _heardAt) = (link, waiting.Any(IsAnsweredHere) ? _connectedAt : 0, 0);
+            else if (!closed) (_link, _askedAt, _heardAt) = (link, waiting.Any(IsAnswered) ? _connectedAt : 0, 0);
         }
 
         if (failure is not null)
@@ -242,28 +225,14 @@ internal sealed class NodeConnection
         else
         {
             link!.Start(new Listener(this, link));
-            foreach (var message in waiting) Write(link, message, acceptsForwarded);
+            foreach (var message in waiting) Write(link, message);
         }
     }
 
-    private bool IsAnsweredHere(IClientMessage message) => message switch
-    {
-        CancelWatch or Forwarded { Message: CancelWatch } or ForwardedWrites { AppliedBy: not null } => false,
-        Forwarded or ForwardedWrites => _acceptsForwarded,
-        _ => true,
-    };
+    private static bool IsAnswered(IClientMessage message) => message is not CancelWatch;
 
-    private void Write(FrameLink link, IClientMessage message, bool acceptsForwarded)
-    {
-        if (acceptsForwarded || message is not (Forwarded or ForwardedWrites))
-        {
-            link.Write(ClientCodec.Head(message), ClientCodec.Encode(message).Memory);
-            return;
-        }
-
-        foreach (var request in (message as ForwardedWrites)?.Batches ?? [(Forwarded)message])
-            _owner.SendDirectly(Node, request);
-    }
+    private static void Write(FrameLink link, IClientMessage message) =>
+        link.Write(ClientCodec.Head(message), ClientCodec.Encode(message).Memory);
 
     private sealed class Listener(NodeConnection connection, FrameLink link) : ILinkListener
     {

@@ -9,21 +9,15 @@ namespace RecoverKV.Client.Connection;
 /// asked. Thread-safe.</summary>
 /// <param name="loop">Runs the connections and the three callbacks.</param>
 /// <param name="tls">How they are encrypted; null: not at all.</param>
-/// <param name="received">Called with each message and where it came from, one at a time. Only a local node's
-/// replies to writes come on that node's thread, at any time.</param>
+/// <param name="received">Called with each message and where it came from, one at a time.</param>
 /// <param name="lost">Called when a connection broke, or could not be made; one at a time with the others.</param>
 /// <param name="stillComing">Called now and then while a large message is on its way; likewise.</param>
 internal sealed class NodeConnections(
     EventLoop loop, TlsOptions? tls, Action<IClientMessage, ContactPoint> received, Action<ContactPoint> lost,
     Action<ContactPoint> stillComing)
 {
-    // Watch events from the local node wait in the key history while the loop has this many of its messages.
-    private const int MaxLocalMessages = 64;
-
-    private readonly ConcurrentDictionary<(ContactPoint Node, Principal? For), NodeConnection> _connections = new();
+    private readonly ConcurrentDictionary<ContactPoint, NodeConnection> _connections = new();
     private volatile bool _closed;
-    private (ContactPoint Address, Action<IClientMessage> Send)? _local;
-    private int _localMessages;
 
     internal EventLoop Loop => loop;
 
@@ -32,15 +26,11 @@ internal sealed class NodeConnections(
     /// <inheritdoc cref="HandshakeRequest.Space"/>
     internal string Space { get; init; } = "";
 
-    /// <summary>The credentials of a forwarder; null for other clients.</summary>
-    internal Delegation? Forwarder { get; private set; }
+    /// <inheritdoc cref="HandshakeRequest.IsFront"/>
+    internal bool IsFront { get; init; }
 
-    /// <summary>Why a node refused the forwarder's latest login; null if it did not.</summary>
-    internal string? ForwarderFailure { get; set; }
-
-    /// <summary>Limits how many connections for single principals are being opened, because each costs a TLS
-    /// handshake.</summary>
-    internal SemaphoreSlim Dialing => LazyInitializer.EnsureInitialized(ref field, static () => new SemaphoreSlim(8));
+    /// <summary>Where to connect in order to reach a node.</summary>
+    internal Func<ContactPoint, ContactPoint>? AddressOf { get; init; }
 
     /// <summary>Logs in on each new connection; null if the client has no credentials.</summary>
     internal ILogin? Login { get; init; }
@@ -54,49 +44,36 @@ internal sealed class NodeConnections(
     /// <summary>Monotonic milliseconds.</summary>
     internal static long Now => Uptime.Now;
 
-    /// <summary>Makes the client the forwarder of this node, which it reaches without a socket. To be called before the
-    /// first message.</summary>
-    internal void Forward(ILocalNode node, Delegation credentials, Writes.WritePipeline writes)
-    {
-        Forwarder = credentials;
-        _local = (node.Address, node.Connect(
-            writes, message => ReceivedLocally(message, node.Address), () => loop.Post(() => lost(node.Address)),
-            () => Volatile.Read(ref _localMessages) < MaxLocalMessages));
-    }
-
     internal void Send(ContactPoint node, IClientMessage message)
     {
-        // No request may get the rights of the forwarder's own login by mistake.
-        if (Forwarder is not null && message is not (Forwarded or ForwardedWrites or ClusterViewRequest))
-            message = new Forwarded(Principal.Anonymous, message);
-        if (_local is var (address, send) && node == address) send(message);
-        else Send(node, null, message);
+        while (true)
+        {
+            var connection = _connections.GetOrAdd(node, static (node, owner) => new NodeConnection(owner, node), this);
+            // A connection that is added after Close would keep the loop running.
+            if (_closed || connection.TrySend(message)) return;
+            _connections.TryRemove(KeyValuePair.Create(node, connection));
+        }
     }
 
-    /// <summary>Sends a forwarded request to a node that does not accept such, as one of 0.2.0, over a connection that
-    /// logs in as its principal.</summary>
-    internal void SendDirectly(ContactPoint node, Forwarded request) => Send(node, request.Principal, request.Message);
-
     /// <summary>Why this node could not be reached last; null if it could, or was not tried.</summary>
-    internal string? Failure(ContactPoint node) => _connections.GetValueOrDefault((node, null))?.Failure;
+    internal string? Failure(ContactPoint node) => _connections.GetValueOrDefault(node)?.Failure;
 
-    /// <summary>Sweeps the connections, and closes unused ones that are for a single principal or lead to none of the
-    /// cluster's nodes.</summary>
+    /// <summary>Sweeps the connections, and closes unused ones that lead to none of the cluster's nodes.</summary>
     internal void Sweep(long now, Func<ContactPoint, bool> isInCluster)
     {
-        foreach (var (key, connection) in _connections)
+        foreach (var (node, connection) in _connections)
         {
-            if ((key.For is null && isInCluster(key.Node)) || !connection.CloseIfUnused(now)) connection.Sweep(now);
-            else _connections.TryRemove(KeyValuePair.Create(key, connection));
+            if (isInCluster(node) || !connection.CloseIfUnused(now)) connection.Sweep(now);
+            else _connections.TryRemove(KeyValuePair.Create(node, connection));
         }
     }
 
     /// <summary>Closes those that go elsewhere.</summary>
     internal void Keep(IReadOnlyCollection<ContactPoint> nodes)
     {
-        foreach (var (key, connection) in _connections)
+        foreach (var (node, connection) in _connections)
         {
-            if (!nodes.Contains(key.Node) && _connections.TryRemove(KeyValuePair.Create(key, connection)))
+            if (!nodes.Contains(node) && _connections.TryRemove(KeyValuePair.Create(node, connection)))
                 connection.Close();
         }
     }
@@ -112,33 +89,4 @@ internal sealed class NodeConnections(
     internal void StillComing(ContactPoint from) => stillComing(from);
 
     internal void Lost(ContactPoint node) => lost(node);
-
-    private void Send(ContactPoint node, Principal? principal, IClientMessage message)
-    {
-        while (true)
-        {
-            var connection = _connections.GetOrAdd(
-                (node, principal), static (key, owner) => new NodeConnection(owner, key.Node, key.For), this);
-            // A connection that is added after Close would keep the loop running.
-            if (_closed || connection.TrySend(message)) return;
-            _connections.TryRemove(KeyValuePair.Create((node, principal), connection));
-        }
-    }
-
-    private void ReceivedLocally(IClientMessage message, ContactPoint from)
-    {
-        // The write pipeline has its own lock, so its replies need not wait for the loop's thread to wake.
-        if (message is Forwarded { Message: WriteReplies })
-        {
-            received(message, from);
-            return;
-        }
-
-        Interlocked.Increment(ref _localMessages);
-        loop.Post(() =>
-        {
-            Interlocked.Decrement(ref _localMessages);
-            received(message, from);
-        });
-    }
 }

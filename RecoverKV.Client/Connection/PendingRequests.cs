@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Threading;
 
@@ -9,27 +8,17 @@ namespace RecoverKV.Client.Connection;
 internal sealed class PendingRequests(Action<NodeRoute, IClientMessage> send, EventLoop loop)
 {
     private readonly ConcurrentDictionary<long, Question> _open = new();
-    private readonly StrongBox<long> _lastId = new();
-    private readonly StrongBox<bool> _closed = new();
-    private Principal? _principal;
+    private long _lastId;
+    private volatile bool _closed;
 
     /// <summary>The loop on which requests are awaited.</summary>
     internal EventLoop Loop => loop;
 
     /// <summary>An id that no other question of this client has.</summary>
-    internal long NewId() => Interlocked.Increment(ref _lastId.Value);
+    internal long NewId() => Interlocked.Increment(ref _lastId);
 
     /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
-    internal void ThrowIfClosed() =>
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed.Value), typeof(RecoverKvClient));
-
-    /// <summary>The same requests, of which new ones are forwarded for a principal.</summary>
-    internal PendingRequests For(Principal principal)
-    {
-        var copy = (PendingRequests)MemberwiseClone();
-        copy._principal = principal;
-        return copy;
-    }
+    internal void ThrowIfClosed() => ObjectDisposedException.ThrowIf(_closed, typeof(RecoverKvClient));
 
     /// <summary>The response, or null if the connection broke or none arrived in time.</summary>
     internal async Task<T?> AskAsync<T>(
@@ -96,12 +85,12 @@ internal sealed class PendingRequests(Action<NodeRoute, IClientMessage> send, Ev
 
     internal void Close(string reason)
     {
-        Volatile.Write(ref _closed.Value, true);
+        _closed = true;
         foreach (var question in _open.Values)
             question.End.TrySetException(new NotDoneException($"The request failed: {reason}"));
     }
 
-    private void Send(NodeRoute node, IClientMessage request) => send(node, Forwarded.For(_principal, request));
+    private void Send(NodeRoute node, IClientMessage request) => send(node, request);
 
     /// <summary>A request that awaits its response.</summary>
     internal sealed class Question(PendingRequests requests, long id, NodeRoute node, IClientMessage request)

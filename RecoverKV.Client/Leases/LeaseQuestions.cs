@@ -30,7 +30,6 @@ internal sealed class LeaseQuestions(ClusterMap map, PendingRequests requests, F
             }
 
             await attempts.PauseAsync(cancellation).ConfigureAwait(false);
-            if (map.CutOff is { } reason) throw new NotDoneException($"The request failed: {reason}");
         }
     }
 }

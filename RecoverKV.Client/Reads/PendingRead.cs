@@ -8,9 +8,6 @@ internal abstract class PendingRead(Key[] keys, ReadConsistency consistency, lon
 {
     internal long Id { get; set; }
 
-    /// <summary>For whom a forwarder reads; null in other clients.</summary>
-    internal Principal? Principal { get; init; }
-
     internal Key[] Keys { get; } = keys;
 
     internal int Bytes { get; } = SizeOf(keys);

@@ -274,11 +274,8 @@ internal sealed class ReadPipeline
 
         try
         {
-            while (Gather(queue) is var (lane, (reads, principal)))
-            {
-                var batch = new ReadBatch(lane.Consistency, reads, _map.Table!.View.Cluster);
-                _send(lane.Route, Forwarded.For(principal, batch));
-            }
+            while (Gather(queue) is var (lane, reads))
+                _send(lane.Route, new ReadBatch(lane.Consistency, reads, _map.Table!.View.Cluster));
         }
         catch
         {
@@ -288,7 +285,7 @@ internal sealed class ReadPipeline
     }
 
     /// <summary>The next message, or null, which also ends the sending.</summary>
-    private (ReadLane Lane, Batch Batch)? Gather(ReadQueue queue)
+    private (ReadLane Lane, List<Read> Reads)? Gather(ReadQueue queue)
     {
         lock (_gate)
         {
@@ -321,15 +318,14 @@ internal sealed class ReadPipeline
         return Math.Clamp((calls + nodes.Length - 1) / nodes.Length, Timing.MessageFew, Timing.MessageCalls);
     }
 
-    private Batch? Collect(ReadLane lane, Queue<PendingRead> from, int most)
+    private List<Read>? Collect(ReadLane lane, Queue<PendingRead> from, int most)
     {
         if (from.Count == 0 || !lane.Window.HasRoom || !lane.InFlightBatches.MayDepart(from.Count)) return null;
         var now = _clock();
         var departing = new List<PendingRead>(Math.Min(from.Count, most));
         var room = _map.Table!.MessageBytes;
         while (lane.Window.HasRoom && from.TryPeek(out var read)
-            && (departing.Count == 0
-                || departing.Count < most && read.Bytes <= room && read.Principal == departing[0].Principal))
+            && (departing.Count == 0 || departing.Count < most && read.Bytes <= room))
         {
             from.Dequeue();
             // What was sent meanwhile, or pauses, or has ended, is passed over.
@@ -355,8 +351,6 @@ internal sealed class ReadPipeline
             reads.Add(new Read(read.Id, read.Keys));
         }
 
-        return new Batch(reads, departing[0].Principal);
+        return reads;
     }
-
-    private readonly record struct Batch(List<Read> Reads, Principal? Principal);
 }

@@ -11,7 +11,7 @@ internal sealed record WatchBatch(WatchEvent[] Events, long Bytes);
 /// A watch of the application, over all nodes where it is continued. What is told is put together to whole revisions,
 /// and waits for the application. But for <see cref="Batches"/>, guarded by the lock of the <see cref="WatchKeeper"/>.
 /// </summary>
-internal sealed class OpenWatch(KeyRange range, WatchOptions options, Principal? principal = null)
+internal sealed class OpenWatch(KeyRange range, WatchOptions options)
 {
     /// <summary>With more events than that waiting, nothing more is asked for.</summary>
     internal const int MaxEvents = 16 * 1024;
@@ -33,9 +33,6 @@ internal sealed class OpenWatch(KeyRange range, WatchOptions options, Principal?
     /// <summary>What the application has not taken yet, and in the end why nothing more comes. A wait for it completes
     /// under the keeper's lock, and not on the thread pool.</summary>
     internal ChannelReader<WatchBatch> Batches => _batches.Reader;
-
-    /// <summary>For whom a forwarder watches; null in other clients.</summary>
-    internal Principal? Principal => principal;
 
     /// <summary>The first revision that the application was not told completely; 0: what comes from now on.</summary>
     internal long Next { get; private set; } = options.FromRevision;

@@ -7,18 +7,18 @@ namespace RecoverKV.Client.Watches;
 internal sealed partial class WatchKeeper
 {
     /// <summary>Something was told. A view that came with it has been offered to the map already.</summary>
-    internal void Receive(WatchReplies replies, NodeRoute? from, Principal? principal = null)
+    internal void Receive(WatchReplies replies, NodeRoute? from)
     {
         lock (_gate)
         {
             foreach (var answer in replies.Answers)
             {
-                if (answer is { Id: 0, Status: WatchStatus.Done }) Progress(answer.Revision, from, principal);
+                if (answer is { Id: 0, Status: WatchStatus.Done }) Progress(answer.Revision, from);
                 else if (answer.Id == 0) Ended(from);
                 else if (_told.TryGetValue(answer.Id, out var watch)) Receive(watch, answer);
                 // Of a watch that went elsewhere while its connection was thought to be lost.
                 else if (answer.Status == WatchStatus.Done && from is not null)
-                    _outgoing.Enqueue((from, Forwarded.For(principal, new CancelWatch(answer.Id))));
+                    _outgoing.Enqueue((from, new CancelWatch(answer.Id)));
             }
         }
 
@@ -44,10 +44,10 @@ internal sealed partial class WatchKeeper
         }
     }
 
-    private void Progress(long revision, NodeRoute? from, Principal? principal)
+    private void Progress(long revision, NodeRoute? from)
     {
         if (from is null || !_streams.TryGetValue(from, out var stream)) return;
-        foreach (var watch in stream.Watches.Where(w => w.IsUpToDate && w.Principal == principal).ToList())
+        foreach (var watch in stream.Watches.Where(w => w.IsUpToDate).ToList())
         {
             watch.Complete(revision);
             HoldIfFull(watch);

@@ -43,16 +43,18 @@ internal sealed partial class WatchKeeper
         ClusterMap map, Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random, EventLoop loop) =>
         (_map, _send, _clock, _random, _loop) = (map, send, clock, random, loop);
 
+    /// <inheritdoc cref="HomeNode.IsCutOff"/>
+    internal Func<bool>? IsCutOff { get; set; }
+
     /// <summary>Begins a watch, and ends it with the enumeration.</summary>
     internal IAsyncEnumerable<WatchEvent> EventsAsync(
-        KeyRange range, WatchOptions options, CancellationToken cancellation, Principal? principal = null) =>
-        new BatchedEnumerable<WatchEvent>(BatchesAsync(range, options, principal, cancellation), cancellation);
+        KeyRange range, WatchOptions options, CancellationToken cancellation) =>
+        new BatchedEnumerable<WatchEvent>(BatchesAsync(range, options, cancellation), cancellation);
 
     private async IAsyncEnumerable<WatchEvent[]> BatchesAsync(
-        KeyRange range, WatchOptions options, Principal? principal,
-        [EnumeratorCancellation] CancellationToken cancellation)
+        KeyRange range, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var watch = Open(range, options, principal);
+        var watch = Open(range, options);
         try
         {
             while (await _loop.ResumeAfterAsync(watch.Batches.WaitToReadAsync(cancellation).AsTask())
@@ -68,9 +70,9 @@ internal sealed partial class WatchKeeper
     }
 
     /// <summary>Begins a watch.</summary>
-    internal OpenWatch Open(KeyRange range, WatchOptions options, Principal? principal = null)
+    internal OpenWatch Open(KeyRange range, WatchOptions options)
     {
-        var watch = new OpenWatch(range, options, principal);
+        var watch = new OpenWatch(range, options);
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_closed is not null, typeof(RecoverKvClient));
@@ -140,7 +142,9 @@ internal sealed partial class WatchKeeper
     {
         lock (_gate)
         {
-            if ((_map.Replaced ?? _map.CutOff) is { } why) EndAll(why);
+            if (_map.Replaced is { } why) EndAll(why);
+            if (_map.Table?.Sequencer is not { IsThere: true } && IsCutOff?.Invoke() == true)
+                EndAll("this node has lost contact with its cluster; use another node.");
             foreach (var stream in _streams.Values.Where(t => t.HasFailed(now)).ToList())
                 foreach (var watch in stream.Watches.ToList()) GoElsewhere(watch);
             foreach (var watch in _beginning.ToList())
@@ -215,7 +219,7 @@ internal sealed partial class WatchKeeper
         _told.Add(watch.Id, watch);
         if (!_streams.TryGetValue(node, out var stream)) _streams.Add(node, stream = new WatchStream(node, now));
         stream.Watches.Add(watch);
-        _outgoing.Enqueue((node, Forwarded.For(watch.Principal, watch.Request(table.View.Cluster))));
+        _outgoing.Enqueue((node, watch.Request(table.View.Cluster)));
     }
 
     /// <summary>Each node in its turn, of those that may answer; the last one only if there is no other.</summary>
@@ -235,8 +239,7 @@ internal sealed partial class WatchKeeper
 
     private void Cancel(OpenWatch watch)
     {
-        if (watch.Node is { } node)
-            _outgoing.Enqueue((node, Forwarded.For(watch.Principal, new CancelWatch(watch.Id))));
+        if (watch.Node is { } node) _outgoing.Enqueue((node, new CancelWatch(watch.Id)));
         Leave(watch);
     }
 

@@ -12,7 +12,7 @@ internal readonly record struct CallerNumber(Guid Cluster, long Session, long Nu
 // never move to another session.
 internal sealed partial class WritePipeline
 {
-    private readonly Dictionary<(Writer Writer, long Session, long Number), PendingWrite> _callerNumbered = [];
+    private readonly Dictionary<(long Session, long Number), PendingWrite> _callerNumbered = [];
 
     /// <summary>Registers a write that is about to be sent. Returns false if it must not be sent.</summary>
     private bool TryOpen(PendingWrite write, CallerNumber own)
@@ -20,17 +20,14 @@ internal sealed partial class WritePipeline
         // In another cluster, the same session id belongs to somebody else.
         if (own.Session != 0 && own.Cluster != _map.Table!.View.Cluster)
         {
-            write.Fail(SessionExpired("its session belongs to a different cluster."));
+            write.Fail(WriteFailures.OtherCluster());
             return false;
         }
 
-        if (_callerNumbered.TryAdd((write.Writer, own.Session, own.Number), write)) return true;
+        if (_callerNumbered.TryAdd((own.Session, own.Number), write)) return true;
         // A copy is in flight already, and its response answers both.
-        var first = _callerNumbered[(write.Writer, own.Session, own.Number)].Task;
+        var first = _callerNumbered[(own.Session, own.Number)].Task;
         first.OnCompleted(() => write.TrySetFromTask(first));
         return false;
     }
-
-    private static OutcomeUnknownException SessionExpired(string reason) =>
-        new($"The outcome of the write is unknown: {reason}") { IsSessionExpired = true };
 }

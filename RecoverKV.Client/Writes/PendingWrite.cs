@@ -21,12 +21,6 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     /// <summary>Its place among the calls of this client.</summary>
     internal long Order { get; set; }
 
-    /// <summary>Whose write it is; set when the pipeline accepts it.</summary>
-    internal Writer Writer { get; set; } = null!;
-
-    /// <summary>R9: the low-water mark of its writer's session when it was last sent.</summary>
-    internal long LowWater { get; private set; }
-
     internal WriteOperation[] Operations { get; } = operations;
 
     /// <summary>What it does instead of operations; null if it has such.</summary>
@@ -85,7 +79,6 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
         // A second copy while the first is out: from now on no single refusal can tell that neither was taken.
         if (_copyOut) _unsure = true;
         _copyOut = true;
-        LowWater = Writer.Session?.LowWater ?? 0;
         SentTo = to;
         SentAt = now;
         Losses = to.Losses;
@@ -128,7 +121,8 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
 
     /// <summary>Its wire form, a copy of what its caller has; null if the call has ended, for then that is its caller's
     /// again. No call ends while it is read.</summary>
-    internal WriteRequest? Encode()
+    /// <param name="lowWater">R9: that of its session.</param>
+    internal WriteRequest? Encode(long lowWater)
     {
         if (_request is { } made) return made;
         lock (this)
@@ -139,7 +133,7 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
                 // A caller may send any of its numbers again, so its session has no low-water mark.
                 return _request = CallerNumber is { } own
                     ? WriteRequestCodec.Create(own.Session, own.Number, 0, Operations, ReturnPrevious, Command)
-                    : WriteRequestCodec.Create(Session?.Id ?? 0, Number, LowWater, Operations, ReturnPrevious, Command);
+                    : WriteRequestCodec.Create(Session?.Id ?? 0, Number, lowWater, Operations, ReturnPrevious, Command);
             }
 #pragma warning disable CA1031 // Memory that cannot be read concerns who gave it, and no other call.
             catch (Exception e)
@@ -177,7 +171,5 @@ internal sealed class PendingWrite(WriteOperation[] operations, int bytes, long 
     }
 
     /// <summary>Ends the call without an answer, by what is known of its copies.</summary>
-    internal void GiveUp(string reason) => Fail(MaybeTaken
-        ? new OutcomeUnknownException($"The outcome of the write is unknown: {reason}")
-        : new NotDoneException($"The write was not applied: {reason}"));
+    internal void GiveUp(string reason) => Fail(WriteFailures.Unanswered(MaybeTaken, reason));
 }

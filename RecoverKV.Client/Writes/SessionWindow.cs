@@ -4,16 +4,12 @@ namespace RecoverKV.Client.Writes;
 /// R9: one session, with its numbers that have no answer yet. They lie within a window: the nodes keep an answer for
 /// each number from the low-water mark on, so that mark must not fall far behind.
 /// </summary>
-/// <param name="writer">Whose session it is.</param>
-internal sealed class SessionWindow(Writer writer)
+internal sealed class SessionWindow
 {
     /// <summary>How far the numbers may be apart.</summary>
     internal const int Size = 1024;
 
-    // A ring that grows with the window, because a forwarder has a session for each of many users.
-    private PendingWrite?[] _open = new PendingWrite?[4];
-
-    internal Writer Writer => writer;
+    private readonly PendingWrite?[] _open = new PendingWrite?[Size];
 
     /// <summary>The uid of the entry that opened it; 0 until that is known.</summary>
     internal long Id { get; set; }
@@ -34,31 +30,24 @@ internal sealed class SessionWindow(Writer writer)
         {
             for (var number = LowWater; number < Next; number++)
             {
-                if (_open[number % _open.Length] is { } write) yield return write;
+                if (_open[number % Size] is { } write) yield return write;
             }
         }
     }
 
     internal void Add(PendingWrite write)
     {
-        if (Next - LowWater == _open.Length)
-        {
-            var larger = new PendingWrite?[2 * _open.Length];
-            foreach (var open in Open) larger[open.Number % larger.Length] = open;
-            _open = larger;
-        }
-
         write.Session = this;
         write.Number = Next++;
-        _open[write.Number % _open.Length] = write;
+        _open[write.Number % Size] = write;
     }
 
     internal PendingWrite? Find(long number) =>
-        number >= LowWater && number < Next ? _open[number % _open.Length] : null;
+        number >= LowWater && number < Next ? _open[number % Size] : null;
 
     internal void Remove(PendingWrite write)
     {
-        _open[write.Number % _open.Length] = null;
-        while (LowWater < Next && _open[LowWater % _open.Length] is null) LowWater++;
+        _open[write.Number % Size] = null;
+        while (LowWater < Next && _open[LowWater % Size] is null) LowWater++;
     }
 }

@@ -6,25 +6,21 @@ namespace RecoverKV.Client.Writes;
 /// <summary>What the answers of nodes do to open writes (R9).</summary>
 internal sealed partial class WritePipeline
 {
-    /// <summary>Why the state machine rejects a transaction as invalid.</summary>
-    internal const string TooManyKeys = "The transaction accesses more than 100,000 keys.";
-
     // What keeps the store from taking writes, as the sequencer said last.
     private string? _whyRefused;
 
     /// <summary>Answers came. A view that came with them has been offered to the map already.</summary>
-    internal void Receive(WriteReplies replies, NodeRoute? from, Principal? principal = null)
+    internal void Receive(WriteReplies replies, NodeRoute? from)
     {
         var ended = new List<(PendingWrite Write, WriteAnswer Answer)>(replies.Answers.Count);
         bool coalescer;
         lock (_gate)
         {
             var now = _clock();
-            var writer = principal is null ? _own : _forwarded.GetValueOrDefault(principal);
             bool busy = false, silent = false, redirected = false;
             foreach (var answer in replies.Answers.Items())
             {
-                if (writer is null || Find(writer, answer) is not { } write) continue;
+                if (Find(answer) is not { } write) continue;
                 _inFlight.Land(write.InFlightBatch);
                 // A node's word about an older copy does not tell where the newer one is.
                 var older = from is not null && from != write.SentTo;
@@ -37,7 +33,7 @@ internal sealed partial class WritePipeline
                         busy = true;
                         SendAgain(write);
                         break;
-                    case WriteStatus.Full when write != writer.Opening:
+                    case WriteStatus.Full when write != _opening:
                         write.NotTaken();
                         if (older) break;
                         if (!write.MaybeTaken)
@@ -68,7 +64,7 @@ internal sealed partial class WritePipeline
                         break;
                     default:
                         if (write.UnderWay) _window.Answered(write.Bytes, write.SentAt, now);
-                        if (write == writer.Opening) busy |= !Opened(writer, answer);
+                        if (write == _opening) busy |= !Opened(answer);
                         else Release(write);
                         ended.Add((write, answer));
                         break;
@@ -78,8 +74,7 @@ internal sealed partial class WritePipeline
             if (ended.Count > 0) (_refusals, _whyRefused) = (0, null);
             if (busy || silent || redirected) Refused(atOnce: !busy && !silent);
             if (silent) _map.WantView();
-            // The callers of a forwarder return over the network, too late to be waited for.
-            coalescer = _map.LocalNode is null && _coalescer.Expect(ended.Count);
+            coalescer = _coalescer.Expect(ended.Count);
         }
 
         foreach (var (write, answer) in ended) End(write, answer);
@@ -87,42 +82,12 @@ internal sealed partial class WritePipeline
         Send();
     }
 
-    /// <summary>The forwarder's own node has applied writes of any clients, with these results. Ends those that are
-    /// open here.</summary>
-    internal void Applied(Guid cluster, IEnumerable<WriteAnswer> results)
-    {
-        List<(PendingWrite Write, WriteAnswer Answer)>? ended = null;
-        lock (_gate)
-        {
-            // Another cluster has other sessions with the same ids.
-            if (_map.Table?.View.Cluster is { } known && known != Guid.Empty && known != cluster) return;
-            foreach (var answer in results)
-            {
-                if (!ForwardedWrites.IsSameEverywhere(answer)
-                    || _sessions.GetValueOrDefault(answer.Session)?.Find(answer.Number) is not { } write)
-                    continue;
-                if (write.UnderWay) _window.Answered(write.Bytes, write.SentAt, _clock());
-                Release(write);
-                (ended ??= []).Add((write, answer));
-            }
-
-            if (ended is null) return;
-            (_refusals, _whyRefused) = (0, null);
-        }
-
-        foreach (var (write, answer) in ended) End(write, answer);
-        Send();
-    }
-
     /// <summary>The answer names the request; a late or repeated answer finds none.</summary>
-    /// <remarks>R16: a caller that names the session of another principal must not get that one's answers.</remarks>
-    private PendingWrite? Find(Writer writer, WriteAnswer answer)
+    private PendingWrite? Find(WriteAnswer answer)
     {
-        if (_callerNumbered.TryGetValue((writer, answer.Session, answer.Number), out var write)) return write;
-        if (answer.Session == 0) return writer.Opening?.Number == answer.Number ? writer.Opening : null;
-        return _sessions.TryGetValue(answer.Session, out var session) && session.Writer == writer
-            ? session.Find(answer.Number)
-            : null;
+        if (_callerNumbered.TryGetValue((answer.Session, answer.Number), out var write)) return write;
+        if (answer.Session == 0) return _opening?.Number == answer.Number ? _opening : null;
+        return _sessions.TryGetValue(answer.Session, out var session) ? session.Find(answer.Number) : null;
     }
 
     /// <summary>The first redirection is followed at once; whatever repeats itself slows down.</summary>
@@ -133,13 +98,13 @@ internal sealed partial class WritePipeline
     }
 
     /// <summary>False if it must be tried again.</summary>
-    private bool Opened(Writer writer, WriteAnswer answer)
+    private bool Opened(WriteAnswer answer)
     {
-        EndOpening(writer);
+        _opening = null;
         if (answer.Status == WriteStatus.Invalid)
         {
             // Nothing can be written; say it rather than ask for ever.
-            while (_waiting.Take(writer) is { } write)
+            while (_waiting.Take() is { } write)
                 write.Fail(answer.Error != AccessError.None
                     ? Failure(answer)
                     : new NotDoneException($"The write was not applied: no session could be opened. {answer.Text}"));
@@ -147,7 +112,8 @@ internal sealed partial class WritePipeline
         }
 
         if (answer.Status != WriteStatus.Done || answer.Uid <= 0) return false;
-        _sessions[answer.Uid] = writer.Session = new SessionWindow(writer) { Id = answer.Uid };
+        _session = new SessionWindow { Id = answer.Uid };
+        _sessions[answer.Uid] = _session;
         return true;
     }
 
@@ -175,25 +141,8 @@ internal sealed partial class WritePipeline
         }
     }
 
-    private RecoverKvException Failure(WriteAnswer answer) => answer.Status switch
-    {
-        WriteStatus.Full => new StoreFullException($"The write was not applied: {answer.Text ?? "the store is full"}."),
-        WriteStatus.Invalid when answer.Error != AccessError.None =>
-            _map.Refusal(answer.Error, "The write was not applied", answer.Text),
-        WriteStatus.Invalid => new InvalidRequestException(answer.Text ?? TooManyKeys),
-        WriteStatus.LeaseUnknown => new LeaseUnknownException(
-            "The write was not applied: the lease does not exist or has expired."),
-        WriteStatus.LeaseExists => new LeaseExistsException(
-            "The lease was not granted: a lease with this id already exists."),
-        WriteStatus.Compacted => new CompactedException(
-            "The write was not applied: the revision has been compacted."),
-        WriteStatus.RevisionUnknown => new RevisionUnknownException(
-            "The write was not applied: the revision does not exist yet."),
-        WriteStatus.KeyUnknown => new KeyUnknownException(
-            "The write was not applied: it keeps the value or the lease of a key that does not exist."),
-        WriteStatus.SessionUnknown => SessionExpired("its session was evicted."),
-        _ => SessionExpired("its response is no longer available."),
-    };
+    private RecoverKvException Failure(WriteAnswer answer) => WriteFailures.Of(
+        Refusals.NeedsLogin(answer.Error) ? answer with { Text = _map.LoginFailure() ?? answer.Text } : answer);
 
     /// <summary>
     /// The session was evicted. A write of which just one copy was sent was not executed, and goes on under a new
@@ -201,7 +150,7 @@ internal sealed partial class WritePipeline
     /// </summary>
     private void SessionLost(PendingWrite write)
     {
-        if (write.Session == write.Writer.Session) write.Writer.Session = null;
+        if (write.Session == _session) _session = null;
         if (write.IsSureOfCopies)
         {
             BackToWaiting(write);

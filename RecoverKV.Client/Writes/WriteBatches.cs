@@ -18,34 +18,22 @@ internal sealed partial class WritePipeline
         try
         {
             while (Gather() is { } message)
-                if (Encode(message) is { } encoded) _send(message.To, encoded);
+            {
+                var requests = new List<WriteRequest>(message.Writes.Count);
+                foreach (var write in message.Writes)
+                {
+                    if (write.Encode(message.LowWater) is { } request) requests.Add(request);
+                    else Forget(write);
+                }
+
+                if (requests.Count > 0) _send(message.To, new WriteBatch(requests, message.Cluster));
+            }
         }
         catch
         {
             lock (_gate) _sending = false;
             throw;
         }
-    }
-
-    /// <summary>A batch for each run of one writer's writes; null if all calls have ended.</summary>
-    private IClientMessage? Encode(Message message)
-    {
-        var (writes, requests) = (message.Writes, new List<WriteRequest>());
-        List<Forwarded>? forwarded = null;
-        for (var i = 0; i < writes.Count; i++)
-        {
-            var write = writes[i];
-            if (write.Encode() is { } request) requests.Add(request);
-            else Forget(write);
-            if (requests.Count == 0 || (i + 1 < writes.Count && writes[i + 1].Writer == write.Writer)) continue;
-            var batch = new WriteBatch(requests, message.Cluster);
-            // A client has either its own writer or forwarded ones.
-            if (write.Writer.Principal is not { } principal) return batch;
-            (forwarded ??= []).Add(new Forwarded(principal, batch));
-            requests = [];
-        }
-
-        return forwarded is null ? null : new ForwardedWrites(forwarded, message.AppliedBy);
     }
 
     // Its call ended before anything of it was sent.
@@ -63,9 +51,7 @@ internal sealed partial class WritePipeline
         lock (_gate)
         {
             var now = _clock();
-            var message = Collect(now);
-            _awaitsResults = _window.Out > 0 || _again.Count > 0;
-            if (message is not null) return message;
+            if (Collect(now) is { } message) return message;
             _sending = false;
             return null;
         }
@@ -89,7 +75,7 @@ internal sealed partial class WritePipeline
             _again.Dequeue();
             write.Queued = false;
             if (!IsOpen(write)) continue;
-            if (write.Session is not null && write.Session != write.Writer.Session && !write.MaybeTaken)
+            if (write.Session is not null && write.Session != _session && !write.MaybeTaken)
             {
                 // Its session is gone, and no copy of it is left: the next session takes it.
                 BackToWaiting(write);
@@ -100,60 +86,46 @@ internal sealed partial class WritePipeline
             room -= write.Bytes;
         }
 
-        // A writer whose next write does not fit keeps its turn, and so begins the next message.
-        for (var turns = _waiting.Writers.Count; turns > 0 && CollectWaiting(_waiting.Next, writes, ref room); turns--)
-            _waiting.EndTurn();
+        CollectWaiting(writes, room);
         if (writes.Count == 0) return null;
         var flight = _inFlight.Depart(now, writes.Count);
         foreach (var write in writes) write.Sent(sequencer, flight, now);
-        // A caller may choose any session, so a result does not show whose write it belongs to.
-        var appliedBy = _callerNumbered.Count == 0 ? _map.LocalNode?.NameIfReporting : null;
-        return new Message(sequencer, writes, table.View.Cluster, appliedBy);
+        return new Message(sequencer, writes, _session?.LowWater ?? 0, table.View.Cluster);
     }
 
-    /// <summary>Adds a writer's writes to a message. Returns false if not even one fits.</summary>
-    private bool CollectWaiting(Writer writer, List<PendingWrite> writes, ref int room)
+    private void CollectWaiting(List<PendingWrite> writes, int room)
     {
-        var before = writes.Count;
-        while (writer.First is { } write)
+        while (_window.HasRoom && _waiting.First is { } write && Fits(write, writes.Count, room))
         {
-            if (!_window.HasRoom || !Fits(write, writes.Count, room)) return writes.Count > before;
             if (write.Task.IsCompleted)
             {
-                _waiting.Take(writer);
+                _waiting.Take();
                 continue;
             }
 
             if (write.CallerNumber is { } own)
             {
-                _waiting.Take(writer);
+                _waiting.Take();
                 if (!TryOpen(write, own)) continue;
-            }
-            else if (writer.Session is { IsFull: false } session)
-            {
-                _waiting.Take(writer);
-                session.Add(write);
-            }
-            else
-            {
-                if (writer is { Session: null, Opening: null }) OpenSession(writer, writes, ref room);
-                break;
+                Depart(write, writes);
+                room -= write.Bytes;
+                continue;
             }
 
+            if (_session is null)
+            {
+                if (_opening is not null) return;
+                _opening = new PendingWrite([], 0, long.MaxValue) { Number = _random.NextInt64(1, long.MaxValue) };
+                Depart(_opening, writes);
+                return;
+            }
+
+            if (_session.IsFull) return;
+            _waiting.Take();
+            _session.Add(write);
             Depart(write, writes);
             room -= write.Bytes;
         }
-
-        return true;
-    }
-
-    private void OpenSession(Writer writer, List<PendingWrite> writes, ref int room)
-    {
-        var number = _random.NextInt64(1, long.MaxValue);
-        writer.Opening = new PendingWrite([], 0, long.MaxValue) { Writer = writer, Number = number };
-        _opening.Add(writer);
-        Depart(writer.Opening, writes);
-        room -= ForwardingCodec.Overhead;
     }
 
     private void Depart(PendingWrite write, List<PendingWrite> with)
@@ -164,9 +136,8 @@ internal sealed partial class WritePipeline
     }
 
     private bool IsOpen(PendingWrite write) =>
-        write == write.Writer.Opening || write.Session is { } session && session.Find(write.Number) == write
-        || write.CallerNumber is { } own
-        && _callerNumbered.GetValueOrDefault((write.Writer, own.Session, own.Number)) == write;
+        write == _opening || write.Session is { } session && session.Find(write.Number) == write
+        || write.CallerNumber is { } own && _callerNumbered.GetValueOrDefault((own.Session, own.Number)) == write;
 
     private void BackToWaiting(PendingWrite write)
     {
@@ -178,6 +149,6 @@ internal sealed partial class WritePipeline
     private static bool Fits(PendingWrite write, int count, int room) =>
         count == 0 || count < Timing.MessageCalls && write.Bytes <= room;
 
-    /// <summary>What to send where.</summary>
-    private sealed record Message(NodeRoute To, List<PendingWrite> Writes, Guid Cluster, string? AppliedBy);
+    /// <summary>What to send where. Only writes without a wire form yet get the low-water mark.</summary>
+    private sealed record Message(NodeRoute To, List<PendingWrite> Writes, long LowWater, Guid Cluster);
 }

@@ -29,19 +29,16 @@ internal sealed partial class WritePipeline
     private readonly ByteWindow _window = new();
     private readonly BatchCoalescer _coalescer;
 
-    // The writer of a client that is no forwarder, and those of a forwarder.
-    private readonly Writer _own = new(null);
-    private readonly Dictionary<Principal, Writer> _forwarded = [];
+    /// <summary>New writes get numbers of this one; null until it is open.</summary>
+    private SessionWindow? _session;
 
-    /// <summary>The writers whose sessions are being opened.</summary>
-    private readonly HashSet<Writer> _opening = [];
+    /// <summary>The request that opens a session.</summary>
+    private PendingWrite? _opening;
 
-    private long _forgetAt;
     private long _lastOrder;
     private long _pauseUntil;
     private int _refusals;
     private bool _sending;
-    private volatile bool _awaitsResults;
     private string? _closed;
 
     internal WritePipeline(
@@ -58,11 +55,9 @@ internal sealed partial class WritePipeline
     internal Task<WriteResult> Submit(
         WriteOperation[] operations, bool returnPrevious, int bytes, long deadline,
         CancellationToken cancellation, Command? command = null,
-        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null,
-        Principal? principal = null)
+        Func<WriteResult, Task<WriteResult>>? fillPrevious = null, CallerNumber? callerNumber = null)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) is not null, typeof(RecoverKvClient));
-        if (principal is not null) bytes += ForwardingCodec.Overhead;
         var write = new PendingWrite(operations, bytes, deadline)
         {
             ReturnPrevious = returnPrevious,
@@ -79,7 +74,7 @@ internal sealed partial class WritePipeline
                 return write.Task;
             }
 
-            (write.Order, write.Writer) = (++_lastOrder, WriterOf(principal));
+            write.Order = ++_lastOrder;
             _waiting.Add(write);
         }
 
@@ -115,9 +110,6 @@ internal sealed partial class WritePipeline
         }
     }
 
-    /// <summary>Whether a write may have been sent and not answered.</summary>
-    internal bool AwaitsResults => _awaitsResults;
-
     /// <summary>Ends calls past their deadline, and sends again what is lost.</summary>
     internal void Sweep(long now)
     {
@@ -125,11 +117,16 @@ internal sealed partial class WritePipeline
         {
             _inFlight.Sweep(now);
             if (_map.Replaced is { } replaced) EndAll(replaced);
-            foreach (var writer in _waiting.Writers) SweepWaiting(writer, now);
+            while (_waiting.First is { } write && (write.Deadline <= now || write.Task.IsCompleted))
+            {
+                _waiting.Take();
+                write.GiveUp(_map.Explain(_map.Table?.Sequencer is null ? "the cluster has no sequencer (leader)."
+                    : _whyRefused is { } why ? $"{why}."
+                    : "the sequencer did not accept it in time."));
+            }
+
             foreach (var write in AllOpen().ToList()) SweepOpen(write, now);
-            foreach (var writer in _opening)
-                if (writer.First is null) EndOpening(writer);
-            if (now >= _forgetAt) ForgetUnusedWriters(now);
+            if (_opening is not null && _waiting.Count == 0) _opening = null;
         }
 
         Send();
@@ -145,47 +142,9 @@ internal sealed partial class WritePipeline
         }
     }
 
-    private Writer WriterOf(Principal? principal)
-    {
-        if (principal is null) return _own;
-        if (!_forwarded.TryGetValue(principal, out var writer)) _forwarded[principal] = writer = new Writer(principal);
-        writer.UsedAt = _clock();
-        return writer;
-    }
-
-    // No write has a deadline that is as long as the time after which its writer is forgotten.
-    private void ForgetUnusedWriters(long now)
-    {
-        _forgetAt = now + Timing.UnusedSession;
-        foreach (var (principal, writer) in _forwarded)
-        {
-            if (now - writer.UsedAt < Timing.UnusedSession) continue;
-            _forwarded.Remove(principal);
-            if (writer.Session is { } session) _sessions.Remove(session.Id);
-        }
-    }
-
-    private void SweepWaiting(Writer writer, long now)
-    {
-        while (writer.First is { } write && (write.Deadline <= now || write.Task.IsCompleted))
-        {
-            _waiting.Take(writer);
-            write.GiveUp(_map.Explain(_map.Table?.Sequencer is null ? "the cluster has no sequencer (leader)."
-                : _whyRefused is { } why ? $"{why}."
-                : "the sequencer did not accept it in time."));
-        }
-    }
-
-    private void EndOpening(Writer writer)
-    {
-        writer.Opening = null;
-        _opening.Remove(writer);
-    }
-
     private void EndAll(string reason)
     {
-        foreach (var writer in _waiting.Writers)
-            while (_waiting.Take(writer) is { } write) write.GiveUp(reason);
+        while (_waiting.Take() is { } write) write.GiveUp(reason);
         foreach (var write in AllOpen())
         {
             NotUnderWay(write);
@@ -195,26 +154,21 @@ internal sealed partial class WritePipeline
         _sessions.Clear();
         _callerNumbered.Clear();
         _again.Clear();
-        _own.Session = null;
-        _forwarded.Clear();
-        foreach (var writer in _opening)
-        {
-            // Nobody has its task.
-            _ = writer.Opening!.Task.Exception;
-            EndOpening(writer);
-        }
+        _session = null;
+        // Nobody has its task.
+        _ = _opening?.Task.Exception;
+        _opening = null;
     }
 
     private IEnumerable<PendingWrite> AllOpen()
     {
         foreach (var session in _sessions.Values)
         {
-            if (session.IsEmpty) continue;
             foreach (var write in session.Open) yield return write;
         }
 
         foreach (var write in _callerNumbered.Values) yield return write;
-        foreach (var writer in _opening) yield return writer.Opening!;
+        if (_opening is not null) yield return _opening;
     }
 
     private void SweepOpen(PendingWrite write, long now)
@@ -276,21 +230,21 @@ internal sealed partial class WritePipeline
     private void Release(PendingWrite write)
     {
         NotUnderWay(write);
-        if (write == write.Writer.Opening)
+        if (write == _opening)
         {
-            EndOpening(write.Writer);
+            _opening = null;
             return;
         }
 
         _inFlight.Land(write.InFlightBatch);
         if (write.CallerNumber is { } own)
         {
-            _callerNumbered.Remove((write.Writer, own.Session, own.Number));
+            _callerNumbered.Remove((own.Session, own.Number));
             return;
         }
 
         var session = write.Session!;
         session.Remove(write);
-        if (session.IsEmpty && session != write.Writer.Session) _sessions.Remove(session.Id);
+        if (session.IsEmpty && session != _session) _sessions.Remove(session.Id);
     }
 }

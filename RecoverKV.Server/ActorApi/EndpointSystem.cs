@@ -5,17 +5,19 @@ using Akka.Serialization;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;
 using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.ActorApi;
 
-/// <summary>The actor system behind the port of the actor API. It has the store actor, which uses the node's
-/// forwarder, and <see cref="SpaceStores"/>. The node's <c>akka</c> settings do not apply to it.</summary>
+/// <summary>The actor system behind the port of the actor API. It has the store actor, which serves the
+/// default space, and <see cref="SpaceStores"/>. The node's <c>akka</c> settings do not apply to it.</summary>
 internal sealed class EndpointSystem
 {
     public const string Name = "recoverkv";
@@ -57,10 +59,15 @@ internal sealed class EndpointSystem
         RequestObserver observer = new ActorRequests(metrics).Answered;
         ClientSource Connect() => node.ClientOf(Principal.Named(settings.ActorApi.User), ClientOptions);
         var limits = LimitsOf(settings, settings.Memory);
-        var store = system.ActorOf(StoreActor.PropsFor(Connect, limits, observer), StoreName);
+        var store = system.ActorOf(StoreActor.PropsFor(Connect, limits, observer, () => WriterOf(node)), StoreName);
         system.ActorOf(SpaceStores.PropsFor(node, store, observer), SpaceStores.Name);
         return new EndpointSystem(system, connections);
     }
+
+    /// <summary>What writes for a store actor; null if this node has no replica of its key space.</summary>
+    public static IWriter? WriterOf(NodeStore? space) => space is { IsOutside: false }
+        ? space.WriterOf(Principal.Named(space.Settings.ActorApi.User), WritePromise.InOrder)
+        : null;
 
     /// <summary>The limits of a store actor whose key space has this memory.</summary>
     public static StoreLimits LimitsOf(NodeSettings settings, MemoryBudget memory)

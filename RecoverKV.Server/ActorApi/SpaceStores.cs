@@ -7,6 +7,7 @@ using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces;
 using RecoverKV.Server.Spaces.Hosting;
+using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 using RecoverKV.Server.Store;
 using Failures = RecoverKV.Client.Akka.Store.Failures;
@@ -89,7 +90,8 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
         };
         var props = StoreActor.PropsFor(
             () => new ClientSource([settings.Self.Endpoint], options, followsNewCluster: space.Id == Guid.Empty),
-            EndpointSystem.LimitsOf(settings, settings.Memory.ForQuota(space.Quota)), observer);
+            EndpointSystem.LimitsOf(settings, settings.Memory.ForQuota(space.Quota)), observer,
+            () => EndpointSystem.WriterOf(Host?.Find(space.Id) is { Service: Service.Full } here ? here.Store : null));
         if (_stores.Count == 0) Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(1));
         return _stores[space.Id] = Context.ActorOf(props, $"{name}.{space.Id:N}");
     }

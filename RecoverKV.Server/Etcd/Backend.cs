@@ -5,10 +5,12 @@ using Grpc.Core;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 using RecoverKV.Server.Store;
 using RecoverKV.Server.Web;
 
@@ -34,7 +36,6 @@ internal sealed class Backend(NodeStore own)
     private const long StatusMaxAgeMilliseconds = 200;
 
     private readonly RequestLimits _limits = LimitsOf(own.Settings);
-    private readonly RequestLimits _smallLimits = LimitsOf(own.Settings.WithLimits(areSmall: true));
     private volatile CachedStatus? _status;
     private volatile ViewFacts? _facts;
 
@@ -93,11 +94,6 @@ internal sealed class Backend(NodeStore own)
 
     /// <summary>Larger than any valid request, so that one that is slightly too large gets etcd's own error.</summary>
     public int MaxMessageBytes => Limits.Request + 512 * 1024;
-
-    /// <summary>Whether no node of 0.1.1 can be a member: the cluster has the large default limits, or its membership
-    /// has changed.</summary>
-    public bool IsNewCluster =>
-        View is { MembershipVersion: > 0 } || (Node is not { HasSmallLimits: true } && _limits != _smallLimits);
 
     /// <summary>The current run of the node; null before the first.</summary>
     public RecoverKvNode? Node => own.Current;
@@ -221,37 +217,44 @@ internal sealed class Backend(NodeStore own)
         };
 
     /// <summary>Makes a write, and waits until this node has applied it.</summary>
-    public async ValueTask<WriteResult> WriteAsync(
-        Principal principal, Func<RecoverKvClient, Task<WriteResult>> write, CancellationToken cancellation)
+    public async ValueTask<WriteResult> WriteAsync(Principal principal, Write write, CancellationToken cancellation)
     {
         // A node that cannot apply a write could only report an unknown outcome, so it does not forward one.
         var since = Environment.TickCount64;
         while (!IsFollowing) await PauseAsync(since, RequestTimeout, cancellation);
-        var result = await CallAsync(principal, write, cancellation);
-        try
+        return await TranslateAsync(own.WriterOf(principal, WritePromise.AppliedHere).WriteAsync(write, cancellation));
+    }
+
+    /// <inheritdoc cref="Actors.Gateway.NodeWriter.AskAsync"/>
+    public ValueTask<LeaseState[]> AskAsync(
+        Principal principal, LeaseQuestion question, long lease, CancellationToken cancellation) =>
+        TranslateAsync(own.WriterOf(principal).AskAsync(question, lease, cancellation));
+
+    /// <inheritdoc cref="Caller.CallAsync"/>
+    public ValueTask<T> CallAsync<T>(
+        Principal principal, Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
+    {
+        return TranslateAsync(RunAsync());
+
+        async Task<T> RunAsync()
         {
-            await own.Progress!.AppliedAsync(result.Uid).WaitAsync(RequestTimeout, cancellation);
-            return result;
-        }
-        catch (TimeoutException)
-        {
-            throw EtcdErrors.TimedOut;
+            if (principal == Principal.Anonymous) return await call(await own.Anonymous.GetAsync(cancellation));
+            await using var client = await own.ConnectAsync(principal, cancellation);
+            return await call(client);
         }
     }
 
-    /// <inheritdoc cref="Caller.CallAsync"/>
-    public async ValueTask<T> CallAsync<T>(
-        Principal principal, Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation)
+    private async ValueTask<T> TranslateAsync<T>(Task<T> call)
     {
         try
         {
-            var result = await call(await own.ClientAsync(principal, cancellation));
+            var result = await call;
             if (_status is null) await LearnClusterAsync();
             return result;
         }
         catch (RecoverKvException e)
         {
-            throw EtcdErrors.Of(e) ?? Unavailable;
+            throw EtcdErrors.Of(e) ?? (own.Progress is { HasLeft: true } ? EtcdErrors.Stopped : Unavailable);
         }
         catch (ObjectDisposedException)
         {

@@ -77,7 +77,7 @@ internal static class EtcdErrors
         _ => RpcCall.ResponseLost,
     };
 
-    /// <summary>The error for a failure of the forwarder; null if it could not reach the sequencer.</summary>
+    /// <summary>The error for a call that has failed; null if it could not reach the sequencer.</summary>
     public static RpcException? Of(RecoverKvException failure) => failure switch
     {
         NotDoneException { AccessError: not AccessError.None and var error } => Of(error, failure.Message),

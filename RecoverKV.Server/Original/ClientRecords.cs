@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Server.Original;
 
@@ -20,11 +21,12 @@ internal sealed class ClientRecords(ReadConsistency consistency)
 
     /// <summary>Opens a client; false if it is open.</summary>
     public async Task<bool> OpenAsync(
-        RecoverKvClient store, string id, IEnumerable<string> nodes, CancellationToken cancellation)
+        IWriter store, string id, IEnumerable<string> nodes, CancellationToken cancellation)
     {
         string[] named = [.. nodes.Distinct()];
-        var written = await store.CompareAndSetAsync(
-            ReservedKeys.OfClient(id), string.Join(',', named), 0, returnPrevious: false, cancellation);
+        var record = Encoding.UTF8.GetBytes(string.Join(',', named));
+        var written = await store.WriteAsync(
+            new([new(OperationKind.Put, ReservedKeys.OfClient(id), record, ExpectedUid: 0)]), cancellation);
         if (written.Applied) Keep(id, named);
         return written.Applied;
     }
@@ -47,11 +49,12 @@ internal sealed class ClientRecords(ReadConsistency consistency)
     }
 
     /// <summary>Closes a client; false if it is not open.</summary>
-    public async Task<bool> FreeAsync(RecoverKvClient store, string id, CancellationToken cancellation)
+    public async Task<bool> FreeAsync(IWriter store, string id, CancellationToken cancellation)
     {
         if (id.Length == 0) return false;
         _kept.TryRemove(id, out _);
-        var written = await store.DeleteAsync(ReservedKeys.OfClient(id), returnPrevious: true, cancellation);
+        var written = await store.WriteAsync(
+            new([new(OperationKind.Delete, ReservedKeys.OfClient(id), default)], ReturnPrevious: true), cancellation);
         // A call of this client that came in between may have kept it again.
         _kept.TryRemove(id, out _);
         return written.PreviousOmitted || written.Previous[0] is not null;

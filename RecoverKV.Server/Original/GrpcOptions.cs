@@ -5,6 +5,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
+using RecoverKV.Client.Writes;
 using RecoverKV.Server.Store;
 using RecoverKV.Server.Web;
 
@@ -78,6 +79,11 @@ internal sealed record GrpcOptions
     /// <summary>A <see cref="LongestWrite"/> above any limits that a cluster with this frame size can be raised
     /// to.</summary>
     public static int LongestWriteOf(int frameSize) => frameSize / 2 + SizeLimits.Default.Key;
+
+    /// <summary>What writes for the endpoint: its node's replica if there is one, and otherwise its client.</summary>
+    public IWriter WriterOr(RecoverKvClient client) => LocalNode is { IsOutside: false } node
+        ? node.WriterOf(client.Options.Delegation!.Principal) with { Timeout = client.Options.Deadline }
+        : client;
 
     /// <summary>Creates the endpoint's client of the nodes. Its deadline leaves time for any fail-over.</summary>
     public ClientSource ConnectToNodes()

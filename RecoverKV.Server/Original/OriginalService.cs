@@ -5,6 +5,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 using RecoverKV.Server.Original.Wire;
 using RecoverKV.Server.Web;
 
@@ -31,7 +32,7 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
         Add<Request>("setValue", RequestKind.Write, SetAsync);
         Add<StateRequest>("initLBState", RequestKind.Admin, OpenAsync);
         Add<StateRequest>("freeLBState", RequestKind.Admin, async (store, request, end) =>
-            await records.FreeAsync(store, request.ClientID, end)
+            await records.FreeAsync(options.WriterOr(store), request.ClientID, end)
                 ? Answer(Codes.Done)
                 : throw Refusal.UnknownClient(request.ClientID));
         Add<KillRequest>(
@@ -59,7 +60,8 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
         var key = KeyOf(request);
         // Without an error status: the original's client library would make a failed write of it.
         if (await records.FindAsync(store, request.ClientID, end) is null) return Answer(Codes.Failed);
-        var written = await store.PutAsync(key, request.Value.Memory, returnPrevious: true, end);
+        var put = new Write([new(OperationKind.Put, key, request.Value.Memory)], ReturnPrevious: true);
+        var written = await options.WriterOr(store).WriteAsync(put, end);
         // The code for a key that existed has the old value with it.
         if (written.PreviousOmitted) throw new OutcomeUnknownException(
             $"The write was applied (uid {written.Uid}), but the previous value is no longer available.");
@@ -81,7 +83,8 @@ internal sealed class OriginalService(GrpcOptions options, ClientSource nodes, C
             if (!await AreAliveAsync(store, named, end)) return Answer(Codes.Failed);
         }
 
-        return Answer(await records.OpenAsync(store, request.ClientID, named!, end) ? Codes.Done : Codes.Failed);
+        var isOpened = await records.OpenAsync(options.WriterOr(store), request.ClientID, named!, end);
+        return Answer(isOpened ? Codes.Done : Codes.Failed);
     }
 
     // For the original, a node is ALIVE if it answers reads, also alone or outside the in-sync set.

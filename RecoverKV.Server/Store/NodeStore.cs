@@ -3,9 +3,12 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Client;
+using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Network;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Web;
 
@@ -13,15 +16,13 @@ namespace RecoverKV.Server.Store;
 
 /// <summary>
 /// The one object that every front calls, with its client's principal. Reads go to this node's replica through
-/// <see cref="Gateway"/>. Whatever needs the sequencer goes through the node's one forwarder, which batches the writes
-/// of all principals. An instance follows the node through its restarts within the process. Thread-safe.
+/// <see cref="Gateway"/>. Writes and keep-alives go through that replica's forwarding. What else may need another
+/// node goes through a client. An instance follows the node through its restarts within the process. Thread-safe.
 /// </summary>
 internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = null) : IAsyncDisposable
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _standing = new();
-    private readonly Lock _forwarding = new();
-    private volatile ClientSource? _forwarder;
     private bool _isDisposed;
     private volatile RecoverKvNode? _current;
     private volatile CancellationTokenSource _removed = new();
@@ -64,18 +65,25 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <summary>Completes with the first run.</summary>
     public Task Started => _started.Task;
 
-    // It has a thread, so it starts with its first use.
-    private ClientSource Forwarder => _forwarder ?? StartForwarder();
+    /// <summary>Whether this node has no replica to forward for it, because it has been removed or not added.</summary>
+    public bool IsOutside => Removed.IsCancellationRequested || Settings.Pool.IsJoining && View is { Epoch: 0 };
 
-    /// <summary>The forwarder, acting for a principal.</summary>
-    /// <exception cref="NotDoneException">The node has not started in time.</exception>
-    /// <exception cref="ObjectDisposedException">The server is stopping.</exception>
-    public async ValueTask<RecoverKvClient> ClientAsync(Principal principal, CancellationToken cancellation) =>
-        (await Forwarder.GetAsync(cancellation)).ActingFor(principal);
+    /// <summary>The client for requests that need no rights, such as the status of other nodes.</summary>
+    public ClientSource Anonymous =>
+        LazyInitializer.EnsureInitialized(ref field, () => ClientOf(Principal.Anonymous, new()));
 
-    /// <summary>The same with other options of calls, such as their deadline. It needs no disposal.</summary>
+    /// <summary>Writes for a principal.</summary>
+    public NodeWriter WriterOf(Principal principal, WritePromise promise = WritePromise.None) =>
+        new(() => _current, principal, promise);
+
+    /// <summary>A new client for a principal. The caller disposes of it.</summary>
+    public Task<RecoverKvClient> ConnectAsync(
+        Principal principal, CancellationToken cancellation, RecoverKvClientOptions? options = null) =>
+        RecoverKvClient.ConnectAsync([Settings.Self.Endpoint], OptionsOf(principal, options ?? new()), cancellation);
+
+    /// <summary>The same for as long as a front runs. It connects at its first use.</summary>
     public ClientSource ClientOf(Principal principal, RecoverKvClientOptions options) =>
-        new(async () => (await Forwarder.Current).ActingFor(principal, options), options);
+        new([Settings.Self.Endpoint], OptionsOf(principal, options), followsNewCluster: true);
 
     /// <summary>The node has started, or has started again.</summary>
     public void Attach(RecoverKvNode node)
@@ -89,20 +97,23 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        lock (_forwarding) _isDisposed = true;
+        if (Interlocked.Exchange(ref _isDisposed, true)) return;
         Gateway.Dispose();
-        if (Interlocked.Exchange(ref _forwarder, null) is { } forwarder) await forwarder.DisposeAsync();
+        await Anonymous.DisposeAsync();
     }
 
-    private ClientSource StartForwarder()
+    private RecoverKvClientOptions OptionsOf(Principal principal, RecoverKvClientOptions options)
     {
-        lock (_forwarding)
+        var host = Hosts.Bare(Settings.BindHost) is "0.0.0.0" or "::" ? "127.0.0.1" : Settings.BindHost;
+        return options with
         {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            // The forwarder must not keep the context of the call that happens to start it.
-            using (ExecutionContext.SuppressFlow())
-                return _forwarder ??= new LocalLink(Settings, () => _current).StartForwarder();
-        }
+            Tls = Settings.Tls.ForClient(),
+            Space = Settings.Space?.Name,
+            Delegation = new Delegation(principal, ClusterSecret.ForDelegation(Settings)),
+            Home = new HomeNode(
+                new(Settings.Self.Host, Settings.Self.Port), new(host, Settings.BindPort),
+                () => Progress is { CutOff.IsCancellationRequested: true }),
+        };
     }
 
     private void CheckStanding()

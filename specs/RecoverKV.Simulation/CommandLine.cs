@@ -17,13 +17,13 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
 
     private readonly Option<bool> _mutations = new("--mutations")
     {
-        Description = "Inject each bug, or each of --bug, on its own, "
+        Description = "Inject each bug, or only that of --bug, on its own, "
             + $"and search for the lowest seed up to {MutationSearch.LastSeed} that finds it.",
     };
 
     private readonly Option<string?> _bug = new("--bug")
     {
-        Description = "Inject these bugs: " + string.Join(", ", Enum.GetNames<InjectedBugs>()[1..]),
+        Description = "Inject this bug: " + string.Join(", ", Enum.GetNames<InjectedBugs>()[1..]),
     };
 
     private readonly Option<string?> _faults = new("--faults")
@@ -167,6 +167,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
         if (options.GetValue(option) is not { } text) return null;
         // Enum.TryParse would also accept any number, even one that names no value.
         return !text.Any(char.IsAsciiDigit) && Enum.TryParse<T>(text, ignoreCase: true, out var value)
+            && (value is Faults || !text.Contains(',', StringComparison.Ordinal))
             ? value
             : throw new WrongException($"{option.Name} {text}: expected {string.Join(", ", Enum.GetNames<T>())}");
     }

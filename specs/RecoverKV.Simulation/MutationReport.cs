@@ -17,7 +17,7 @@ internal static class MutationReport
     public static bool Run(int threads, TextWriter output, Action<string>? write, InjectedBugs? only = null)
     {
         var all = new List<(InjectedBugs Mistake, FoundMistake? Found)>();
-        foreach (var mistake in MutationSearch.All.Where(bug => only?.HasFlag(bug) != false))
+        foreach (var mistake in MutationSearch.All.Where(bug => only is null || bug == only))
         {
             var found = MutationSearch.Find(mistake, threads);
             all.Add((mistake, found));

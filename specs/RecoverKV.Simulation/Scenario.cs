@@ -18,6 +18,10 @@ public sealed record Scenario
     /// <summary>Whether authentication is enabled during the run, with users whose permissions change.</summary>
     public bool HasUsers => Seed % 16 == 4 || Seed % 32 == 19;
 
+    /// <summary>Whether nodes also forward writes and keep-alives. These seeds include some with users, and with
+    /// changing members.</summary>
+    public bool HasFronts => Seed % 16 == 0 || Seed % 32 is >= 18 and <= 23;
+
     /// <summary>Whether only a majority is healed at first; see <see cref="Cluster.LastingFaults"/>.</summary>
     public bool HasLastingFaults =>
         Machines > 1 && Faults is not (Faults.None or Faults.SlowNode) && new Prng(Seed ^ 0x1A58).Chance(0.5);

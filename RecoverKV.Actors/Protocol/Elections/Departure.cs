@@ -1,10 +1,12 @@
+using RecoverKV.Actors.Protocol.Forwards;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R8: a graceful shutdown. A sequencer hands over. Any other member gives up its read lease and says so, and
 /// is then removed without a wait. Not thread-safe.</summary>
 internal sealed class Departure(
     ProtocolContext context, ServiceState service, ReplicaLog log, ReadService reads, Leadership leadership,
-    Election election)
+    Forwarding forwarding, Election election)
 {
     private TimeSpan _begunAt;
     private TimeSpan _announcedAt = Times.Never;
@@ -30,6 +32,7 @@ internal sealed class Departure(
             election.StepDown();
             _hasLeft = true;
             context.Emit(new Effect.Left());
+            forwarding.Left();
         }
         else if (context.Now - _announcedAt > context.Options.ResendInterval)
         {

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -8,12 +9,9 @@ namespace RecoverKV.Actors.Protocol;
 /// thread-safe.</summary>
 internal sealed class Applier(
     ProtocolContext context, ReplicaLog log, IStateMachine machine, ReadLease lease, ReadService reads,
-    LeaseService clientLeases, IntegrityCheck integrity, Leadership leadership) : IAppliedLog
+    LeaseService clientLeases, IntegrityCheck integrity, Leadership leadership, Forwarding forwarding) : IAppliedLog
 {
     private bool _isStepRequested;
-
-    /// <inheritdoc cref="ReplicaCore.ReportsResults"/>
-    public bool ReportsResults { get; set; }
 
     /// <summary>All uids up to this one are committed. Returns whether that is new.</summary>
     public bool LearnCommitted(Uid committed)
@@ -48,14 +46,10 @@ internal sealed class Applier(
         var budget = log.Entries.IsReplaying ? long.MaxValue : context.Options.DeletesPerStep;
         // A step that resumes a request ends with it, so that what cannot begin during a pause gets its turn.
         var limit = machine.IsPaused ? machine.Applied.Next : log.Applicable;
-        List<AppliedWrite>? answers = leadership.HasSequencer || ReportsResults ? [] : null;
+        List<AppliedWrite>? answers = leadership.HasSequencer || forwarding.AwaitsResults ? [] : null;
         machine.Apply(this, limit, budget, answers);
-        if (answers is { Count: > 0 })
-        {
-            if (leadership.HasSequencer) leadership.Applied(answers);
-            if (ReportsResults) context.Emit(new Effect.Results(answers));
-        }
-
+        if (answers is { Count: > 0 } && leadership.HasSequencer) leadership.Applied(answers);
+        forwarding.Applied(answers);
         lease.Applied(machine.Applied);
         log.Entries.Evict(machine.Applied, context.Options.LogBytesInMemory);
         reads.ServeWaiting();

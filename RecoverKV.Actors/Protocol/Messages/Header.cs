@@ -19,7 +19,7 @@ public readonly record struct Header(
 
     /// <summary>The newest version that is read. Each message bears the oldest version that has all of its contents, so
     /// that older builds can read it whenever possible.</summary>
-    internal const int NewestVersion = ReadIndexVersion;
+    internal const int NewestVersion = ForwardVersion;
 
     /// <summary>The version that adds commands, counters, and states with key history.</summary>
     internal const int CommandsVersion = 3;
@@ -39,6 +39,9 @@ public readonly record struct Header(
     /// <summary>The version that adds the read index, probes and observers.</summary>
     internal const int ReadIndexVersion = 8;
 
+    /// <summary>The version that adds forwarding.</summary>
+    internal const int ForwardVersion = 9;
+
     /// <summary>The version of the form that a message needs.</summary>
     public static int VersionOf(PeerMessage message) => message switch
     {
@@ -50,6 +53,7 @@ public readonly record struct Header(
         Promise { View.Roster: { } roster } => roster.PeerVersion,
         Synchronize { Base.Roster: { } roster } => roster.PeerVersion,
         ReadIndexRequest or ReadIndexReply or Probe or ProbeReply => ReadIndexVersion,
+        Forward or ForwardReply => ForwardVersion,
         _ => OldestVersion,
     };
 

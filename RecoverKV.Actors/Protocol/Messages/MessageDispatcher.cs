@@ -39,6 +39,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case SequencerOutput.Replicate replicate:
                 if (replicate.Message is Append append) parts.Upkeep.OnOwnBatch(append.Batch);
                 parts.Follower.OnOwn(replicate.Message);
+                if (replicate.Message is Heartbeat heartbeat) parts.Forwarding.OnHeartbeat(heartbeat);
                 break;
             case SequencerOutput.Status status:
                 parts.Upkeep.OnStatus(status, isFirst: _leadership.Status is null);
@@ -57,9 +58,11 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
     private void Dispatch(MemberId from, Guid cluster, PeerMessage message)
     {
         // These pass whatever their epoch. Canvasses, refusals and probes change no log, and what fills a gap is
-        // checked entry by entry, or by the uid of the checkpoint.
+        // checked entry by entry, or by the uid of the checkpoint. Forwarded requests count as a client's.
         switch (message)
         {
+            case Forward m: context.Emit(new Effect.ServeForwarded(from.Node, m.Request)); return;
+            case ForwardReply m: parts.Forwarding.OnReply(m.Reply); return;
             case Canvass m: parts.Voter.OnCanvass(from, cluster, m); return;
             case CanvassReply m: parts.Election.OnCanvassReply(from, m); return;
             case Refuse m: parts.Election.OnRefuse(from, m); return;
@@ -86,7 +89,10 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Appended or HeartbeatAck or Leaving: _leadership.Forward(from, message); break;
             case Append m when IsFromSequencer(from, m): parts.Follower.OnAppend(m); break;
             case Commit m when IsFromSequencer(from, m): parts.Follower.LearnCommitted(m.Committed); break;
-            case Heartbeat m when IsFromSequencer(from, m): parts.Follower.OnHeartbeat(m); break;
+            case Heartbeat m when IsFromSequencer(from, m):
+                parts.Follower.OnHeartbeat(m);
+                parts.Forwarding.OnHeartbeat(m);
+                break;
             case ReadIndexRequest m: parts.ReadIndex.OnRequest(from.Node, m); break;
             case ReadIndexReply m: parts.Reads.OnReadIndex(m); break;
             case RequestPromise m: parts.Voter.OnRequestPromise(from, cluster, m); break;

@@ -43,6 +43,7 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
         HeartbeatAck m => Is(m.Round) && Is(m.Clock) && Is(m.Contiguous) && Is(m.Highest) && Is(m.Mark)
             && Is(m.LeadCost),
         ReadIndexReply m => Is(m.Index),
+        Forward m => m.Request is ForwardedWrites or Forwarded { Message: LeaseRequest },
         Fetch m => Is(m.Range),
         Compacted m => Is(m.Checkpoint),
         FetchState m => Is(m.At) && m.After is null or { Answers: >= 0 },

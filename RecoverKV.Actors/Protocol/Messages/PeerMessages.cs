@@ -1,4 +1,5 @@
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -168,6 +169,13 @@ internal sealed record Probe(Epoch Epoch, long Number) : PeerMessage(Epoch);
 
 /// <summary>R8: everything that the sender had journaled when the probe arrived is on its disk.</summary>
 internal sealed record ProbeReply(Epoch Epoch, long Number) : PeerMessage(Epoch);
+
+/// <summary>R17: <see cref="ForwardedWrites"/>, or a <see cref="Forwarded"/> request about leases. Refusals are
+/// counted, so a transport may lose, delay and reorder this message and its reply, but not repeat them.</summary>
+internal sealed record Forward(Epoch Epoch, IClientMessage Request) : PeerMessage(Epoch);
+
+/// <summary>R17: responses to one principal's forwarded requests.</summary>
+internal sealed record ForwardReply(Epoch Epoch, Forwarded Reply) : PeerMessage(Epoch);
 
 /// <summary>R6: send me the entries of this range.</summary>
 /// <param name="Epoch">The epoch that the asking replica has promised.</param>

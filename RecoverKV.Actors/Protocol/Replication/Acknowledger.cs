@@ -1,7 +1,10 @@
+using RecoverKV.Actors.Protocol.Forwards;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R3: tells the sequencer which entries are on this replica's disk. Not thread-safe.</summary>
-internal sealed class Acknowledger(ProtocolContext context, Journal journal, ReplicaLog log, Leadership leadership)
+internal sealed class Acknowledger(
+    ProtocolContext context, Journal journal, ReplicaLog log, Leadership leadership, Forwarding forwarding)
 {
     // The latest acknowledgement that waits for the disk.
     private (Epoch Epoch, long Event) _waiting;
@@ -15,6 +18,8 @@ internal sealed class Acknowledger(ProtocolContext context, Journal journal, Rep
         _waiting = (epoch, journal.Last);
         journal.WhenDurable(() =>
         {
+            // First, so that the batch which this acknowledgement releases has them.
+            forwarding.Send();
             // Only in the view that took the entries, because a later one may not be on disk yet.
             if (log.View.Epoch == epoch && log.IsViewCurrent && !leadership.IsLeading)
                 context.Send(log.View.Sequencer, Acknowledgement());

@@ -4,12 +4,7 @@ namespace RecoverKV.Client.Contracts;
 /// only on a connection that has logged in as a node.</summary>
 /// <param name="Principal">The client's principal.</param>
 /// <param name="Message">The request or the reply.</param>
-internal sealed record Forwarded(Principal Principal, IClientMessage Message) : IClientMessage
-{
-    /// <summary>The message as it is sent for a principal; unchanged without one.</summary>
-    public static IClientMessage For(Principal? principal, IClientMessage message) =>
-        principal is null ? message : new Forwarded(principal, message);
-}
+internal sealed record Forwarded(Principal Principal, IClientMessage Message) : IClientMessage;
 
 /// <summary>The writes of several principals, which the sequencer receives together.</summary>
 /// <param name="Batches">Each has a <see cref="WriteBatch"/>, and gets replies of its own.</param>

@@ -4,6 +4,7 @@ using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Server.Etcd;
 
@@ -70,10 +71,13 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     {
         var isChecked = backend.IsAuthEnabled;
         if (isChecked) await RequireAsync(Requirement.User, "show a lease", cancellation);
-        var lease = await (isChecked ? backend.Itself : this)
-            .CallAsync(client => client.GetLeaseAsync(id, cancellation), cancellation);
-        return lease is null ? null : lease with { Keys = [], MoreKeys = false };
+        var leases = await (isChecked ? backend.Itself : this).LeasesAsync(LeaseQuestion.Show, id, cancellation);
+        return leases is [var lease] ? lease with { Keys = [], MoreKeys = false } : null;
     }
+
+    /// <summary>Renews, shows or lists leases, and returns those that exist.</summary>
+    public ValueTask<LeaseState[]> LeasesAsync(LeaseQuestion question, long id, CancellationToken cancellation) =>
+        RunAsync((backend, principal, id, end) => backend.AskAsync(principal, question, id, end), id, cancellation);
 
     /// <summary>Reads users or roles.</summary>
     public ValueTask<AccessReply> AskAsync(AccessQuestion question, string name, CancellationToken cancellation) =>
@@ -83,7 +87,7 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
 
     /// <summary>Executes a command exactly once, or fails with the error that etcd would report.</summary>
     public ValueTask<WriteResult> WriteAsync(Client.Contracts.Command command, CancellationToken cancellation) =>
-        WriteAsync(client => client.ExecuteAsync(command, cancellation), cancellation);
+        WriteAsync(new Write(command), cancellation);
 
     /// <summary>Changes users or roles in the caller's name, even while authentication is disabled, because the audit
     /// log records it.</summary>
@@ -96,8 +100,7 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
     }
 
     /// <inheritdoc cref="Backend.WriteAsync"/>
-    public ValueTask<WriteResult> WriteAsync(
-        Func<RecoverKvClient, Task<WriteResult>> write, CancellationToken cancellation) => RunAsync(
+    public ValueTask<WriteResult> WriteAsync(Write write, CancellationToken cancellation) => RunAsync(
         static (backend, principal, write, cancellation) => backend.WriteAsync(principal, write, cancellation),
         write, cancellation);
 
@@ -108,7 +111,7 @@ internal sealed class Caller(Backend backend, CallerCredentials credentials, Pri
         static (backend, principal, query, _) => backend.AskAsync(principal, query),
         new TransactionQuery(0, transaction, revision, cancellation), cancellation);
 
-    /// <summary>Makes a call of the forwarder that is no write, and translates its failure.</summary>
+    /// <summary>Makes an administrative call through a client, and translates its failure.</summary>
     public ValueTask<T> CallAsync<T>(Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation) => RunAsync(
         static (backend, principal, call, cancellation) => backend.CallAsync(principal, call, cancellation),
         call, cancellation);

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Writes;
@@ -36,8 +35,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         if (put is { Lease: 0, ReturnPrevious: false, KeepValue: false, KeepLease: false })
         {
             // A plain write costs every replica less than a transaction.
-            var result = await caller.WriteAsync(
-                client => client.PutAsync(put.Key, put.Value, returnPrevious: false, cancellation), cancellation);
+            var result = await caller.WriteAsync(new Write([new(OperationKind.Put, put.Key, put.Value)]), cancellation);
             return new Api.PutResponse { Header = backend.Header(result.Revision) };
         }
 
@@ -109,21 +107,19 @@ internal sealed class KvService(Backend backend, RangeReader reader)
     }
 
     // A native transaction differs from etcd's only in how it fails. One that fails changes nothing, so it can then be
-    // repeated by etcd's rules. Those need a command that older nodes do not know.
-    private async Task<WriteResult> ExecuteAsync(
-        RecoverKvClient client, Transaction transaction, CancellationToken cancellation)
+    // repeated by etcd's rules.
+    private static async Task<WriteResult> ExecuteAsync(
+        Caller caller, Transaction transaction, CancellationToken cancellation)
     {
         try
         {
-            return await client.ExecuteAsync(transaction, cancellation);
+            return await caller.WriteAsync(transaction, cancellation);
         }
-        catch (RecoverKvException e) when (e is InvalidRequestException
-            || (e is KeyUnknownException or LeaseUnknownException && ReadsRevision(transaction)))
+        catch (RpcException e) when (e.Is(EtcdErrors.KeyNotFound) || e.Is(EtcdErrors.LeaseNotFound)
+            ? ReadsRevision(transaction)
+            : e.StatusCode == StatusCode.InvalidArgument && !e.IsRefusal())
         {
-            if (backend.IsNewCluster || await client.AllNodesSupportAsync(Header.UnboundedVersion, cancellation))
-                return await client.ExecuteAsync(transaction with { IsUnbounded = true }, cancellation);
-            if (e.Message != WritePipeline.TooManyKeys) throw;
-            throw new InvalidRequestException($"{e.Message} This limit applies until every node has been upgraded.");
+            return await caller.WriteAsync(transaction with { IsUnbounded = true }, cancellation);
         }
     }
 
@@ -150,7 +146,7 @@ internal sealed class KvService(Backend backend, RangeReader reader)
     private async Task<(Api.ResponseHeader Header, TransactionOutcome Outcome)> WriteAsync(
         Caller caller, Transaction transaction, CancellationToken cancellation)
     {
-        var result = await caller.WriteAsync(client => ExecuteAsync(client, transaction, cancellation), cancellation);
+        var result = await ExecuteAsync(caller, transaction, cancellation);
         var outcome = result.Transaction ?? throw EtcdErrors.TimedOut;
         if (TransactionResults.IsComplete(transaction, outcome)) return (backend.Header(result.Revision), outcome);
         try

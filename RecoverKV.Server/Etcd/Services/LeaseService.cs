@@ -81,7 +81,7 @@ internal sealed class LeaseService(Backend backend)
         Caller caller, Api.LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
         var lease = request.Keys
-            ? await caller.CallAsync(client => client.GetLeaseAsync(request.ID, cancellation), cancellation)
+            ? (await caller.LeasesAsync(LeaseQuestion.Show, request.ID, cancellation)).FirstOrDefault()
             : await caller.LeaseWithoutKeysAsync(request.ID, cancellation);
         var keys = lease is null ? []
             : lease.MoreKeys ? await ScanKeysAsync(caller, request.ID, cancellation)
@@ -99,7 +99,13 @@ internal sealed class LeaseService(Backend backend)
     public async Task<Api.LeaseLeasesResponse> LeasesAsync(
         Caller caller, Api.LeaseLeasesRequest _, CancellationToken cancellation)
     {
-        var leases = await caller.CallAsync(client => client.ListLeasesAsync(cancellation), cancellation);
+        var leases = new List<LeaseState>();
+        for (var last = 0L; last < long.MaxValue; last = leases[^1].Lease)
+        {
+            if (await caller.LeasesAsync(LeaseQuestion.List, last + 1, cancellation) is not [_, ..] page) break;
+            leases.AddRange(page);
+        }
+
         return new Api.LeaseLeasesResponse
         {
             Header = await HeaderAsync(cancellation),
@@ -112,7 +118,7 @@ internal sealed class LeaseService(Backend backend)
 
     private async Task<Api.LeaseKeepAliveResponse> RenewAsync(Caller caller, long id, CancellationToken cancellation)
     {
-        var lease = await caller.CallAsync(client => client.KeepAliveAsync(id, cancellation), cancellation);
+        var lease = (await caller.LeasesAsync(LeaseQuestion.KeepAlive, id, cancellation)).FirstOrDefault();
         var status = await backend.RecentStatusAsync(cancellation);
         return new Api.LeaseKeepAliveResponse
         {

@@ -15,7 +15,7 @@ internal sealed class MemberService(Backend backend)
     public async Task<Api.MemberListResponse> ListAsync(
         Caller caller, Api.MemberListRequest request, CancellationToken cancellation)
     {
-        var view = request.Linearizable ? await CurrentAsync(caller, cancellation) : await LocalAsync(cancellation);
+        var view = request.Linearizable ? await CurrentAsync(cancellation) : await LocalAsync(cancellation);
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(view) } };
     }
 
@@ -25,7 +25,7 @@ internal sealed class MemberService(Backend backend)
         Caller caller, Api.MemberAddRequest request, CancellationToken cancellation)
     {
         var address = AddressOf(request.PeerURLs);
-        var before = await CurrentAsync(caller, cancellation);
+        var before = await CurrentAsync(cancellation);
         if (before.AllNodes.Any(node => node.Endpoint.Equals(address, StringComparison.OrdinalIgnoreCase)))
             throw EtcdErrors.PeerUrlExists;
         var after = await ChangeAsync(caller, new(0, MembershipAction.Add) { Address = address }, before, cancellation);
@@ -42,7 +42,7 @@ internal sealed class MemberService(Backend backend)
     public async Task<Api.MemberRemoveResponse> RemoveAsync(
         Caller caller, Api.MemberRemoveRequest request, CancellationToken cancellation)
     {
-        var before = await CurrentAsync(caller, cancellation);
+        var before = await CurrentAsync(cancellation);
         var remove = new MembershipRequest(0, MembershipAction.Remove) { Node = Find(before, request.ID).Node };
         var after = await ChangeAsync(caller, remove, before, cancellation);
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(after) } };
@@ -52,7 +52,7 @@ internal sealed class MemberService(Backend backend)
         Caller caller, Api.MemberUpdateRequest request, CancellationToken cancellation)
     {
         var address = AddressOf(request.PeerURLs);
-        var before = await CurrentAsync(caller, cancellation);
+        var before = await CurrentAsync(cancellation);
         var node = Find(before, request.ID).Node;
         var after = await ChangeAsync(
             caller, new(0, MembershipAction.Update) { Node = node, Address = address }, before, cancellation);
@@ -65,14 +65,14 @@ internal sealed class MemberService(Backend backend)
         Caller caller, Api.MemberPromoteRequest request, CancellationToken cancellation)
     {
         var end = Environment.TickCount64 + (long)PromoteTimeout.TotalMilliseconds;
-        var view = await CurrentAsync(caller, cancellation);
+        var view = await CurrentAsync(cancellation);
         if (Find(view, request.ID) is { IsObserver: true, Node: var observer })
             view = await ChangeAsync(caller, new(0, MembershipAction.Promote) { Node = observer }, view, cancellation);
         while (Find(view, request.ID) is var node && view.Learners.Contains(node))
         {
             if (node.IsUnnamed || Environment.TickCount64 > end) throw EtcdErrors.LearnerNotReady;
             await Task.Delay(5 * Backend.RetryPause, cancellation);
-            view = await CurrentAsync(caller, cancellation);
+            view = await CurrentAsync(cancellation);
         }
 
         return new() { Header = await backend.HeaderAsync(cancellation), Members = { await MembersAsync(view) } };
@@ -105,8 +105,8 @@ internal sealed class MemberService(Backend backend)
             ? address
             : throw EtcdErrors.BadMemberUrls;
 
-    private static ValueTask<ClusterView> CurrentAsync(Caller caller, CancellationToken cancellation) =>
-        caller.CallAsync(client => client.ReadViewAsync(ReadConsistency.Linearizable, cancellation), cancellation);
+    private ValueTask<ClusterView> CurrentAsync(CancellationToken cancellation) => backend.CallAsync(
+        Principal.Anonymous, client => client.ReadViewAsync(ReadConsistency.Linearizable, cancellation), cancellation);
 
     // Clients replace their endpoints with this list, so a node that knows no cluster yet must not give one.
     private async Task<ClusterView> LocalAsync(CancellationToken cancellation)
@@ -120,7 +120,7 @@ internal sealed class MemberService(Backend backend)
             : throw backend.Unavailable;
     }
 
-    private static async Task<ClusterView> ChangeAsync(
+    private async Task<ClusterView> ChangeAsync(
         Caller caller, MembershipRequest request, ClusterView before, CancellationToken cancellation)
     {
         request = request with { Version = before.MembershipVersion };
@@ -128,7 +128,7 @@ internal sealed class MemberService(Backend backend)
         if (reply.Error != AccessError.None) throw EtcdErrors.Of(reply.Error, reply.Reason);
         return reply.Status switch
         {
-            MembershipStatus.Done => reply.View ?? await CurrentAsync(caller, cancellation),
+            MembershipStatus.Done => reply.View ?? await CurrentAsync(cancellation),
             MembershipStatus.UnknownNode => throw EtcdErrors.MemberNotFound,
             MembershipStatus.InUse => throw EtcdErrors.PeerUrlExists,
             MembershipStatus.Unsafe when request.Action == MembershipAction.Remove =>

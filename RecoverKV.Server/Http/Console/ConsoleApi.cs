@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Features;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 using RecoverKV.Server.Store;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
@@ -131,10 +132,10 @@ internal sealed class ConsoleApi : IAsyncDisposable
         ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable =>
             throw new BadHttpRequestException(ReadOnly, Status403Forbidden),
         ConsoleOperation.Put => CallAsync<SingleKey.Put, SingleKey.Edited>(
-            http, (client, put, _, end) => SingleKey.PutAsync(client, put, end), ended,
+            http, (client, put, who, end) => SingleKey.PutAsync(WriterOf(who, client), put, end), ended,
             MaxRequestBytes + 2L * LongestWrite),
         ConsoleOperation.Delete => CallAsync<SingleKey.Delete, SingleKey.Edited>(
-            http, (client, delete, _, end) => SingleKey.DeleteAsync(client, delete, end), ended),
+            http, (client, delete, who, end) => SingleKey.DeleteAsync(WriterOf(who, client), delete, end), ended),
         _ => throw new BadHttpRequestException($"unknown operation \"{name}\"", Status404NotFound),
     };
 
@@ -173,7 +174,8 @@ internal sealed class ConsoleApi : IAsyncDisposable
             if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
                 throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);
-            var result = await call(await ClientAsync(principal, ended), request, principal, ended);
+            await using var client = await ConnectAsync(principal, ended);
+            var result = await call(client, request, principal, ended);
             await ConsoleJson.WriteLineAsync(http, result, ended);
         }
         finally
@@ -191,9 +193,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
         try
         {
             var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended);
+            await using var client = await ConnectAsync(principal, ended);
             await LiveWatch.RunAsync(
-                await ClientAsync(principal, ended), request,
-                (batch, cancellation) => ConsoleJson.WriteLineAsync(http, batch, cancellation), ended);
+                client, request, (batch, cancellation) => ConsoleJson.WriteLineAsync(http, batch, cancellation), ended);
         }
         finally
         {
@@ -201,8 +203,14 @@ internal sealed class ConsoleApi : IAsyncDisposable
         }
     }
 
-    private Task<RecoverKvClient> ClientAsync(Principal principal, CancellationToken ended) =>
-        _node.ClientOf(principal, new RecoverKvClientOptions { Deadline = Deadline }).GetAsync(ended);
+    private Task<RecoverKvClient> ConnectAsync(Principal principal, CancellationToken ended) =>
+        _node.ConnectAsync(principal, ended, new() { Deadline = Deadline, ConnectTimeout = Deadline });
+
+    private IWriter WriterOf(Principal principal, RecoverKvClient client)
+    {
+        if (_node.IsOutside) return client;
+        return _node.WriterOf(principal) with { Timeout = Deadline };
+    }
 
     private static Task<T> ReadAsync<T>(HttpContext http, long maxBytes, CancellationToken ended)
     {

@@ -33,7 +33,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
     /// <exception cref="RecoverKvException">The default space is not available.</exception>
     public async Task LoadAsync(CancellationToken stop)
     {
-        // Without the forwarder, which a cluster without spaces need not start.
+        // Most calls find no change, and need no client.
         var page = await host.Default.Gateway.ScanAsync(
             Principal.Node,
             new ScanRequest(0, ReadConsistency.Linearizable, default, 1, Range: KeyRange.Only(VersionKey)));
@@ -47,7 +47,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
         }
 
         if (Decode<CatalogueDelta>(item.Version.Value).Version == _stored.Version && _stored.Revision > 0) return;
-        var client = await host.Default.ClientAsync(Principal.Node, stop);
+        await using var client = await host.Default.ConnectAsync(Principal.Node, stop);
         var items = (await client.RangeAsync(KeyRange.Prefix(_prefix), stop)).Items.ToLookup(i => i.Key == VersionKey);
         if (items[true].ToList() is not [var head]) throw Conflict();
         var stored = Decode<CatalogueDelta>(head.Value);
@@ -107,14 +107,13 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
 
     private async Task WriteAsync(CatalogueDelta delta, bool isComplete, CancellationToken stop)
     {
-        var client = await host.Default.ClientAsync(Principal.Node, stop);
-        var result = await client.Transaction().IfUnchanged(VersionKey, _stored.Revision)
-            .Then(delta.Records.Select(record => Put(
-                _prefix + (record is SpaceRecord space ? $"space/{space.Id:N}" : $"node/{((NodeRecord)record).Name}"),
-                record)))
-            .Then(isComplete ? [Put(VersionKey, delta with { Since = 0, Records = [] })] : [])
-            .CommitAsync(stop);
-        if (!result.Succeeded) throw Conflict();
+        var puts = delta.Records.Select(record => Put(
+            _prefix + (record is SpaceRecord space ? $"space/{space.Id:N}" : $"node/{((NodeRecord)record).Name}"),
+            record)).ToList();
+        if (isComplete) puts.Add(Put(VersionKey, delta with { Since = 0, Records = [] }));
+        var result = await host.Default.WriterOf(Principal.Node)
+            .ExecuteAsync(new Transaction([Condition.Unchanged(VersionKey, _stored.Revision)], puts, []), stop);
+        if (!result.Transaction!.Succeeded) throw Conflict();
         if (isComplete) _stored = (delta.Version, result.Revision);
     }
 }

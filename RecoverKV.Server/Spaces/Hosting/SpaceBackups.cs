@@ -65,8 +65,8 @@ internal sealed class SpaceBackups(SpaceHost host)
         var (slices, life) = (transfer.Slices.Writer, transfer.Life.Token);
         try
         {
-            await using var connection = await replica.ConnectAsync(life);
-            var parts = StateParts.ReadAsync(connection.ActingFor(Principal.Node), host.Self, life);
+            await using var connection = await replica.Store.ConnectAsync(Principal.Node, life);
+            var parts = StateParts.ReadAsync(connection, host.Self, life);
             var sliceBytes = Math.Clamp(host.Settings.FrameSize / 4, 16 * 1024, 512 * 1024);
             await foreach (var slice in RelayedBackup.SliceAsync(parts, sliceBytes))
                 await slices.WriteAsync(slice, life);

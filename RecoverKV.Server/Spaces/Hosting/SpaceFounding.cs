@@ -36,8 +36,7 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
         if ((await replica.ReportAsync()).UsedBytes is var used && used > Math.Max(Space.Quota, Space.Overuse))
             throw new SpaceException(SpaceError.NoCapacity, $"the data needs a quota of {(used >> 20) + 1}MiB");
 
-        await using var connection = await replica.ConnectAsync(limit.Token);
-        var client = connection.ActingFor(Principal.Node);
+        await using var client = await replica.Store.ConnectAsync(Principal.Node, limit.Token);
         await SecureAsync(client, limit.Token);
         await AwaitMembersAsync(client, limit.Token);
     }

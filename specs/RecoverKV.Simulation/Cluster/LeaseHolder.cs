@@ -1,11 +1,13 @@
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Simulation.Cluster;
 
 /// <summary>A question about leases, and where its answer goes.</summary>
-internal sealed class LeaseAsk(LeaseHolder holder, int grant, LeaseRequest request, TimeSpan sentAt) : ICaller
+internal sealed class LeaseAsk(LeaseHolder holder, int grant, LeaseRequest request, TimeSpan sentAt)
+    : ICaller, IFrontQuestion
 {
     public LeaseHolder Holder { get; } = holder;
 
@@ -20,6 +22,15 @@ internal sealed class LeaseAsk(LeaseHolder holder, int grant, LeaseRequest reque
 
     /// <summary>Everything up to this uid had been applied by some replica when it first reached a node.</summary>
     public long? Floor { get; set; }
+
+    /// <summary>Where the answer goes if a node has forwarded it.</summary>
+    public FrontSender? Sender { get; init; }
+
+    public Principal Principal { get; } = new(PrincipalKind.Node);
+    public TimeSpan Timeout => TimeSpan.FromSeconds(1);
+    public bool IsAbandoned => false;
+    public LeaseQuestion Question => Request.Question;
+    public long Lease => Request.Leases[0];
 }
 
 /// <summary>Gets a lease for its client, keeps it alive for a while, and then gives it back or forgets it. While it has
@@ -117,10 +128,18 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, RawClient client, Pr
     private void Ask(LeaseQuestion question)
     {
         var ask = new LeaseAsk(this, _grant, new LeaseRequest(++_asks, question, [Lease]), cluster.Scheduler.Now);
-        var node = random.Chance(0.8) ? Client.Sequencer : cluster.AnyNode(random);
+        var isForwarded = cluster.Scenario.HasFronts && random.Chance(0.7);
+        var node = !isForwarded && random.Chance(0.8) ? Client.Sequencer : cluster.AnyNode(random);
         cluster.Trace.Add(cluster.Scheduler.Now, "lease", Client.Name, node.Id.Name, $"{question} {Lease}");
         cluster.Network.Send(() => RawClient.InputOfStore(node, core =>
         {
+            if (isForwarded)
+            {
+                cluster.ForwardedAsks[ask.Principal] = ask;
+                core.Forward(node.Clock, [ask]);
+                return;
+            }
+
             foreach (var property in cluster.Properties) property.OnRequest(ask);
             core.Ask(node.Clock, ask, ask.Request);
         }));

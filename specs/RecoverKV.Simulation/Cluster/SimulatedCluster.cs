@@ -25,6 +25,7 @@ internal sealed class SimulatedCluster
         Nodes = [.. Enumerable.Range(0, scenario.Machines).Select(i => new SimulatedNode(this, i, random.Fork()))];
         Clients = [.. Enumerable.Range(1, scenario.Clients).Select(NewClient(random))];
         _nemesis = new Nemesis(this, random.Fork());
+        if (scenario.HasFronts) Clients = [.. Clients, new FrontClient(this, Clients.Length + 1, random.Fork())];
     }
 
     public Scenario Scenario { get; }
@@ -60,6 +61,9 @@ internal sealed class SimulatedCluster
     public (SimulatedNode Node, TimeSpan Since)? OnlyFault { get; set; }
 
     public SimulatedClient[] Clients { get; }
+
+    /// <summary>Each has a principal object of its own, by which the sequencer's node finds it.</summary>
+    public Dictionary<Principal, LeaseAsk> ForwardedAsks { get; } = new(ReferenceEqualityComparer.Instance);
 
     public List<Property> Properties { get; }
 
@@ -112,9 +116,12 @@ internal sealed class SimulatedCluster
         if (Find(header.To) is not { } receiver) return;
         if (receiver == from) throw new ViolationException("Messages go to others", $"{from.Id}: {message}");
         if (Scenario.Padding > 0) CheckSize(new PeerEnvelope(header, message));
+        var isSpent = false;
         Network.Send(from.Index, receiver.Index, () =>
         {
-            if (!receiver.IsUp) return;
+            if (!receiver.IsUp || isSpent) return;
+            // R17: these are not repeated.
+            isSpent = message is Forward or ForwardReply;
             Trace.Add(Scheduler.Now, "receive", receiver.Id.Name, from.Id.Name, message);
             receiver.Input(core => core.Receive(receiver.Clock, header, message));
         });

@@ -378,7 +378,21 @@ internal sealed class SimulatedNode
             case Effect.AnswerLeases { Caller: LeaseAsk ask, Reply: var reply }:
                 _cluster.Trace.Add(now, "answer", Id.Name, ask.Holder.Client.Name, reply);
                 foreach (var property in _cluster.Properties) property.OnLeaseAnswer(this, ask, reply);
-                ask.Holder.Answer(ask, reply);
+                if (ask.Sender is null) ask.Holder.Answer(ask, reply);
+                else ask.Sender.Reply(reply);
+                break;
+            case Effect.ServeForwarded serve:
+                if (core == Core) FrontSender.Serve(_cluster, this, serve);
+                break;
+            case Effect.AnswerWrite { Caller: FrontSender sender, Answer: var answer }:
+                sender.Reply(new WriteReplies([answer]));
+                break;
+            case Effect.CallEnded { Call: FrontWrite write } end:
+                _cluster.Trace.Add(now, "end", Id.Name, write.Principal.Name, (object?)end.Answer ?? end.Failure);
+                write.Client.OnEnd(this, core, write, end);
+                break;
+            case Effect.CallEnded { Call: LeaseAsk ask, Leases: var reply }:
+                if (reply is not null) ask.Holder.Answer(ask, reply);
                 break;
             case Effect.AnswerWatch { Caller: WatchCaller connection, Answer: var answer }:
                 _cluster.Trace.Add(now, "tell", Id.Name, "", answer);

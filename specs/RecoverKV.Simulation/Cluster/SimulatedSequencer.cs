@@ -17,6 +17,7 @@ internal sealed class SimulatedSequencer
 
     // All attempts of one client share what a connection shares.
     private readonly Dictionary<SimulatedClient, Share> _shares = [];
+    private readonly Dictionary<(NodeId, Principal), FrontSender> _fronts = [];
     private bool _hasEnded;
 
     private sealed record Caller(Attempt Attempt, Share Share) : ICaller;
@@ -50,10 +51,21 @@ internal sealed class SimulatedSequencer
     public void Submit(UserCall call, WriteRequest request) =>
         _toSequencer.Post(() => Input(sequencer => sequencer.Submit(_node.Clock, call, [request])));
 
+    /// <summary>Writes that a node has forwarded.</summary>
+    public void Submit(FrontSender sender, IReadOnlyList<WriteRequest> requests)
+    {
+        var key = (sender.From, sender.Share.Principal);
+        _fronts.TryAdd(key, sender);
+        _toSequencer.Post(() => Input(sequencer => sequencer.Submit(_node.Clock, _fronts[key], requests)));
+    }
+
     /// <summary>A message from the replica.</summary>
     public void Tell(SequencerInput message) => _toSequencer.Post(() => Input(sequencer =>
     {
         sequencer.Receive(_node.Clock, message);
+        if (message is SequencerInput.Applied && _fronts.Count > 0)
+            sequencer.Effects.RemoveAll(effect => effect is Effect.AnswerWrite(FrontSender sender, var answer)
+                && ForwardedWrites.IsSameEverywhere(answer) && sequencer.IsFollowedBy(sender.From));
         _hasEnded |= message is SequencerInput.Resign;
     }));
 
@@ -126,6 +138,9 @@ internal sealed class SimulatedSequencer
                 break;
             case Effect.AnswerWrite(UserCall call, _):
                 _node.Answer(call, effect);
+                break;
+            case Effect.AnswerWrite(FrontSender sender, var answer):
+                sender.Reply(new WriteReplies([answer]));
                 break;
             case Effect.Notice notice:
                 _cluster.Trace.Add(_cluster.Scheduler.Now, "notice", _node.Id.Name, "", notice.Text);

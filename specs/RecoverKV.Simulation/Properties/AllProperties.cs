@@ -26,6 +26,7 @@ internal static class AllProperties
             new SlowMembersLeave(cluster),
             known,
             new AnswersOnce(cluster, known),
+            new ForwardedWritesAreTrue(cluster, known),
             new ReadsSeeAnswers(cluster, known),
             new ScansSeeAnswers(cluster, known),
             new OutcomesAreTrue(cluster),

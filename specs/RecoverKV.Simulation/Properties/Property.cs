@@ -69,6 +69,9 @@ internal abstract class Property(SimulatedCluster cluster)
     /// <summary>A replica or a sequencer answers a user.</summary>
     public virtual void OnUserAnswer(SimulatedNode node, UserCall call, Effect answer) { }
 
+    /// <summary>A replica ends a write of one of its fronts.</summary>
+    public virtual void OnFrontAnswer(SimulatedNode node, ReplicaCore core, FrontWrite write, Effect.CallEnded end) { }
+
     /// <summary>All is well again.</summary>
     public virtual void AtEnd() { }
 

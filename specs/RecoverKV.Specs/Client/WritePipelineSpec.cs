@@ -34,28 +34,6 @@ public sealed class WritePipelineSpec
         IEnumerable<int> Sizes() => _h.Sent.Select(s => ((WriteBatch)s.Message).Requests.Count);
     }
 
-    [Fact]
-    public async Task Of_the_results_of_its_own_node_a_forwarder_takes_only_those_of_its_executed_writes()
-    {
-        await _h.OpenSessionAsync();
-        Assert.False(_h.Writes.AwaitsResults);
-        var put = _h.Put("k");
-        Assert.True(_h.Writes.AwaitsResults);
-
-        // Another user's request with the same session and number is refused.
-        _h.Writes.Applied(
-        Guid.Empty,
-        [
-            new(8, 2, WriteStatus.Done, 9, []), new(7, 1, WriteStatus.Done, 10, []),
-            new(7, 2, WriteStatus.SessionUnknown, 11, []), new(7, 2, WriteStatus.Invalid, 12, []),
-        ]);
-        Assert.False(put.IsCompleted);
-        _h.Writes.Applied(Guid.Empty, [new(7, 2, WriteStatus.Done, 13, [])]);
-
-        Assert.Equal(13, (await put).Uid);
-        Assert.False(_h.Writes.AwaitsResults);
-    }
-
     /// <summary>A call that was cancelled has ended: what it names is its caller's again, and may be
     /// anything.</summary>
     [Fact]

@@ -35,9 +35,9 @@ public sealed class CutOffSpec
         var waiter = LockAsync(await etcd.GrantAsync(600));
         await Poll.UntilAsync(
             () => etcd.RangeAsync(new() { Key = B("l/"), RangeEnd = EndOf("l/") }), range => range.Count == 2);
-        // The actor API and the console watch through the forwarder.
-        var forwarder = await node.Server.Store.ClientAsync(Principal.Anonymous, default);
-        await using var events = forwarder.WatchAsync(KeyRange.Only("k")).GetAsyncEnumerator();
+        // The actor API and the console watch through such a client.
+        await using var client = await node.Server.Store.ConnectAsync(Principal.Anonymous, default);
+        await using var events = client.WatchAsync(KeyRange.Only("k")).GetAsyncEnumerator();
         var forwardedWatch = events.MoveNextAsync().AsTask();
 
         var others = cluster.Nodes.Where(other => other != node).ToList();

@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Writes;
@@ -8,7 +9,7 @@ using RecoverKV.Specs.Etcd.Auth;
 
 namespace RecoverKV.Specs.Fronts;
 
-/// <summary>One forwarder makes the calls of all users of a node.</summary>
+/// <summary>A replica forwards the writes of all users of its node.</summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class ForwarderSpec : IAsyncLifetime
 {
@@ -34,7 +35,7 @@ public sealed class ForwarderSpec : IAsyncLifetime
         await Task.WhenAll(users.Select(async user =>
         {
             var add = new ChangeAccess(AccessAction.AddUser) { User = user, Hash = hash };
-            await _cluster.Client.SubmitAsync(add, null);
+            await _cluster.Client.ExecuteAsync(add, default);
             await _cluster.Client.AddRoleAsync(user);
             await _cluster.Client.GrantPermissionAsync(user, PermissionType.ReadWrite, KeyRange.Only(user));
             await _cluster.Client.GrantRoleAsync(user, user);
@@ -61,16 +62,27 @@ public sealed class ForwarderSpec : IAsyncLifetime
     [Fact]
     public async Task A_write_gets_its_result_from_the_replica_of_its_own_node()
     {
-        var client = await Store.ClientAsync(Principal.Anonymous, default);
+        var writer = Store.WriterOf(Principal.Anonymous);
         for (var count = 1; count <= 200; count++)
         {
-            var result = await client.PutAsync("k", $"{count}");
-            Assert.True(Store.Progress!.AppliedAsync(result.Uid).IsCompleted);
+            var result = await writer.WriteAsync(Put("k", $"{count}"), default);
+            Assert.Equal(result.Revision, (await Store.Gateway.StatusAsync())!.Revision);
             Assert.Equal(count == 1 ? null : $"{count - 1}", result.Previous[0]?.Text);
         }
 
-        Assert.False((await client.PutIfAbsentAsync("k", "v")).Applied);
-        await Assert.ThrowsAsync<LeaseUnknownException>(() => client.PutAsync("k", "v", new PutOptions { Lease = 7 }));
+        Assert.False((await writer.WriteAsync(new([new(OperationKind.Put, "k", default, 0)]), default)).Applied);
+        await Assert.ThrowsAsync<LeaseUnknownException>(() => writer.ExecuteAsync(new RevokeLease(7), default));
+    }
+
+    [Fact]
+    public async Task Ordered_writes_of_any_size_take_effect_in_the_order_of_their_calls()
+    {
+        var writer = Store.WriterOf(Principal.Anonymous, WritePromise.InOrder) with { Timeout = Poll.Limit };
+
+        var results = await Task.WhenAll(Enumerable.Range(0, 2000).Select(
+            i => writer.WriteAsync(Put($"k{i}", new string('v', i % 100 == 0 ? 500_000 : 1)), default)));
+
+        Assert.Equal(results.OrderBy(result => result.Uid), results);
     }
 
     [Fact]
@@ -79,15 +91,15 @@ public sealed class ForwarderSpec : IAsyncLifetime
         var users = Enumerable.Range(0, 20).Select(i => $"user{i}").ToList();
         foreach (var user in users) await NodeWithUsers.AddUserAsync(_cluster.Client, user, KeyRange.Only(user));
         await NodeWithUsers.EnableAsync(_cluster.Client);
-        var options = new RecoverKvClientOptions { Deadline = TimeSpan.FromMinutes(1) };
         var halfway = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
         var counting = Task.WhenAll(users.Select(async user =>
         {
-            var client = await Store.ClientOf(Principal.Named(user), options).GetAsync(default);
+            var writer = Store.WriterOf(Principal.Named(user)) with { Timeout = TimeSpan.FromMinutes(1) };
             for (var count = 1; count <= 200; count++)
             {
-                Assert.Equal(count, await client.IncrementAsync(user));
+                var result = await writer.WriteAsync(Put(user, $"{count}"), default);
+                Assert.Equal(count == 1 ? null : $"{count - 1}", result.Previous[0]?.Text);
                 if (count == 50) halfway.TrySetResult();
             }
         }));
@@ -103,13 +115,14 @@ public sealed class ForwarderSpec : IAsyncLifetime
         await NodeWithUsers.AddUserAsync(_cluster.Client, "ann", KeyRange.Only("ann"));
         await NodeWithUsers.AddUserAsync(_cluster.Client, "bob", KeyRange.Only("bob"));
         await NodeWithUsers.EnableAsync(_cluster.Client);
-        var ann = await Store.ClientAsync(Principal.Named("ann"), default);
-        var bob = await Store.ClientAsync(Principal.Named("bob"), default);
-        var session = (await ann.OpenSessionAsync()).Uid;
-        var number = new CallerNumber(ann.ClusterId, session, 1);
+        await using var ann = await Store.ConnectAsync(Principal.Named("ann"), default);
+        await using var bob = await Store.ConnectAsync(Principal.Named("bob"), default);
+        var (asAnn, asBob) = (Store.WriterOf(Principal.Named("ann")), Store.WriterOf(Principal.Named("bob")));
+        var session = (await asAnn.WriteAsync(Write.OpenSession(), default)).Uid;
+        var number = new CallerNumber(asAnn.ClusterId, session, 1);
 
-        var own = ann.SubmitAsync(new WriteOperation(OperationKind.Put, "ann", "v"u8.ToArray()), true, number);
-        var stolen = bob.SubmitAsync(new WriteOperation(OperationKind.Put, "bob", "v"u8.ToArray()), true, number);
+        var own = asAnn.WriteAsync(Put("ann", "v") with { Number = number }, default);
+        var stolen = asBob.WriteAsync(Put("bob", "v") with { Number = number }, default);
 
         Assert.True((await Assert.ThrowsAsync<OutcomeUnknownException>(() => stolen)).IsSessionExpired);
         var from = new WatchOptions { FromRevision = (await own).Revision };
@@ -122,4 +135,7 @@ public sealed class ForwarderSpec : IAsyncLifetime
         Assert.Equal("ann", anns.Current.Item.Key);
         await Assert.ThrowsAsync<PermissionDeniedException>(async () => await bobs.MoveNextAsync());
     }
+
+    private static Write Put(string key, string value) =>
+        new([new(OperationKind.Put, key, System.Text.Encoding.UTF8.GetBytes(value))], ReturnPrevious: true);
 }

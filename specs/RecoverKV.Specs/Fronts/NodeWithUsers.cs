@@ -38,10 +38,10 @@ public sealed class NodeWithUsers : IAsyncLifetime
         // A front that used the node's certificate as its user would be root.
         _certificates.MakeNode(Principal.Root, ["127.0.0.1"], days: 1);
         _node = await _nodes.StartAsync(Settings(""));
-        Root = await Own("").ClientAsync(Principal.Node, default);
+        Root = await Own("").ConnectAsync(Principal.Node, default);
         await AddUserAsync(Root, Nobody);
         await EnableAsync(Root);
-        Lease = (await Root.SubmitAsync(new GrantLease(0, 3_600_000), null)).Uid;
+        Lease = (await Root.ExecuteAsync(new GrantLease(0, 3_600_000), default)).Uid;
         await Root.Transaction().Then(new TransactionOperation.Put(Private, "v"u8.ToArray(), Lease)).CommitAsync();
     }
 
@@ -57,7 +57,7 @@ public sealed class NodeWithUsers : IAsyncLifetime
     internal static async Task AddUserAsync(RecoverKvClient client, string name, params KeyRange[] ranges)
     {
         var hash = PasswordHash.Create(Password, PasswordHash.MinIterations);
-        await client.SubmitAsync(new ChangeAccess(AccessAction.AddUser) { User = name, Hash = hash }, null);
+        await client.ExecuteAsync(new ChangeAccess(AccessAction.AddUser) { User = name, Hash = hash }, default);
         if (ranges.Length == 0) return;
         await client.AddRoleAsync(name);
         foreach (var range in ranges) await client.GrantPermissionAsync(name, PermissionType.ReadWrite, range);
@@ -90,6 +90,7 @@ public sealed class NodeWithUsers : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
+        await Root.DisposeAsync();
         await _nodes.DisposeAsync();
     }
 

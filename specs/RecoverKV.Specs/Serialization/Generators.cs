@@ -183,6 +183,13 @@ internal static class Generators
         [typeof(ReadIndexReply)] =
             Gen.Select(AnEpoch, Number, Number, AUid, PeerMessage (e, r, n, u) => new ReadIndexReply(e, r, n, u)),
         [typeof(Probe)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new Probe(e, n)),
+        [typeof(Forward)] = Gen.Select(AnEpoch, ARequest, Gen.Bool, PeerMessage (e, r, writes) => new Forward(
+            e,
+            writes
+                ? new ForwardedWrites([new(Principal.Named("ann"), new WriteBatch([r]))], "n2")
+                : new Forwarded(Principal.Node, new LeaseRequest(r.Number, LeaseQuestion.KeepAlive, [7])))),
+        [typeof(ForwardReply)] = Gen.Select(
+            AnEpoch, AnAnswer, PeerMessage (e, a) => new ForwardReply(e, new(Principal.Node, new WriteReplies([a])))),
         [typeof(ProbeReply)] = Gen.Select(AnEpoch, Number, PeerMessage (e, n) => new ProbeReply(e, n)),
         [typeof(Fetch)] = Gen.Select(AnEpoch, Number, ARange, PeerMessage (e, i, r) => new Fetch(e, i, r)),
         [typeof(Entries)] =
@@ -202,13 +209,22 @@ internal static class Generators
     private static readonly JsonSerializerOptions Json = new()
     {
         IgnoreReadOnlyProperties = true, // they are computed, some without end (Uid.Next)
-        Converters = { new KeyConverter() },
+        Converters = { new KeyConverter(), new ClientMessageConverter() },
     };
 
     /// <summary>Every type that can be made of <typeparamref name="T"/>.</summary>
     public static TheoryData<Type> TypesOf<T>() =>
         [.. typeof(T).Assembly.GetTypes()
             .Where(t => t.IsSubclassOf(typeof(T)) && !t.IsAbstract && t != typeof(Unreadable))];
+
+    private sealed class ClientMessageConverter : JsonConverter<IClientMessage>
+    {
+        public override IClientMessage Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+            throw new NotSupportedException();
+
+        public override void Write(Utf8JsonWriter writer, IClientMessage value, JsonSerializerOptions options) =>
+            writer.WriteBase64StringValue([.. ClientCodec.Head(value), .. ClientCodec.Encode(value).Written]);
+    }
 
     private sealed class KeyConverter : JsonConverter<Key>
     {

@@ -123,6 +123,15 @@ public class PeerFormSpec
         new ProbeReply(new Epoch(7), 4),
     ];
 
+    private static readonly PeerMessage[] Version9 =
+    [
+        new Forward(
+            new Epoch(7),
+            new ForwardedWrites([new(Principal.Named("ann"), new WriteBatch(Batch.Requests))], "node1")),
+        new Forward(new Epoch(7), new Forwarded(Principal.Anonymous, new LeaseRequest(3, LeaseQuestion.Show, [7]))),
+        new ForwardReply(new Epoch(7), new(Principal.Node, new WriteReplies([new(1, 2, WriteStatus.Busy, 0, [])]))),
+    ];
+
     private static IEnumerable<Command> Commands()
     {
         yield return new GrantLease(7, 60_000);
@@ -189,6 +198,7 @@ public class PeerFormSpec
     [InlineData("peer-v2-transfers.txt")]
     [InlineData("peer-v3.txt")]
     [InlineData("peer-v8.txt")]
+    [InlineData("peer-v9.txt")]
     public void Messages_of_each_version_are_read_and_written_as_ever(string file)
     {
         var messages = file switch
@@ -196,6 +206,7 @@ public class PeerFormSpec
             "peer-v2.txt" => Messages,
             "peer-v3.txt" => Newer,
             "peer-v8.txt" => Version8,
+            "peer-v9.txt" => Version9,
             _ => Transfers,
         };
         if (Environment.GetEnvironmentVariable("RECOVERKV_PEER_OUT") is { Length: > 0 } output)
@@ -206,7 +217,7 @@ public class PeerFormSpec
         {
             if (line.Split(' ') is not [_, var manifest, var bytes]) throw new FormatException(line);
             var read = PeerCodec.Decode(manifest, Convert.FromHexString(bytes));
-            var version = file is "peer-v3.txt" or "peer-v8.txt" ? Header.VersionOf(message) : 2;
+            var version = file is "peer-v3.txt" or "peer-v8.txt" or "peer-v9.txt" ? Header.VersionOf(message) : 2;
             Assert.Equal(Header with { Version = version }, read.Header);
             Assert.Equal(Generators.Show(message), Generators.Show(read.Message));
             // What is written in a newer form by now is only read.
@@ -219,5 +230,6 @@ public class PeerFormSpec
     public void Every_type_of_message_is_among_them() =>
         Assert.Equal(
             Generators.TypesOf<PeerMessage>().Cast<object[]>().Select(row => ((Type)row[0]).Name).Order(),
-            Messages.Concat(Transfers).Concat(Version8).Select(m => m.GetType().Name).Distinct().Order());
+            Messages.Concat(Transfers).Concat(Version8).Concat(Version9).Select(m => m.GetType().Name)
+                .Distinct().Order());
 }

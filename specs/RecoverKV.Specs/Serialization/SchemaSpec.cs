@@ -4,6 +4,7 @@ using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
 using Journal = RecoverKV.Schema.Journal;
 using Peer = RecoverKV.Schema.Peer;
 
@@ -18,7 +19,8 @@ public class SchemaSpec
         [
             typeof(Append), typeof(Appended), typeof(Commit), typeof(Heartbeat), typeof(HeartbeatAck), typeof(Fetch),
             typeof(Entries), typeof(Hello), typeof(Compacted), typeof(FetchState), typeof(StatePage),
-            typeof(ReadIndexRequest), typeof(ReadIndexReply), typeof(Probe), typeof(ProbeReply)
+            typeof(ReadIndexRequest), typeof(ReadIndexReply), typeof(Probe), typeof(ProbeReply), typeof(Forward),
+            typeof(ForwardReply),
         ];
 
     [Theory]
@@ -169,6 +171,14 @@ public class SchemaSpec
                 };
             case Probe m:
                 return new Peer.Probe { Header = from, Epoch = epoch, Number = m.Number };
+            case Forward m:
+                var request = ByteString.CopyFrom(ClientCodec.Encode(m.Request).Written);
+                return m.Request is ForwardedWrites
+                    ? new Peer.Forward { Header = from, Epoch = epoch, Writes = request }
+                    : new Peer.Forward { Header = from, Epoch = epoch, Question = request };
+            case ForwardReply m:
+                var reply = ByteString.CopyFrom(ClientCodec.Encode(m.Reply).Written);
+                return new Peer.ForwardReply { Header = from, Epoch = epoch, Reply = reply };
             case ProbeReply m:
                 return new Peer.ProbeReply { Header = from, Epoch = epoch, Number = m.Number };
             case Fetch m:

@@ -140,7 +140,8 @@ public sealed class SpacesSpec
         var (client, node) = (await pool.CreateAsync("a"), pool.Nodes[0]);
         await client.PutAsync("k", "v");
 
-        var unrestricted = await node.Server.Store.ClientAsync(RecoverKV.Client.Contracts.Principal.Node, default);
+        await using var unrestricted =
+            await node.Server.Store.ConnectAsync(RecoverKV.Client.Contracts.Principal.Node, default);
         await unrestricted.DeleteAsync(KeyRange.Prefix("\0grpc-pool/"));
         Assert.Single(await pool.Admin.ListSpacesAsync());
         // Past any version that only an absent node could have.

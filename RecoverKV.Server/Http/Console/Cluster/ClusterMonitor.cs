@@ -54,6 +54,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _clients.DisposeAsync();
         _stop.Dispose();
         _wake.Dispose();
     }

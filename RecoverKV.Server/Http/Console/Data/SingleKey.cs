@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Writes;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
@@ -43,17 +44,17 @@ internal static class SingleKey
     }
 
     /// <summary>Stores a value. An existing key keeps its lease.</summary>
-    public static Task<Edited> PutAsync(RecoverKvClient client, Put request, CancellationToken cancellation)
+    public static Task<Edited> PutAsync(IWriter writer, Put request, CancellationToken cancellation)
     {
         var key = KeyText.Parse(request.Key);
         var put = new TransactionOperation.Put(key, request.Value, KeepLease: request.ModRevision != 0);
-        return EditAsync(client, Condition.Unchanged(key, request.ModRevision), put, cancellation);
+        return EditAsync(writer, Condition.Unchanged(key, request.ModRevision), put, cancellation);
     }
 
-    public static Task<Edited> DeleteAsync(RecoverKvClient client, Delete request, CancellationToken cancellation)
+    public static Task<Edited> DeleteAsync(IWriter writer, Delete request, CancellationToken cancellation)
     {
         var key = KeyText.Parse(request.Key);
-        return EditAsync(client, Condition.Unchanged(key, request.ModRevision), Operation.Delete(key), cancellation);
+        return EditAsync(writer, Condition.Unchanged(key, request.ModRevision), Operation.Delete(key), cancellation);
     }
 
     private static async Task<(long? Left, bool IsHidden)> LeaseLeftAsync(
@@ -70,6 +71,7 @@ internal static class SingleKey
     }
 
     private static async Task<Edited> EditAsync(
-        RecoverKvClient client, Condition unchanged, TransactionOperation edit, CancellationToken cancellation) =>
-        new((await client.Transaction().If(unchanged).Then(edit).CommitAsync(cancellation)).Succeeded);
+        IWriter writer, Condition unchanged, TransactionOperation edit, CancellationToken cancellation) =>
+        new((await writer.WriteAsync(new(new Transaction([unchanged], [edit], [])), cancellation))
+            .Transaction!.Succeeded);
 }

@@ -48,7 +48,7 @@ public sealed class SecuredEtcdNode : IAsyncLifetime
         Node.Client.With(await Node.Client.LoginAsync(name, name));
 
     internal async Task ChangeAsync(ChangeAccess change) =>
-        await (await Node.Own.ClientAsync(Principal.Node, default)).ExecuteAsync(change, default);
+        await Node.Own.WriterOf(Principal.Node).ExecuteAsync(change, default);
 
     internal Task RevokeAsync(string name, Permission permission) =>
         ChangeAsync(new(AccessAction.RevokePermission) { Role = name, Permission = permission });
