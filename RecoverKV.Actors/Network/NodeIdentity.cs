@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Network;
 
@@ -30,31 +31,17 @@ internal sealed record NodeIdentity(
     /// <summary>Null if the bytes are malformed.</summary>
     public static NodeIdentity? Decode(ReadOnlyMemory<byte> encoded)
     {
-        var (node, cluster, standing, isSequencer, isInPool) = ("", Guid.Empty, NodeStanding.Member, false, false);
         try
         {
-            var reader = new WireReader(encoded);
-            while (reader.Next() is var field and not 0)
-            {
-                switch (field)
-                {
-                    case 1: node = reader.String(); break;
-                    case 2: cluster = reader.Id(); break;
-                    case 3: standing = reader.NodeStanding(); break;
-                    case 4: isSequencer = reader.Bool(); break;
-                    case 5: isInPool = reader.Bool(); break;
-                    default: reader.Skip(); break;
-                }
-            }
+            var m = new WireMessage(encoded);
+            if (Member.Parse(m.String(1)) is not { } member) return null;
+            return new NodeIdentity(
+                member, Cluster: m.Id(2), m.Enum<NodeStanding>(3), IsSequencer: m.Bool(4), IsInPool: m.Bool(5));
         }
         catch (FormatException)
         {
             return null;
         }
-
-        return Member.Parse(node) is { } member
-            ? new NodeIdentity(member, cluster, standing, isSequencer, isInPool)
-            : null;
     }
 
     public byte[] Encode()

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -64,15 +65,19 @@ public static class FactCodec
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(1)) != Checksum(bytes))
             throw new FormatException("A journal event has a wrong checksum.");
 
-        var content = bytes.AsMemory(ChecksumField);
         try
         {
+            var m = new WireMessage(bytes.AsMemory(ChecksumField));
             return manifest switch
             {
-                "E" => ReadEntriesAppended(content),
-                "P" => ReadPromised(content),
-                "V" => ReadViewAccepted(content),
-                "O" => ReadOrphansDropped(content),
+                "E" when !m.Has(3) => throw Missing("batch"),
+                "E" => new EntriesAppended(WireTypes.ReadBatch(m.Bytes(3)), Committed: new Uid(m.Int(2))),
+                "P" => new Promised(new Epoch(m.Int(2)), Candidate: new NodeId(m.String(3))),
+                "V" when !m.Has(2) => throw Missing("view"),
+                "V" => new ViewAccepted(
+                    WireTypes.ReadView(m.Bytes(2)), Dropped: m.Messages(3, WireTypes.ReadRange),
+                    Committed: new Uid(m.Int(4))),
+                "O" => new OrphansDropped(m.Messages(2, WireTypes.ReadRange)),
                 _ => throw new FormatException($"A journal event has the unknown kind '{manifest}'."),
             };
         }
@@ -84,77 +89,6 @@ public static class FactCodec
     }
 
     private static uint Checksum(byte[] bytes) => Crc32.HashToUInt32(bytes.AsSpan(ChecksumField));
-
-    private static EntriesAppended ReadEntriesAppended(ReadOnlyMemory<byte> content)
-    {
-        long committed = 0;
-        ReadOnlyMemory<byte>? batch = null;
-        var reader = new WireReader(content);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 2: committed = reader.Int(); break;
-                case 3: batch = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new EntriesAppended(WireTypes.ReadBatch(batch ?? throw Missing("batch")), new Uid(committed));
-    }
-
-    private static Promised ReadPromised(ReadOnlyMemory<byte> content)
-    {
-        long epoch = 0;
-        var candidate = "";
-        var reader = new WireReader(content);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 2: epoch = reader.Int(); break;
-                case 3: candidate = reader.String(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new Promised(new Epoch(epoch), new NodeId(candidate));
-    }
-
-    private static ViewAccepted ReadViewAccepted(ReadOnlyMemory<byte> content)
-    {
-        // If the field is repeated, the last occurrence wins, and only that one is decoded.
-        ReadOnlyMemory<byte>? view = null;
-        var dropped = new List<UidRange>();
-        long committed = 0;
-        var reader = new WireReader(content);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 2: view = reader.Bytes(); break;
-                case 3: dropped.Add(WireTypes.ReadRange(reader.Bytes())); break;
-                case 4: committed = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new ViewAccepted(
-            WireTypes.ReadView(view ?? throw Missing("view")), [.. dropped], new Uid(committed));
-    }
-
-    private static OrphansDropped ReadOrphansDropped(ReadOnlyMemory<byte> content)
-    {
-        var dropped = new List<UidRange>();
-        var reader = new WireReader(content);
-        while (reader.Next() is var field and not 0)
-        {
-            if (field == 2) dropped.Add(WireTypes.ReadRange(reader.Bytes()));
-            else reader.Skip();
-        }
-
-        return new OrphansDropped([.. dropped]);
-    }
 
     private static FormatException Missing(string what) => new($"A journal event is missing its {what}.");
 }

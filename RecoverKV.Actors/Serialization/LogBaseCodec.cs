@@ -1,5 +1,5 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -42,57 +42,19 @@ internal static class LogBaseCodec
     /// <exception cref="FormatException">The bytes are malformed.</exception>
     public static LogBase Decode(ReadOnlyMemory<byte> bytes)
     {
-        long applied = 0, fact = 0, replayFrom = 0, settled = 0, epoch = 0, committed = 0, rightTo = 0, compacted = 0;
-        long? toldByView = null;
-        var index = new List<FactPiece>();
-        var candidate = "";
-        var view = View.None;
-        var reader = new WireReader(bytes);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: applied = reader.Int(); break;
-                case 2: fact = reader.Int(); break;
-                case 3: replayFrom = reader.Int(); break;
-                case 4: settled = reader.Int(); break;
-                case 5: index.Add(ReadPiece(reader.Bytes())); break;
-                case 6: epoch = reader.Int(); break;
-                case 7: candidate = reader.String(); break;
-                case 8: view = WireTypes.ReadView(reader.Bytes()); break;
-                case 9: committed = reader.Int(); break;
-                case 10: rightTo = reader.Int(); break;
-                case 11: compacted = reader.Int(); break;
-                case 12: toldByView = reader.Int() - 1; break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var m = new WireMessage(bytes);
+        var committed = new Uid(m.Int(9));
         return new LogBase(
-            new Uid(applied), fact, replayFrom, new Uid(settled), [.. index],
-            new Promised(new Epoch(epoch), new NodeId(candidate)),
-            view, new Uid(committed), new Uid(rightTo), new Uid(compacted), new Uid(toldByView ?? committed));
+            Applied: new Uid(m.Int(1)), Fact: m.Int(2), ReplayFrom: m.Int(3), Settled: new Uid(m.Int(4)),
+            Index: m.Messages(5, ReadPiece), new Promised(new Epoch(m.Int(6)), new NodeId(m.String(7))),
+            m.Message(8, WireTypes.ReadView) ?? View.None, committed, RightTo: new Uid(m.Int(10)),
+            Compacted: new Uid(m.Int(11)), ToldByView: m.Has(12) ? new Uid(m.Int(12) - 1) : committed);
     }
 
     private static FactPiece ReadPiece(ReadOnlyMemory<byte> encoded)
     {
-        long first = 0, last = 0, firstFact = 0, lastFact = 0, bytes = 0;
-        var facts = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: first = reader.Int(); break;
-                case 2: last = reader.Int(); break;
-                case 3: firstFact = reader.Int(); break;
-                case 4: lastFact = reader.Int(); break;
-                case 5: facts = reader.Int32(); break;
-                case 6: bytes = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new FactPiece(new UidRange(new Uid(first), new Uid(last)), firstFact, lastFact, facts, bytes);
+        var m = new WireMessage(encoded);
+        var range = new UidRange(new Uid(m.Int(1)), new Uid(m.Int(2)));
+        return new FactPiece(range, First: m.Int(3), Last: m.Int(4), Facts: m.Int32(5), Bytes: m.Int(6));
     }
 }

@@ -43,24 +43,21 @@ public static class PeerCodec
     {
         var writer = WireTypes.Writer();
         WireTypes.Write(writer, HeaderField, envelope.Header);
+        if (Manifest(envelope.Message) is not (Control or "I")) writer.Int(EpochField, envelope.Message.Epoch.Value);
         switch (envelope.Message)
         {
             case Append m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(AppendField.Committed, m.Committed.Value);
                 WireTypes.Write(writer, AppendField.Batch, m.Batch);
                 break;
             case Appended m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(AppendedField.Contiguous, m.Contiguous.Value);
                 writer.Int(AppendedField.Highest, m.Highest.Value);
                 break;
             case Commit m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(CommitField.Committed, m.Committed.Value);
                 break;
             case Heartbeat m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(HeartbeatField.Round, m.Round);
                 writer.Int(HeartbeatField.Committed, m.Committed.Value);
                 writer.Int(HeartbeatField.LeaseRun, m.LeaseRun);
@@ -75,7 +72,6 @@ public static class PeerCodec
                 writer.Int(HeartbeatField.Exclusion, (long)m.Exclusion);
                 break;
             case HeartbeatAck m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(HeartbeatAckField.Round, m.Round);
                 writer.Int(HeartbeatAckField.Run, m.Run);
                 writer.Int(HeartbeatAckField.Clock, m.Clock.Ticks);
@@ -92,57 +88,46 @@ public static class PeerCodec
                 writer.Int(HeartbeatAckField.LeadCost, m.LeadCost.Ticks);
                 break;
             case ReadIndexRequest m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(ReadIndexRequestField.Run, m.Run);
                 writer.Int(ReadIndexRequestField.Number, m.Number);
                 break;
             case ReadIndexReply m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(ReadIndexReplyField.Run, m.Run);
                 writer.Int(ReadIndexReplyField.Number, m.Number);
                 writer.Int(ReadIndexReplyField.Index, m.Index.Value);
                 break;
             case Probe m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(ProbeField.Number, m.Number);
                 break;
             case ProbeReply m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(ProbeReplyField.Number, m.Number);
                 break;
             case Forward m:
-                writer.Int(EpochField, m.Epoch.Value);
                 var field = m.Request is ForwardedWrites ? ForwardField.Writes : ForwardField.Question;
                 writer.AlwaysBytes(field, ClientCodec.Encode(m.Request).Written);
                 break;
             case ForwardReply m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.AlwaysBytes(ForwardReplyField.Reply, ForwardingCodec.Encode(m.Reply).Written);
                 break;
             case Fetch m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(FetchField.Id, m.Id);
                 writer.Int(FetchField.RangeFirst, m.Range.First.Value);
                 writer.Int(FetchField.RangeLast, m.Range.Last.Value);
                 break;
             case Entries m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(EntriesField.Id, m.Id);
                 foreach (var batch in m.Batches) WireTypes.Write(writer, EntriesField.Batches, batch);
                 break;
             case Compacted m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(CompactedField.Id, m.Id);
                 writer.Int(CompactedField.Checkpoint, m.Checkpoint.Value);
                 break;
             case FetchState m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(FetchStateField.Id, m.Id);
                 writer.Int(FetchStateField.At, m.At.Value);
                 if (m.After is { } after) StateCodec.Write(writer, FetchStateField.After, after);
                 break;
             case StatePage m:
-                writer.Int(EpochField, m.Epoch.Value);
                 writer.Int(StatePageField.Id, m.Id);
                 if (m.Chunk is { } chunk) StateCodec.Write(writer, StatePageField.Chunk, chunk);
                 break;

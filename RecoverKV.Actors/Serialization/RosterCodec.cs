@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -30,56 +31,23 @@ internal static class RosterCodec
 
     public static Roster Read(ReadOnlyMemory<byte> encoded)
     {
-        long version = 0, basedOn = 0;
-        int maxKeyBytes = 0, maxValueBytes = 0;
-        List<RosterNode> nodes = [];
-        List<MemberId> previous = [];
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: version = reader.Int(); break;
-                case 2: basedOn = reader.Int(); break;
-                case 3: ClientLimits.Add(nodes, ReadNode(reader.Bytes()), ClientLimits.Nodes); break;
-                case 4: ClientLimits.Add(previous, WireTypes.ReadMember(reader.Bytes()), ClientLimits.Nodes); break;
-                case 5: maxKeyBytes = reader.Int32(); break;
-                case 6: maxValueBytes = reader.Int32(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var m = new WireMessage(encoded);
         return new Roster
         {
-            Version = version,
-            BasedOn = new Epoch(basedOn),
-            Nodes = [.. nodes],
-            Previous = [.. previous],
-            MaxKeyBytes = maxKeyBytes,
-            MaxValueBytes = maxValueBytes,
+            Version = m.Int(1),
+            BasedOn = new Epoch(m.Int(2)),
+            Nodes = m.Messages(3, ReadNode, ClientLimits.Nodes),
+            Previous = m.Messages(4, WireTypes.ReadMember, ClientLimits.Nodes),
+            MaxKeyBytes = m.Int32(5),
+            MaxValueBytes = m.Int32(6),
         };
     }
 
     private static RosterNode ReadNode(ReadOnlyMemory<byte> encoded)
     {
-        string name = "", address = "";
-        NodeId? replaces = null;
-        long reservedId = 0;
-        var isObserver = false;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: name = reader.String(); break;
-                case 2: address = reader.String(); break;
-                case 3: replaces = new NodeId(reader.String()); break;
-                case 4: reservedId = reader.Int(); break;
-                case 5: isObserver = reader.Bool(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new RosterNode(new NodeId(name), address, replaces, reservedId, isObserver);
+        var m = new WireMessage(encoded);
+        return new RosterNode(
+            new NodeId(m.String(1)), Address: m.String(2), Replaces: m.Has(3) ? new NodeId(m.String(3)) : null,
+            ReservedId: m.Int(4), IsObserver: m.Bool(5));
     }
 }

@@ -1,6 +1,7 @@
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -30,28 +31,13 @@ internal static class StateCodec
 
     public static StateCursor ReadCursor(ReadOnlyMemory<byte> encoded)
     {
-        ReadOnlyMemory<byte> key = default;
-        long session = 0, kind = 0, number = 0;
-        var answers = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: key = reader.Bytes(); break;
-                case 2: session = reader.Int(); break;
-                case 3: answers = reader.Int32(); break;
-                case 4: kind = reader.Int(); break;
-                case 5: number = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var m = new WireMessage(encoded);
+        var (session, kind, number) = (m.Int(2), m.Int(4), m.Int(5));
         if (kind is < 0 or (long)StateKind.Sessions or > (long)StateKind.Access)
             throw new FormatException("A state cursor has an unknown kind.");
         return session != 0
-            ? new StateCursor(StateKind.Sessions, key, session, answers)
-            : new StateCursor((StateKind)kind, key, number, answers);
+            ? new StateCursor(StateKind.Sessions, Key: m.Bytes(1), session, Answers: m.Int32(3))
+            : new StateCursor((StateKind)kind, Key: m.Bytes(1), number, Answers: m.Int32(3));
     }
 
     public static void Write(WireWriter writer, int field, StateSlice slice)
@@ -64,19 +50,8 @@ internal static class StateCodec
 
     public static StateSlice ReadSlice(ReadOnlyMemory<byte> encoded)
     {
-        ReadOnlyMemory<byte> from = default, to = default;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: from = reader.Bytes(); break;
-                case 2: to = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new StateSlice(from, to);
+        var m = new WireMessage(encoded);
+        return new StateSlice(From: m.Bytes(1), To: m.Bytes(2));
     }
 
     /// <summary>Encodes a cursor as a standalone message, with which a backup client requests the next chunk.</summary>
@@ -199,23 +174,9 @@ internal static class StateCodec
 
     private static LeaseRecord ReadLease(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, granted = 0, timeToLive = 0, countedFrom = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: granted = reader.Int(); break;
-                case 3: timeToLive = reader.Int(); break;
-                case 5: countedFrom = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return countedFrom >= 0
-            ? new LeaseRecord(id, granted, timeToLive, countedFrom)
-            : throw new FormatException("A lease has a negative clock reading.");
+        var m = new WireMessage(encoded);
+        var lease = new LeaseRecord(Id: m.Int(1), Granted: m.Int(2), TimeToLive: m.Int(3), CountedFrom: m.Int(5));
+        return lease.CountedFrom >= 0 ? lease : throw new FormatException("A lease has a negative clock reading.");
     }
 
     private static void Write(WireWriter writer, int field, in HistoryRow row)
@@ -229,21 +190,8 @@ internal static class StateCodec
 
     private static HistoryRow ReadHistory(ReadOnlyMemory<byte> encoded)
     {
-        long first = 0, last = 0;
-        ReadOnlyMemory<byte> bytes = default;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: first = reader.Int(); break;
-                case 2: last = reader.Int(); break;
-                case 4: bytes = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new HistoryRow(first, last, bytes);
+        var m = new WireMessage(encoded);
+        return new HistoryRow(First: m.Int(1), Last: m.Int(2), m.Bytes(4));
     }
 
     private static void Write(WireWriter writer, int field, SessionRecord session)
@@ -259,23 +207,9 @@ internal static class StateCodec
 
     private static SessionRecord ReadSession(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, lowWater = 0, used = 0, owner = 0;
-        byte[] answers = [];
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: lowWater = reader.Int(); break;
-                case 3: used = reader.Int(); break;
-                case 4: answers = reader.Bytes().ToArray(); break;
-                case 5: owner = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new SessionRecord(id, lowWater, used, SessionCodec.Decode(answers), owner);
+        var m = new WireMessage(encoded);
+        var answers = SessionCodec.Decode(m.Bytes(4).ToArray());
+        return new SessionRecord(Id: m.Int(1), LowWater: m.Int(2), Used: m.Int(3), answers, Owner: m.Int(5));
     }
 
     private static void Write(WireWriter writer, int field, AccessRecord record)
@@ -288,20 +222,8 @@ internal static class StateCodec
 
     private static AccessRecord ReadAccess(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        ReadOnlyMemory<byte> bytes = default;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: bytes = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new AccessRecord(id, bytes);
+        var m = new WireMessage(encoded);
+        return new AccessRecord(Id: m.Int(1), m.Bytes(2));
     }
 
     private static void Write(WireWriter writer, int field, StateTotals totals)
@@ -323,31 +245,13 @@ internal static class StateCodec
 
     private static StateTotals ReadTotals(ReadOnlyMemory<byte> encoded)
     {
-        long revision = 0, keys = 0, digest = 0, sessions = 0, bytes = 0;
-        long compacted = 0, leases = 0, first = 0, last = 0, clock = 0, access = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: revision = reader.Int(); break;
-                case 2: keys = reader.Int(); break;
-                case 3: digest = reader.Int(); break;
-                case 4: sessions = reader.Int(); break;
-                case 5: bytes = reader.Int(); break;
-                case 6: compacted = reader.Int(); break;
-                case 7: leases = reader.Int(); break;
-                case 8: first = reader.Int(); break;
-                case 9: last = reader.Int(); break;
-                case 10: clock = reader.Int(); break;
-                case 11: access = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return first == 0
-            ? StateTotals.WithoutHistory(revision, keys, (ulong)digest, sessions, bytes)
-            : new StateTotals(
-                revision, keys, (ulong)digest, sessions, bytes, compacted, leases, first, last, clock, access);
+        var m = new WireMessage(encoded);
+        var totals = new StateTotals(
+            Revision: m.Int(1), Keys: m.Int(2), Digest: (ulong)m.Int(3), Sessions: m.Int(4), SessionBytes: m.Int(5),
+            Compacted: m.Int(6), Leases: m.Int(7), FirstChange: m.Int(8), LastChange: m.Int(9), LeaseClock: m.Int(10),
+            Access: m.Int(11));
+        if (totals.FirstChange != 0) return totals;
+        return StateTotals.WithoutHistory(
+            totals.Revision, totals.Keys, totals.Digest, totals.Sessions, totals.SessionBytes);
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -63,20 +64,8 @@ internal static class WireTypes
 
     public static MemberId ReadMember(ReadOnlyMemory<byte> encoded)
     {
-        var node = "";
-        var incarnation = Guid.Empty;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: node = reader.String(); break;
-                case 2: incarnation = reader.Id(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new MemberId(new NodeId(node), incarnation);
+        var m = new WireMessage(encoded);
+        return new MemberId(new NodeId(m.String(1)), m.Id(2));
     }
 
     /// <summary>
@@ -129,19 +118,8 @@ internal static class WireTypes
 
     public static Setting ReadSetting(ReadOnlyMemory<byte> encoded)
     {
-        string name = "", value = "";
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: name = reader.String(); break;
-                case 2: value = reader.String(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new Setting(name, value);
+        var m = new WireMessage(encoded);
+        return new Setting(Name: m.String(1), Value: m.String(2));
     }
 
     public static void Write(WireWriter writer, int field, UidRange range)
@@ -154,8 +132,8 @@ internal static class WireTypes
 
     public static UidRange ReadRange(ReadOnlyMemory<byte> encoded)
     {
-        var (first, last) = ReadPair(encoded);
-        return new UidRange(new Uid(first), new Uid(last));
+        var m = new WireMessage(encoded);
+        return new UidRange(First: new Uid(m.Int(1)), Last: new Uid(m.Int(2)));
     }
 
     public static void Write(WireWriter writer, int field, View view)
@@ -189,82 +167,26 @@ internal static class WireTypes
 
     public static View ReadView(ReadOnlyMemory<byte> encoded)
     {
-        long epoch = 0, firstUid = 0, lease = 0, trimmedAt = 0;
-        var frameSize = 0;
-        var sequencer = "";
-        var members = new List<MemberId>();
-        var inSync = new List<NodeId>();
-        // Allocate the exact capacity. An item may be only two bytes of input, and a growing list would allocate
-        // several times as much memory.
-        var history = new List<Tenure>(Count(encoded, 6));
-        var cluster = Guid.Empty;
-        ReadOnlyMemory<byte>? roster = null;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: epoch = reader.Int(); break;
-                case 2: sequencer = reader.String(); break;
-                case 3: ClientLimits.Add(members, ReadMember(reader.Bytes()), ClientLimits.Nodes); break;
-                case 4: ClientLimits.Add(inSync, new NodeId(reader.String()), ClientLimits.Nodes); break;
-                case 5: firstUid = reader.Int(); break;
-                case 6:
-                    var (tenureEpoch, tenureFirst) = ReadPair(reader.Bytes());
-                    history.Add(new Tenure(new Epoch(tenureEpoch), new Uid(tenureFirst)));
-                    break;
-                case 7: cluster = reader.Id(); break;
-                case 8: lease = reader.Int(); break;
-                case 9: frameSize = reader.Int32(); break;
-                case 10: trimmedAt = reader.Int(); break;
-                case 11: roster = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var m = new WireMessage(encoded);
         return new View
         {
-            Epoch = new Epoch(epoch),
-            Sequencer = new NodeId(sequencer),
-            Members = [.. members],
-            InSync = [.. inSync],
-            FirstUid = new Uid(firstUid),
-            History = [.. history],
-            Cluster = cluster,
-            Lease = new TimeSpan(lease),
-            FrameSize = frameSize,
-            TrimmedAt = new Epoch(trimmedAt),
-            Roster = roster is { } bytes ? RosterCodec.Read(bytes) : null,
+            Epoch = new Epoch(m.Int(1)),
+            Sequencer = new NodeId(m.String(2)),
+            Members = m.Messages(3, ReadMember, ClientLimits.Nodes),
+            InSync = [.. m.Strings(4, ClientLimits.Nodes).Select(name => new NodeId(name))],
+            FirstUid = new Uid(m.Int(5)),
+            History = m.Messages(6, ReadTenure),
+            Cluster = m.Id(7),
+            Lease = new TimeSpan(m.Int(8)),
+            FrameSize = m.Int32(9),
+            TrimmedAt = new Epoch(m.Int(10)),
+            Roster = m.Has(11) ? RosterCodec.Read(m.Bytes(11)) : null,
         };
     }
 
-    private static int Count(ReadOnlyMemory<byte> encoded, int wanted)
+    private static Tenure ReadTenure(ReadOnlyMemory<byte> encoded)
     {
-        var count = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            if (field == wanted) count++;
-            reader.Skip();
-        }
-
-        return count;
-    }
-
-    private static (long First, long Second) ReadPair(ReadOnlyMemory<byte> encoded)
-    {
-        long first = 0, second = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: first = reader.Int(); break;
-                case 2: second = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return (first, second);
+        var m = new WireMessage(encoded);
+        return new Tenure(new Epoch(m.Int(1)), FirstUid: new Uid(m.Int(2)));
     }
 }

@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Client.Network;
 
@@ -78,43 +79,21 @@ internal sealed record HandshakeRequest(
     /// <summary>Returns null if the frame is not a valid handshake request.</summary>
     internal static HandshakeRequest? Decode(byte[] frame)
     {
-        string protocol = "", from = "", to = "", space = "";
-        long role = 0, newerRole = 0, oldest = 0, newest = 0, port = 0;
-        var isFront = false;
-        ReadOnlyMemory<byte> nonce = default;
         try
         {
-            var reader = new WireReader(frame);
-            while (reader.Next() is var field and not 0)
-            {
-                switch (field)
-                {
-                    case 1: protocol = reader.String(); break;
-                    case 2: role = reader.Int(); break;
-                    case 3: oldest = reader.Int(); break;
-                    case 4: newest = reader.Int(); break;
-                    case 5: from = reader.String(); break;
-                    case 6: to = reader.String(); break;
-                    case 7: nonce = reader.Bytes(); break;
-                    case 8: port = reader.Int(); break;
-                    case 9: isFront = reader.Bool(); break;
-                    case 10: newerRole = reader.Int(); break;
-                    case 11: space = reader.String(); break;
-                    default: reader.Skip(); break;
-                }
-            }
+            var m = new WireMessage(frame);
+            var (role, newerRole) = ((Role)m.Int32(2), m.Int(10));
+            if (m.String(1) != Protocol || role is < Role.Client or > Role.Lane) return null;
+            if (role == Role.Client && newerRole is >= (int)Role.Probe and <= (int)Role.Tunnel) role = (Role)newerRole;
+            var request = new HandshakeRequest(
+                role, Oldest: m.Int32(3), Newest: m.Int32(4), From: m.String(5), To: m.String(6), Nonce: m.Bytes(7),
+                Port: m.Int32(8), IsFront: m.Bool(9), Space: m.String(11));
+            return request is { Oldest: >= 0, Newest: >= 0, Port: >= 0 and < 65536 } ? request : null;
         }
         catch (FormatException)
         {
             return null;
         }
-
-        if (role is < (int)Role.Client or > (int)Role.Lane) return null;
-        if (role == (int)Role.Client && newerRole is >= (int)Role.Probe and <= (int)Role.Tunnel) role = newerRole;
-        return protocol == Protocol && port is >= 0 and < 65536
-            && oldest is >= 0 and <= int.MaxValue && newest is >= 0 and <= int.MaxValue
-            ? new HandshakeRequest((Role)role, (int)oldest, (int)newest, from, to, nonce, (int)port, isFront, space)
-            : null;
     }
 }
 
@@ -157,36 +136,18 @@ internal sealed record HandshakeResponse(
     internal static HandshakeResponse? Decode(byte[] frame)
     {
         if (Disassociate.SequenceEqual(frame)) return new HandshakeResponse(0, OlderRelease);
-        string refusal = "", space = "", redirect = "";
-        long version = 0;
-        ReadOnlyMemory<byte> nonce = default, proof = default, identity = default;
         try
         {
-            var reader = new WireReader(frame);
-            while (reader.Next() is var field and not 0)
-            {
-                switch (field)
-                {
-                    case 1: version = reader.Int(); break;
-                    case 2: refusal = reader.String(); break;
-                    case 3: nonce = reader.Bytes(); break;
-                    case 4: proof = reader.Bytes(); break;
-                    case 5: identity = reader.Bytes(); break;
-                    case 6: space = reader.String(); break;
-                    case 7: redirect = reader.String(); break;
-                    default: reader.Skip(); break;
-                }
-            }
+            var m = new WireMessage(frame);
+            var response = new HandshakeResponse(
+                Version: m.Int32(1), Refusal: LogSanitizer.Clean(m.String(2), 300), Nonce: m.Bytes(3),
+                Proof: m.Bytes(4), Identity: m.Bytes(5), Space: m.String(6), Redirect: m.String(7));
+            return response.Version >= 0 ? response : null;
         }
         catch (FormatException)
         {
             return null;
         }
-
-        return version is >= 0 and <= int.MaxValue
-            ? new HandshakeResponse(
-                (int)version, LogSanitizer.Clean(refusal, 300), nonce, proof, identity, space, redirect)
-            : null;
     }
 }
 

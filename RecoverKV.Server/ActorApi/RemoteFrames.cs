@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Server.ActorApi;
 
@@ -21,19 +22,8 @@ internal static class RemoteFrames
     /// <summary>Returns the address that a handshake claims, as <c>system@host:port</c>.</summary>
     public static string OriginOf(byte[] handshake)
     {
-        var (system, host, port) = ("", "", 0L);
-        var reader = new WireReader(Field(handshake, Instruction, HandshakeInfo, Origin));
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: system = reader.String(); break;
-                case 2: host = reader.String(); break;
-                case 3: port = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var origin = new WireMessage(Field(handshake, Instruction, HandshakeInfo, Origin));
+        var (system, host, port) = (origin.String(1), origin.String(2), origin.Int(3));
         return CommandOf(handshake) == AssociateCommand && system.Length > 0 && host.Length > 0
             ? OriginOf(system, host, port)
             : throw new FormatException("it did not send Akka's handshake");
@@ -77,18 +67,7 @@ internal static class RemoteFrames
     }
 
     /// <summary>Returns the command of a control frame, or 0 for a frame that carries a message.</summary>
-    private static long CommandOf(byte[] frame)
-    {
-        long command = 0;
-        var reader = new WireReader(Field(frame, Instruction));
-        while (reader.Next() is var field and not 0)
-        {
-            if (field == 1) command = reader.Int();
-            else reader.Skip();
-        }
-
-        return command;
-    }
+    private static long CommandOf(byte[] frame) => new WireMessage(Field(frame, Instruction)).Int(1);
 
     /// <summary>Follows field numbers into nested messages. The result is empty if one is absent. A repeated one is
     /// refused, because Akka's parser would merge the copies into something that was not checked.</summary>

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.State;
 
@@ -49,32 +50,14 @@ internal readonly record struct AccessRecord(long Id, ReadOnlyMemory<byte> Bytes
     /// <exception cref="FormatException">The record is malformed.</exception>
     public AccessEntry Decode()
     {
-        var (kind, name, login, isEnabled, revision) = (0L, "", 0L, false, 0L);
-        var (roles, permissions) = (new List<string>(), new List<Permission>());
-        ReadOnlyMemory<byte> hash = default;
-        var reader = new WireReader(Bytes);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(Bytes);
+        var hash = m.Bytes(3);
+        return m.Int(1) switch
         {
-            switch (field)
-            {
-                case 1: kind = reader.Int(); break;
-                case 2: name = reader.String(); break;
-                case 3: hash = reader.Bytes(); break;
-                case 4: login = reader.Int(); break;
-                case 5: roles.Add(reader.String()); break;
-                case 6: permissions.Add(AccessCodec.DecodePermission(reader.Bytes())); break;
-                case 7: isEnabled = reader.Bool(); break;
-                case 8: revision = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return kind switch
-        {
-            Switch => new AccessSwitch(isEnabled, revision),
+            Switch => new AccessSwitch(IsEnabled: m.Bool(7), Revision: m.Int(8)),
             User when hash.IsEmpty || PasswordHash.IsValid(hash.Span) =>
-                new UserEntry(Id, name, hash, login, [.. roles]),
-            Role => new RoleEntry(Id, name, [.. permissions]),
+                new UserEntry(Id, Name: m.String(2), hash, Login: m.Int(4), Roles: m.Strings(5)),
+            Role => new RoleEntry(Id, m.String(2), m.Messages(6, AccessCodec.DecodePermission)),
             _ => throw new FormatException($"record {Id} of the users and roles is malformed"),
         };
     }

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of <see cref="ChangeAccess"/>, <see cref="AccessRequest"/> and
@@ -18,22 +20,14 @@ internal static class AccessCodec
 
     internal static ChangeAccess DecodeChange(ReadOnlyMemory<byte> encoded)
     {
-        var change = new ChangeAccess(AccessAction.Enable);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new ChangeAccess(m.Enum<AccessAction>(1))
         {
-            switch (field)
-            {
-                case 1: change = change with { Action = reader.Member(AccessAction.RevokePermission) }; break;
-                case 2: change = change with { User = reader.String() }; break;
-                case 3: change = change with { Role = reader.String() }; break;
-                case 4: change = change with { Hash = reader.Bytes() }; break;
-                case 5: change = change with { Permission = DecodePermission(reader.Bytes()) }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return change;
+            User = m.String(2),
+            Role = m.String(3),
+            Hash = m.Bytes(4),
+            Permission = m.Message(5, DecodePermission),
+        };
     }
 
     internal static void Write(WireWriter writer, int field, Permission permission)
@@ -46,19 +40,8 @@ internal static class AccessCodec
 
     internal static Permission DecodePermission(ReadOnlyMemory<byte> encoded)
     {
-        var (type, range) = (PermissionType.Read, KeyRange.All);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: type = reader.Member(PermissionType.ReadWrite); break;
-                case 2: range = RangesCodec.ReadRange(reader.Bytes()); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new Permission(type, range);
+        var m = new WireMessage(encoded);
+        return new Permission(m.Enum<PermissionType>(1), m.Message(2, RangesCodec.ReadRange));
     }
 
     internal static WireWriter Encode(AccessRequest request)
@@ -73,21 +56,8 @@ internal static class AccessCodec
 
     internal static AccessRequest DecodeRequest(ReadOnlyMemory<byte> encoded)
     {
-        var request = new AccessRequest(0, AccessQuestion.Status);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: request = request with { Id = reader.Int() }; break;
-                case 2: request = request with { Question = reader.Member(AccessQuestion.Role) }; break;
-                case 3: request = request with { Name = reader.String() }; break;
-                case 4: request = request with { Cluster = reader.Id() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return request;
+        var m = new WireMessage(encoded);
+        return new AccessRequest(Id: m.Int(1), m.Enum<AccessQuestion>(2), Name: m.String(3), Cluster: m.Id(4));
     }
 
     internal static WireWriter Encode(AccessReply reply)
@@ -109,28 +79,18 @@ internal static class AccessCodec
 
     internal static AccessReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
-        var (names, permissions) = (new List<string>(), new List<Permission>());
-        var reply = new AccessReply(0, ReadStatus.Done) { Names = names, Permissions = permissions };
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new AccessReply(Id: m.Int(1), m.Enum<ReadStatus>(2))
         {
-            switch (field)
-            {
-                case 1: reply = reply with { Id = reader.Int() }; break;
-                case 2: reply = reply with { Status = reader.ReadStatus() }; break;
-                case 3: reply = reply with { Error = reader.AccessError() }; break;
-                case 4: reply = reply with { Text = reader.OptionalString() }; break;
-                case 5: reply = reply with { IsEnabled = reader.Bool() }; break;
-                case 6: reply = reply with { Revision = reader.Int() }; break;
-                case 7: ClientLimits.Add(names, reader.String(), MaxItems); break;
-                case 8: reply = reply with { More = reader.Bool() }; break;
-                case 9: reply = reply with { HasPassword = reader.Bool() }; break;
-                case 10: ClientLimits.Add(permissions, DecodePermission(reader.Bytes()), MaxItems); break;
-                case 11: reply = reply with { View = ClusterCodec.DecodeView(reader.Bytes()) }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return reply;
+            Error = m.Enum<AccessError>(3),
+            Text = m.OptionalString(4),
+            IsEnabled = m.Bool(5),
+            Revision = m.Int(6),
+            Names = m.Strings(7, MaxItems),
+            More = m.Bool(8),
+            HasPassword = m.Bool(9),
+            Permissions = m.Messages(10, DecodePermission, MaxItems),
+            View = m.Message(11, ClusterCodec.DecodeView),
+        };
     }
 }

@@ -1,6 +1,8 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
-/// <summary>The wire form of the messages of administration, and of those that name a manifest.</summary>
+/// <summary>The wire form of the messages of administration.</summary>
 internal static class AdminCodec
 {
     internal static WireWriter Encode(StopNode stop)
@@ -14,22 +16,8 @@ internal static class AdminCodec
 
     internal static StopNode DecodeStop(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        var clean = false;
-        string? secret = null;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: clean = reader.Bool(); break;
-                case 3: secret = reader.OptionalString(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new StopNode(id, clean, secret);
+        var m = new WireMessage(encoded);
+        return new StopNode(Id: m.Int(1), Clean: m.Bool(2), Secret: m.OptionalString(3));
     }
 
     internal static WireWriter Encode(PartitionNode partition)
@@ -45,45 +33,10 @@ internal static class AdminCodec
 
     internal static PartitionNode DecodePartition(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        bool cut = false, healingOnly = false;
-        string? secret = null;
-        var reachable = new List<string>();
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: cut = reader.Bool(); break;
-                case 3: ClientLimits.Add(reachable, reader.String(), ClientLimits.Nodes); break;
-                case 4: healingOnly = reader.Bool(); break;
-                case 5: secret = reader.OptionalString(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new PartitionNode(id, cut, reachable, healingOnly, secret);
-    }
-
-    internal static WireWriter Encode(CheckpointNode checkpoint)
-    {
-        var writer = new WireWriter(16);
-        writer.Int(1, checkpoint.Id);
-        return writer;
-    }
-
-    internal static CheckpointNode DecodeCheckpoint(ReadOnlyMemory<byte> encoded)
-    {
-        long id = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            if (field == 1) id = reader.Int();
-            else reader.Skip();
-        }
-
-        return new CheckpointNode(id);
+        var m = new WireMessage(encoded);
+        return new PartitionNode(
+            Id: m.Int(1), Cut: m.Bool(2), Reachable: m.Strings(3, ClientLimits.Nodes), HealingOnly: m.Bool(4),
+            Secret: m.OptionalString(5));
     }
 
     internal static WireWriter Encode(BackupRequest request)
@@ -97,21 +50,8 @@ internal static class AdminCodec
 
     internal static BackupRequest DecodeBackupRequest(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, at = 0;
-        ReadOnlyMemory<byte> after = default;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: at = reader.Int(); break;
-                case 3: after = reader.Bytes(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new BackupRequest(id, at, after);
+        var m = new WireMessage(encoded);
+        return new BackupRequest(Id: m.Int(1), At: m.Int(2), After: m.Bytes(3));
     }
 
     internal static WireWriter Encode(BackupPart part)
@@ -129,29 +69,12 @@ internal static class AdminCodec
 
     internal static BackupPart DecodeBackupPart(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, at = 0;
-        ReadOnlyMemory<byte> part = default;
-        var cluster = Guid.Empty;
-        var frame = 0;
-        string? text = null;
-        var error = AccessError.None;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new BackupPart(Id: m.Int(1), At: m.Int(2), Part: m.Bytes(3), Cluster: m.Id(4), FrameSize: m.Int32(5))
         {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: at = reader.Int(); break;
-                case 3: part = reader.Bytes(); break;
-                case 4: cluster = reader.Id(); break;
-                case 5: frame = reader.Int32(); break;
-                case 6: error = reader.AccessError(); break;
-                case 7: text = reader.OptionalString(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new BackupPart(id, at, part, cluster, frame) { Error = error, Text = text };
+            Error = m.Enum<AccessError>(6),
+            Text = m.OptionalString(7),
+        };
     }
 
     internal static WireWriter Encode(AdminReply reply)
@@ -166,43 +89,10 @@ internal static class AdminCodec
 
     internal static AdminReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        var done = false;
-        string? text = null;
-        var error = AccessError.None;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new AdminReply(Id: m.Int(1), Done: m.Bool(2), Text: m.OptionalString(3))
         {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: done = reader.Bool(); break;
-                case 3: text = reader.OptionalString(); break;
-                case 4: error = reader.AccessError(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new AdminReply(id, done, text) { Error = error };
-    }
-
-    internal static WireWriter EncodeManifest(string manifest)
-    {
-        var writer = new WireWriter(manifest.Length + 16);
-        writer.String(1, manifest);
-        return writer;
-    }
-
-    internal static string DecodeManifest(ReadOnlyMemory<byte> encoded)
-    {
-        var manifest = "";
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            if (field == 1) manifest = reader.String();
-            else reader.Skip();
-        }
-
-        return manifest;
+            Error = m.Enum<AccessError>(4),
+        };
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Client.Contracts;
 
@@ -13,123 +14,67 @@ internal static class ClientCodec
     /// <summary>The longest manifest that is read.</summary>
     private const int MaxManifestLength = 16;
 
-    internal static string ManifestOf(object o) => o switch
-    {
-        ReadBatch => "RB",
-        ReadReplies => "RR",
-        WriteBatch => "WB",
-        WriteReplies => "WR",
-        ScanRequest => "CQ",
-        ScanReply => "CR",
-        WatchRequest => "WQ",
-        CancelWatch => "WC",
-        WatchReplies => "WE",
-        LeaseRequest => "LQ",
-        LeaseReply => "LR",
-        ClusterViewRequest => "VQ",
-        ClusterView => "VR",
-        NodeStatusRequest => "SQ",
-        NodeStatus => "SR",
-        StopNode => "AS",
-        PartitionNode => "AP",
-        CheckpointNode => "AC",
-        BackupRequest => "BQ",
-        BackupPart => "BR",
-        AdminReply => "AR",
-        // A node of 0.2.0 reports an unknown manifest as unsupported, but takes an unknown action as malformed.
-        MembershipRequest { Action: MembershipAction.AddObserver or MembershipAction.Promote } => "MO",
-        MembershipRequest => "MQ",
-        MembershipReply => "MR",
-        PoolRequest => "PQ",
-        PoolReply => "PR",
-        AccessRequest => "UQ",
-        AccessReply => "UR",
-        LoginRequest => "IQ",
-        LoginReply => "IR",
-        Forwarded => "FM",
-        ForwardedWrites => "FW",
-        UnknownMessage => "U",
-        Unsupported => "N",
-        _ => throw NoMessage(o),
-    };
+    // A node of 0.2.0 reports an unknown manifest as unsupported, but takes an unknown action as malformed. So
+    // membership requests about observers have their own manifest.
+    private const string ObserverRequest = "MO";
+
+    private static readonly Format[] Formats =
+    [
+        Row<ReadBatch>("RB", ReadsCodec.Encode, ReadsCodec.DecodeBatch),
+        Row<ReadReplies>("RR", ReadsCodec.Encode, ReadsCodec.DecodeReplies),
+        Row<WriteBatch>("WB", WritesCodec.Encode, WritesCodec.DecodeBatch),
+        Row<WriteReplies>("WR", WritesCodec.Encode, WritesCodec.DecodeReplies),
+        Row<ScanRequest>("CQ", ScanCodec.Encode, ScanCodec.DecodeRequest),
+        Row<ScanReply>("CR", ScanCodec.Encode, ScanCodec.DecodeReply),
+        Row<WatchRequest>("WQ", WatchesCodec.Encode, WatchesCodec.DecodeRequest),
+        Row<CancelWatch>("WC", m => EncodeId(m.Id), bytes => new(DecodeId(bytes))),
+        Row<WatchReplies>("WE", WatchesCodec.Encode, WatchesCodec.DecodeReplies),
+        Row<LeaseRequest>("LQ", LeasesCodec.Encode, LeasesCodec.DecodeRequest),
+        Row<LeaseReply>("LR", LeasesCodec.Encode, LeasesCodec.DecodeReply),
+        Row<ClusterViewRequest>("VQ", m => EncodeId(m.Id), bytes => new(DecodeId(bytes))),
+        Row<ClusterView>("VR", ClusterCodec.Encode, ClusterCodec.DecodeView),
+        Row<NodeStatusRequest>("SQ", m => EncodeId(m.Id), bytes => new(DecodeId(bytes))),
+        Row<NodeStatus>("SR", ClusterCodec.Encode, ClusterCodec.DecodeStatus),
+        Row<StopNode>("AS", AdminCodec.Encode, AdminCodec.DecodeStop),
+        Row<PartitionNode>("AP", AdminCodec.Encode, AdminCodec.DecodePartition),
+        Row<CheckpointNode>("AC", m => EncodeId(m.Id), bytes => new(DecodeId(bytes))),
+        Row<BackupRequest>("BQ", AdminCodec.Encode, AdminCodec.DecodeBackupRequest),
+        Row<BackupPart>("BR", AdminCodec.Encode, AdminCodec.DecodeBackupPart),
+        Row<AdminReply>("AR", AdminCodec.Encode, AdminCodec.DecodeReply),
+        Row<MembershipRequest>("MQ", MembershipCodec.Encode, MembershipCodec.DecodeRequest),
+        Row<MembershipReply>("MR", MembershipCodec.Encode, MembershipCodec.DecodeReply),
+        Row<PoolRequest>("PQ", m => EncodeId(m.Id, m.Body.Span), bytes => new(DecodeId(bytes), DecodeBody(bytes))),
+        Row<PoolReply>("PR", m => EncodeId(m.Id, m.Body.Span), bytes => new(DecodeId(bytes), DecodeBody(bytes))),
+        Row<AccessRequest>("UQ", AccessCodec.Encode, AccessCodec.DecodeRequest),
+        Row<AccessReply>("UR", AccessCodec.Encode, AccessCodec.DecodeReply),
+        Row<LoginRequest>("IQ", LoginCodec.Encode, LoginCodec.DecodeRequest),
+        Row<LoginReply>("IR", LoginCodec.Encode, LoginCodec.DecodeReply),
+        Row<Forwarded>("FM", ForwardingCodec.Encode, ForwardingCodec.Decode),
+        Row<ForwardedWrites>("FW", ForwardingCodec.Encode, ForwardingCodec.DecodeWrites),
+        Row<UnknownMessage>("U", m => EncodeManifest(m.Manifest), bytes => new(DecodeManifest(bytes))),
+        Row<Unsupported>("N", m => EncodeManifest(m.Manifest), bytes => new(DecodeManifest(bytes))),
+    ];
+
+    private static readonly Dictionary<Type, Format> ByType = Formats.ToDictionary(format => format.Type);
+    private static readonly Dictionary<string, Format> ByManifest = Formats.ToDictionary(format => format.Manifest);
+
+    private sealed record Format(
+        Type Type, string Manifest, Func<object, WireWriter> Encode, Func<ReadOnlyMemory<byte>, IClientMessage> Decode);
+
+    internal static string ManifestOf(object message) =>
+        message is MembershipRequest { Action: MembershipAction.AddObserver or MembershipAction.Promote }
+            ? ObserverRequest
+            : FormatOf(message).Manifest;
 
     /// <summary>The message without its manifest.</summary>
-    internal static WireWriter Encode(object message) => message switch
-    {
-        ReadBatch m => ReadsCodec.Encode(m),
-        ReadReplies m => ReadsCodec.Encode(m),
-        WriteBatch m => WritesCodec.Encode(m),
-        WriteReplies m => WritesCodec.Encode(m),
-        ScanRequest m => ScanCodec.Encode(m),
-        ScanReply m => ScanCodec.Encode(m),
-        WatchRequest m => WatchesCodec.Encode(m),
-        CancelWatch m => WatchesCodec.Encode(m),
-        WatchReplies m => WatchesCodec.Encode(m),
-        LeaseRequest m => LeasesCodec.Encode(m),
-        LeaseReply m => LeasesCodec.Encode(m),
-        ClusterViewRequest m => ClusterCodec.Encode(m),
-        ClusterView m => ClusterCodec.Encode(m),
-        NodeStatusRequest m => ClusterCodec.Encode(m),
-        NodeStatus m => ClusterCodec.Encode(m),
-        StopNode m => AdminCodec.Encode(m),
-        PartitionNode m => AdminCodec.Encode(m),
-        CheckpointNode m => AdminCodec.Encode(m),
-        BackupRequest m => AdminCodec.Encode(m),
-        BackupPart m => AdminCodec.Encode(m),
-        AdminReply m => AdminCodec.Encode(m),
-        MembershipRequest m => MembershipCodec.Encode(m),
-        MembershipReply m => MembershipCodec.Encode(m),
-        PoolRequest m => PoolCodec.Encode(m.Id, m.Body),
-        PoolReply m => PoolCodec.Encode(m.Id, m.Body),
-        AccessRequest m => AccessCodec.Encode(m),
-        AccessReply m => AccessCodec.Encode(m),
-        LoginRequest m => LoginCodec.Encode(m),
-        LoginReply m => LoginCodec.Encode(m),
-        Forwarded m => ForwardingCodec.Encode(m),
-        ForwardedWrites m => ForwardingCodec.Encode(m),
-        UnknownMessage m => AdminCodec.EncodeManifest(m.Manifest),
-        Unsupported m => AdminCodec.EncodeManifest(m.Manifest),
-        _ => throw NoMessage(message),
-    };
+    internal static WireWriter Encode(object message) => FormatOf(message).Encode(message);
 
     /// <summary>Reads a message without its manifest. Keys and values are slices of <paramref name="bytes"/>.</summary>
     /// <exception cref="FormatException">The bytes are no such message.</exception>
-    internal static IClientMessage Decode(string manifest, ReadOnlyMemory<byte> bytes) => manifest switch
-    {
-        "RB" => ReadsCodec.DecodeBatch(bytes),
-        "RR" => ReadsCodec.DecodeReplies(bytes),
-        "WB" => WritesCodec.DecodeBatch(bytes),
-        "WR" => WritesCodec.DecodeReplies(bytes),
-        "CQ" => ScanCodec.DecodeRequest(bytes),
-        "CR" => ScanCodec.DecodeReply(bytes),
-        "WQ" => WatchesCodec.DecodeRequest(bytes),
-        "WC" => WatchesCodec.DecodeCancel(bytes),
-        "WE" => WatchesCodec.DecodeReplies(bytes),
-        "LQ" => LeasesCodec.DecodeRequest(bytes),
-        "LR" => LeasesCodec.DecodeReply(bytes),
-        "VQ" => ClusterCodec.DecodeViewRequest(bytes),
-        "VR" => ClusterCodec.DecodeView(bytes),
-        "SQ" => ClusterCodec.DecodeStatusRequest(bytes),
-        "SR" => ClusterCodec.DecodeStatus(bytes),
-        "AS" => AdminCodec.DecodeStop(bytes),
-        "AP" => AdminCodec.DecodePartition(bytes),
-        "AC" => AdminCodec.DecodeCheckpoint(bytes),
-        "BQ" => AdminCodec.DecodeBackupRequest(bytes),
-        "BR" => AdminCodec.DecodeBackupPart(bytes),
-        "AR" => AdminCodec.DecodeReply(bytes),
-        "MQ" or "MO" => MembershipCodec.DecodeRequest(bytes),
-        "MR" => MembershipCodec.DecodeReply(bytes),
-        "PQ" or "PR" => PoolCodec.Decode(bytes, isRequest: manifest == "PQ"),
-        "UQ" => AccessCodec.DecodeRequest(bytes),
-        "UR" => AccessCodec.DecodeReply(bytes),
-        "IQ" => LoginCodec.DecodeRequest(bytes),
-        "IR" => LoginCodec.DecodeReply(bytes),
-        "FM" => ForwardingCodec.Decode(bytes),
-        "FW" => ForwardingCodec.DecodeWrites(bytes),
-        "U" => new UnknownMessage(AdminCodec.DecodeManifest(bytes)),
-        "N" => new Unsupported(AdminCodec.DecodeManifest(bytes)),
-        _ => new UnknownMessage(manifest),
-    };
+    internal static IClientMessage Decode(string manifest, ReadOnlyMemory<byte> bytes) =>
+        ByManifest.TryGetValue(manifest == ObserverRequest ? "MQ" : manifest, out var format)
+            ? format.Decode(bytes)
+            : new UnknownMessage(manifest);
 
     /// <summary>What stands before the message in its frame.</summary>
     internal static byte[] Head(object message)
@@ -151,5 +96,32 @@ internal static class ClientCodec
         return Decode(Encoding.ASCII.GetString(frame, 1, length), frame.AsMemory(1 + length));
     }
 
-    private static ArgumentException NoMessage(object o) => new($"{o.GetType().Name} is not a client message.");
+    private static Format Row<T>(string manifest, Func<T, WireWriter> encode, Func<ReadOnlyMemory<byte>, T> decode)
+        where T : class, IClientMessage => new(typeof(T), manifest, message => encode((T)message), decode);
+
+    private static Format FormatOf(object message) => ByType.TryGetValue(message.GetType(), out var format)
+        ? format
+        : throw new ArgumentException($"{message.GetType().Name} is not a client message.");
+
+    // For the messages that have only an id, or an id and an opaque body.
+    private static WireWriter EncodeId(long id, ReadOnlySpan<byte> body = default)
+    {
+        var writer = new WireWriter(body.Length + 32);
+        writer.Int(1, id);
+        writer.Bytes(2, body);
+        return writer;
+    }
+
+    private static long DecodeId(ReadOnlyMemory<byte> encoded) => new WireMessage(encoded).Int(1);
+
+    private static ReadOnlyMemory<byte> DecodeBody(ReadOnlyMemory<byte> encoded) => new WireMessage(encoded).Bytes(2);
+
+    private static WireWriter EncodeManifest(string manifest)
+    {
+        var writer = new WireWriter(manifest.Length + 16);
+        writer.String(1, manifest);
+        return writer;
+    }
+
+    private static string DecodeManifest(ReadOnlyMemory<byte> encoded) => new WireMessage(encoded).String(1);
 }

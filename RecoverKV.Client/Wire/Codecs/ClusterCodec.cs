@@ -1,16 +1,10 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of the messages about the cluster and its nodes.</summary>
 internal static class ClusterCodec
 {
-    internal static WireWriter Encode(ClusterViewRequest request) => WithId(request.Id);
-
-    internal static ClusterViewRequest DecodeViewRequest(ReadOnlyMemory<byte> encoded) => new(DecodeId(encoded));
-
-    internal static WireWriter Encode(NodeStatusRequest request) => WithId(request.Id);
-
-    internal static NodeStatusRequest DecodeStatusRequest(ReadOnlyMemory<byte> encoded) => new(DecodeId(encoded));
-
     internal static WireWriter Encode(ClusterView view)
     {
         var writer = new WireWriter();
@@ -28,39 +22,15 @@ internal static class ClusterCodec
 
     internal static ClusterView DecodeView(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, epoch = 0, membershipVersion = 0;
-        string? sequencer = null;
-        var nodes = new List<NodeAddress>();
-        List<NodeAddress>? learners = null;
-        int maxKeyBytes = 0, maxValueBytes = 0, maxWriteBytes = 0, frameBytes = 0, commonVersion = 0;
-        var cluster = Guid.Empty;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: epoch = reader.Int(); break;
-                case 3: sequencer = reader.OptionalString(); break;
-                case 4: ClientLimits.Add(nodes, DecodeAddress(reader.Bytes()), ClientLimits.Nodes); break;
-                case 5: maxKeyBytes = reader.Int32(); break;
-                case 6: maxValueBytes = reader.Int32(); break;
-                case 7: cluster = reader.Id(); break;
-                case 8: maxWriteBytes = reader.Int32(); break;
-                case 9: frameBytes = reader.Int32(); break;
-                case 10: commonVersion = reader.Int32(); break;
-                case 11: ClientLimits.Add(learners ??= [], DecodeAddress(reader.Bytes()), ClientLimits.Nodes); break;
-                case 12: membershipVersion = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var m = new WireMessage(encoded);
         return new ClusterView(
-            id, epoch, sequencer, nodes, maxKeyBytes, maxValueBytes, cluster, maxWriteBytes, frameBytes)
+            Id: m.Int(1), Epoch: m.Int(2), Sequencer: m.OptionalString(3),
+            Nodes: m.Messages(4, DecodeAddress, ClientLimits.Nodes), MaxKeyBytes: m.Int32(5), MaxValueBytes: m.Int32(6),
+            Cluster: m.Id(7), MaxWriteBytes: m.Int32(8), FrameBytes: m.Int32(9))
         {
-            CommonVersion = commonVersion,
-            Learners = learners?.ToArray() ?? [],
-            MembershipVersion = membershipVersion,
+            CommonVersion = m.Int32(10),
+            Learners = m.Messages(11, DecodeAddress, ClientLimits.Nodes),
+            MembershipVersion = m.Int(12),
         };
     }
 
@@ -92,37 +62,15 @@ internal static class ClusterCodec
 
     internal static NodeStatus DecodeStatus(ReadOnlyMemory<byte> encoded)
     {
-        var status = new NodeStatus(0, "", "", 0, 0, NodeMode.Dead, 0, false, null, 0, 0, 0, 0);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new NodeStatus(
+            Id: m.Int(1), Node: m.String(2), Host: m.String(3), Port: m.Int32(4), ProcessId: m.Int32(5),
+            Mode: m.Enum<NodeMode>(6), Epoch: m.Int(7), IsSequencer: m.Bool(8), Sequencer: m.OptionalString(9),
+            Uid: m.Int(10), CommittedUid: m.Int(11), Gap: m.Int(12), Keys: m.Int(13), Reason: m.OptionalString(14),
+            AppliedUid: m.Int(15), Digest: m.Int(16), IsAlone: m.Bool(17), Cluster: m.Id(18), Revision: m.Int(19))
         {
-            switch (field)
-            {
-                case 1: status = status with { Id = reader.Int() }; break;
-                case 2: status = status with { Node = reader.String() }; break;
-                case 3: status = status with { Host = reader.String() }; break;
-                case 4: status = status with { Port = reader.Int32() }; break;
-                case 5: status = status with { ProcessId = reader.Int32() }; break;
-                case 6: status = status with { Mode = reader.NodeMode() }; break;
-                case 7: status = status with { Epoch = reader.Int() }; break;
-                case 8: status = status with { IsSequencer = reader.Bool() }; break;
-                case 9: status = status with { Sequencer = reader.OptionalString() }; break;
-                case 10: status = status with { Uid = reader.Int() }; break;
-                case 11: status = status with { CommittedUid = reader.Int() }; break;
-                case 12: status = status with { Gap = reader.Int() }; break;
-                case 13: status = status with { Keys = reader.Int() }; break;
-                case 14: status = status with { Reason = reader.OptionalString() }; break;
-                case 15: status = status with { AppliedUid = reader.Int() }; break;
-                case 16: status = status with { Digest = reader.Int() }; break;
-                case 17: status = status with { IsAlone = reader.Bool() }; break;
-                case 18: status = status with { Cluster = reader.Id() }; break;
-                case 19: status = status with { Revision = reader.Int() }; break;
-                case 20: status = status with { Figures = FiguresCodec.Decode(reader.Bytes()) }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return status;
+            Figures = m.Message(20, FiguresCodec.Decode),
+        };
     }
 
     private static void Write(WireWriter writer, ClusterView view)
@@ -157,54 +105,13 @@ internal static class ClusterCodec
 
     private static NodeAddress DecodeAddress(ReadOnlyMemory<byte> encoded)
     {
-        string node = "", host = "", zone = "";
-        var port = 0;
-        bool inSync = false, isObserver = false;
-        long reservedId = 0;
-        string? replaces = null;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new NodeAddress(Node: m.String(1), Host: m.String(2), Port: m.Int32(3), InSync: m.Bool(4))
         {
-            switch (field)
-            {
-                case 1: node = reader.String(); break;
-                case 2: host = reader.String(); break;
-                case 3: port = reader.Int32(); break;
-                case 4: inSync = reader.Bool(); break;
-                case 5: reservedId = reader.Int(); break;
-                case 6: replaces = reader.OptionalString(); break;
-                case 7: isObserver = reader.Bool(); break;
-                case 8: zone = reader.String(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new NodeAddress(node, host, port, inSync)
-        {
-            ReservedId = reservedId,
-            Replaces = replaces,
-            IsObserver = isObserver,
-            Zone = zone,
+            ReservedId = m.Int(5),
+            Replaces = m.OptionalString(6),
+            IsObserver = m.Bool(7),
+            Zone = m.String(8),
         };
-    }
-
-    private static WireWriter WithId(long id)
-    {
-        var writer = new WireWriter(16);
-        writer.Int(1, id);
-        return writer;
-    }
-
-    private static long DecodeId(ReadOnlyMemory<byte> encoded)
-    {
-        long id = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            if (field == 1) id = reader.Int();
-            else reader.Skip();
-        }
-
-        return id;
     }
 }

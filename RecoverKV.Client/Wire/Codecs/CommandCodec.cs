@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of <see cref="Command"/>s: each is the value of the only operation of its write, whose kind
@@ -80,18 +82,7 @@ internal static class CommandCodec
             case OperationKind.ChangeAccess: return AccessCodec.DecodeChange(encoded);
         }
 
-        long first = 0, second = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: first = reader.Int(); break;
-                case 2: second = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var (first, second) = ReadPair(encoded);
         return kind switch
         {
             OperationKind.GrantLease => new GrantLease(first, second),
@@ -265,56 +256,26 @@ internal static class CommandCodec
         return new TransactionOperation.Delete(range, previous);
     }
 
+    private static (long, long) ReadPair(ReadOnlyMemory<byte> encoded)
+    {
+        var m = new WireMessage(encoded);
+        return (m.Int(1), m.Int(2));
+    }
+
     private static EndLeases ReadEndLeases(ReadOnlyMemory<byte> encoded, ref int elements)
     {
-        var leases = new List<(long Lease, long Granted)>();
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            if (field != 1)
-            {
-                reader.Skip();
-                continue;
-            }
-
-            if (++elements > Elements) throw new FormatException($"At most {Elements} leases can expire in one write.");
-            long lease = 0, granted = 0;
-            var inner = new WireReader(reader.Bytes());
-            while (inner.Next() is var number and not 0)
-            {
-                switch (number)
-                {
-                    case 1: lease = inner.Int(); break;
-                    case 2: granted = inner.Int(); break;
-                    default: inner.Skip(); break;
-                }
-            }
-
-            leases.Add((lease, granted));
-        }
-
+        var m = new WireMessage(encoded);
+        var leases = m.Messages(1, ReadPair, Elements);
+        elements += leases.Length;
         return new EndLeases(leases);
     }
 
     private static AdvanceLeaseClock ReadAdvanceLeaseClock(ReadOnlyMemory<byte> encoded, ref int elements)
     {
-        long elapsed = 0;
-        var isTakeover = false;
-        var renewed = new List<long>();
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: elapsed = reader.Int(); break;
-                case 2: isTakeover = reader.Bool(); break;
-                case 3: ClientLimits.Add(renewed, reader.Int(), Elements); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        elements += renewed.Count;
-        return new AdvanceLeaseClock(elapsed, isTakeover, renewed);
+        var m = new WireMessage(encoded);
+        var renewed = m.Ints(3, Elements);
+        elements += renewed.Length;
+        return new AdvanceLeaseClock(Elapsed: m.Int(1), IsTakeover: m.Bool(2), renewed);
     }
 
     /// <summary>Of answers.</summary>

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire format of <see cref="NodeFigures"/>.</summary>
@@ -36,43 +38,33 @@ internal static class FiguresCodec
 
     internal static NodeFigures Decode(ReadOnlyMemory<byte> encoded)
     {
-        List<string> etcdUrls = [];
-        List<MemberFigures> members = [], learners = [];
-        List<PoolMember> pool = [];
-        var figures = new NodeFigures { Members = members, Learners = learners, Pool = pool };
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new NodeFigures
         {
-            switch (field)
-            {
-                case 1: figures = figures with { MemoryBytes = reader.Int() }; break;
-                case 2: figures = figures with { MemoryQuota = reader.Int() }; break;
-                case 3: figures = figures with { DiskBytes = reader.Int() }; break;
-                case 4: figures = figures with { DiskQuota = reader.Int() }; break;
-                case 5: figures = figures with { IsFull = reader.Bool() }; break;
-                case 6: figures = figures with { Watches = reader.Int() }; break;
-                case 7: figures = figures with { Leases = reader.Int() }; break;
-                case 8: figures = figures with { Connections = reader.Int() }; break;
-                case 9: ClientLimits.Add(members, DecodeMember(reader.Bytes()), ClientLimits.Nodes); break;
-                case 10: figures = figures with { CheckpointAge = TimeSpan.FromSeconds(reader.Int32()) }; break;
-                case 11: figures = figures with { CheckpointUid = reader.Int() }; break;
-                case 12: figures = figures with { TransferProgress = reader.Int32() / Million }; break;
-                case 13: figures = figures with { Reads = DecodeTotals(reader.Bytes()) }; break;
-                case 14: figures = figures with { Writes = DecodeTotals(reader.Bytes()) }; break;
-                case 20: ClientLimits.Add(etcdUrls, reader.String(), ClientLimits.Nodes); break;
-                case 15: ClientLimits.Add(learners, DecodeMember(reader.Bytes()), ClientLimits.Nodes); break;
-                case 16: figures = figures with { Standing = reader.NodeStanding() }; break;
-                case 17: ClientLimits.Add(pool, DecodePoolMember(reader.Bytes()), ClientLimits.Nodes); break;
-                case 18: figures = figures with { Outside = reader.OutsideReason() }; break;
-                case 21: figures = figures with { ConsoleUrl = reader.String() }; break;
-                case 22: figures = figures with { Archive = DecodeArchive(reader.Bytes()) }; break;
-                case 23: figures = figures with { HasSpaces = reader.Bool() }; break;
-                case 24: figures = figures with { Rebuild = (RebuildState)Math.Clamp(reader.Int(), 0, 3) }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return figures with { EtcdUrls = etcdUrls };
+            MemoryBytes = m.Int(1),
+            MemoryQuota = m.Int(2),
+            DiskBytes = m.Int(3),
+            DiskQuota = m.Int(4),
+            IsFull = m.Bool(5),
+            Watches = m.Int(6),
+            Leases = m.Int(7),
+            Connections = m.Int(8),
+            Members = m.Messages(9, DecodeMember, ClientLimits.Nodes),
+            CheckpointAge = m.Has(10) ? TimeSpan.FromSeconds(m.Int32(10)) : null,
+            CheckpointUid = m.Int(11),
+            TransferProgress = m.Has(12) ? m.Int32(12) / Million : null,
+            Reads = m.Message(13, DecodeTotals) ?? RequestTotals.None,
+            Writes = m.Message(14, DecodeTotals) ?? RequestTotals.None,
+            Learners = m.Messages(15, DecodeMember, ClientLimits.Nodes),
+            Standing = m.Enum<NodeStanding>(16),
+            Pool = m.Messages(17, DecodePoolMember, ClientLimits.Nodes),
+            Outside = m.Enum<OutsideReason>(18),
+            EtcdUrls = m.Strings(20, ClientLimits.Nodes),
+            ConsoleUrl = m.Has(21) ? m.String(21) : null,
+            Archive = m.Message(22, DecodeArchive),
+            HasSpaces = m.Bool(23),
+            Rebuild = (RebuildState)Math.Clamp(m.Int(24), 0, 3),
+        };
     }
 
     private static void Write(WireWriter writer, int field, ArchiveFigures archive)
@@ -87,21 +79,10 @@ internal static class FiguresCodec
 
     private static ArchiveFigures DecodeArchive(ReadOnlyMemory<byte> encoded)
     {
-        var archive = new ArchiveFigures();
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: archive = archive with { Age = TimeSpan.FromSeconds(reader.Int32()) }; break;
-                case 2: archive = archive with { Revision = reader.Int() }; break;
-                case 3: archive = archive with { Holes = reader.Int() }; break;
-                case 4: archive = archive with { Problem = reader.String() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return archive;
+        var m = new WireMessage(encoded);
+        return new ArchiveFigures(
+            Age: m.Has(1) ? TimeSpan.FromSeconds(m.Int32(1)) : null, Revision: m.Int(2), Holes: m.Int(3),
+            Problem: m.Has(4) ? m.String(4) : null);
     }
 
     private static void Write(WireWriter writer, int field, MemberFigures member)
@@ -116,21 +97,9 @@ internal static class FiguresCodec
 
     private static MemberFigures DecodeMember(ReadOnlyMemory<byte> encoded)
     {
-        var member = new MemberFigures("", false, null);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: member = member with { Node = reader.String() }; break;
-                case 2: member = member with { IsInSync = reader.Bool() }; break;
-                case 3: member = member with { Lag = reader.Int() }; break;
-                case 4: member = member with { IsObserver = reader.Bool() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return member;
+        var m = new WireMessage(encoded);
+        return new MemberFigures(
+            Node: m.String(1), IsInSync: m.Bool(2), Lag: m.Has(3) ? m.Int(3) : null, IsObserver: m.Bool(4));
     }
 
     private static void Write(WireWriter writer, int field, PoolMember member)
@@ -147,23 +116,10 @@ internal static class FiguresCodec
 
     private static PoolMember DecodePoolMember(ReadOnlyMemory<byte> encoded)
     {
-        var member = new PoolMember("", "", "", "", false, false);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: member = member with { Node = reader.String() }; break;
-                case 2: member = member with { Address = reader.String() }; break;
-                case 3: member = member with { Zone = reader.String() }; break;
-                case 4: member = member with { Version = reader.String() }; break;
-                case 5: member = member with { IsReachable = reader.Bool() }; break;
-                case 6: member = member with { IsSpare = reader.Bool() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return member;
+        var m = new WireMessage(encoded);
+        return new PoolMember(
+            Node: m.String(1), Address: m.String(2), Zone: m.String(3), Version: m.String(4), IsReachable: m.Bool(5),
+            IsSpare: m.Bool(6));
     }
 
     private static void Write(WireWriter writer, int field, RequestTotals totals)
@@ -177,21 +133,9 @@ internal static class FiguresCodec
 
     private static RequestTotals DecodeTotals(ReadOnlyMemory<byte> encoded)
     {
-        long count = 0, failed = 0;
-        var latencies = new long[RequestTotals.Bounds.Count + 1];
-        var bucket = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: count = reader.Int(); break;
-                case 2: failed = reader.Int(); break;
-                case 3 when bucket < latencies.Length: latencies[bucket++] = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new RequestTotals(count, failed, latencies);
+        var m = new WireMessage(encoded);
+        var latencies = m.Ints(3);
+        Array.Resize(ref latencies, RequestTotals.Bounds.Count + 1);
+        return new RequestTotals(Count: m.Int(1), Failed: m.Int(2), latencies);
     }
 }

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of the messages about leases. Keys are slices of the decoded buffer. Stateless.</summary>
@@ -15,24 +17,9 @@ internal static class LeasesCodec
 
     internal static LeaseRequest DecodeRequest(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        var question = LeaseQuestion.KeepAlive;
-        var leases = new List<long>();
-        var cluster = Guid.Empty;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: question = reader.LeaseQuestion(); break;
-                case 3: ClientLimits.Add(leases, reader.Int(), ClientLimits.BatchItems); break;
-                case 4: cluster = reader.Id(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new LeaseRequest(id, question, leases, cluster);
+        var m = new WireMessage(encoded);
+        return new LeaseRequest(
+            Id: m.Int(1), m.Enum<LeaseQuestion>(2), Leases: m.Ints(3, ClientLimits.BatchItems), Cluster: m.Id(4));
     }
 
     internal static WireWriter Encode(LeaseReply reply)
@@ -59,49 +46,21 @@ internal static class LeasesCodec
 
     internal static LeaseReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        var status = ReadStatus.Done;
-        var leases = new List<LeaseState>();
-        ClusterView? view = null;
-        string? text = null;
-        var error = AccessError.None;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new LeaseReply(
+            Id: m.Int(1), m.Enum<ReadStatus>(2), Leases: m.Messages(3, DecodeState, ClientLimits.BatchItems),
+            View: m.Message(4, ClusterCodec.DecodeView))
         {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: status = reader.ReadStatus(); break;
-                case 3: ClientLimits.Add(leases, DecodeState(reader.Bytes()), ClientLimits.BatchItems); break;
-                case 4: view = ClusterCodec.DecodeView(reader.Bytes()); break;
-                case 5: error = reader.AccessError(); break;
-                case 6: text = reader.OptionalString(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new LeaseReply(id, status, leases, view) { Error = error, Text = text };
+            Error = m.Enum<AccessError>(5),
+            Text = m.OptionalString(6),
+        };
     }
 
     private static LeaseState DecodeState(ReadOnlyMemory<byte> encoded)
     {
-        long lease = 0, timeToLive = 0, left = 0;
-        List<Key>? keys = null;
-        var more = false;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: lease = reader.Int(); break;
-                case 2: timeToLive = reader.Int(); break;
-                case 3: left = reader.Int(); break;
-                case 4: (keys ??= []).Add(new Key(reader.Bytes())); break;
-                case 5: more = reader.Bool(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new LeaseState(lease, timeToLive, left, keys is null ? [] : keys, more);
+        var m = new WireMessage(encoded);
+        return new LeaseState(
+            Lease: m.Int(1), TimeToLive: m.Int(2), Left: m.Int(3), Keys: m.Messages(4, key => new Key(key)),
+            MoreKeys: m.Bool(5));
     }
 }

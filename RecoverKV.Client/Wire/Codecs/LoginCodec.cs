@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of <see cref="LoginRequest"/> and <see cref="LoginReply"/>.</summary>
@@ -16,22 +18,15 @@ internal static class LoginCodec
 
     internal static LoginRequest DecodeRequest(ReadOnlyMemory<byte> encoded)
     {
-        var request = new LoginRequest();
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new LoginRequest
         {
-            switch (field)
-            {
-                case 1: request = request with { Name = reader.String() }; break;
-                case 2: request = request with { Password = reader.String() }; break;
-                case 3: request = request with { Token = reader.String() }; break;
-                case 4: request = request with { ActsAs = PrincipalCodec.Decode(reader.Bytes()) }; break;
-                case 5: request = request with { Proof = reader.Bytes() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return request;
+            Name = m.String(1),
+            Password = m.String(2),
+            Token = m.String(3),
+            ActsAs = m.Message(4, PrincipalCodec.Decode),
+            Proof = m.Bytes(5),
+        };
     }
 
     internal static WireWriter Encode(LoginReply reply)
@@ -46,20 +41,10 @@ internal static class LoginCodec
 
     internal static LoginReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
-        var reply = new LoginReply(LoginStatus.Done);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new LoginReply(m.Enum<LoginStatus>(1), Token: m.String(2), Text: m.OptionalString(3))
         {
-            switch (field)
-            {
-                case 1: reply = reply with { Status = reader.Member(LoginStatus.Unavailable) }; break;
-                case 2: reply = reply with { Token = reader.String() }; break;
-                case 3: reply = reply with { Text = reader.OptionalString() }; break;
-                case 4: reply = reply with { AcceptsForwarded = reader.Bool() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return reply;
+            AcceptsForwarded = m.Bool(4),
+        };
     }
 }

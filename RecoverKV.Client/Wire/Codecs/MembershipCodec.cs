@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire format of <see cref="MembershipRequest"/> and <see cref="MembershipReply"/>.</summary>
@@ -20,26 +22,17 @@ internal static class MembershipCodec
 
     internal static MembershipRequest DecodeRequest(ReadOnlyMemory<byte> encoded)
     {
-        var request = new MembershipRequest(0, MembershipAction.List);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new MembershipRequest(Id: m.Int(1), m.Enum<MembershipAction>(2))
         {
-            switch (field)
-            {
-                case 1: request = request with { Id = reader.Int() }; break;
-                case 2: request = request with { Action = reader.MembershipAction() }; break;
-                case 3: request = request with { Node = reader.String() }; break;
-                case 4: request = request with { Address = reader.String() }; break;
-                case 5: request = request with { Replaces = reader.String() }; break;
-                case 6: request = request with { MaxKeyBytes = reader.Int32() }; break;
-                case 7: request = request with { MaxValueBytes = reader.Int32() }; break;
-                case 8: request = request with { Version = reader.Int() }; break;
-                case 9: request = request with { Cluster = reader.Id() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return request;
+            Node = m.String(3),
+            Address = m.String(4),
+            Replaces = m.String(5),
+            MaxKeyBytes = m.Int32(6),
+            MaxValueBytes = m.Int32(7),
+            Version = m.Int(8),
+            Cluster = m.Id(9),
+        };
     }
 
     internal static WireWriter Encode(MembershipReply reply)
@@ -55,21 +48,12 @@ internal static class MembershipCodec
 
     internal static MembershipReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
-        var reply = new MembershipReply(0, MembershipStatus.Done);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new MembershipReply(
+            Id: m.Int(1), m.Enum<MembershipStatus>(2), Reason: m.OptionalString(3),
+            View: m.Message(4, ClusterCodec.DecodeView))
         {
-            switch (field)
-            {
-                case 1: reply = reply with { Id = reader.Int() }; break;
-                case 2: reply = reply with { Status = reader.MembershipStatus() }; break;
-                case 3: reply = reply with { Reason = reader.OptionalString() }; break;
-                case 4: reply = reply with { View = ClusterCodec.DecodeView(reader.Bytes()) }; break;
-                case 5: reply = reply with { Error = reader.AccessError() }; break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return reply;
+            Error = m.Enum<AccessError>(5),
+        };
     }
 }

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of a <see cref="Principal"/>. Writes come in runs of one principal, so the last result is
@@ -22,20 +24,9 @@ internal static class PrincipalCodec
     internal static Principal Decode(ReadOnlyMemory<byte> encoded)
     {
         if (s_decoded is var last && encoded.Span.SequenceEqual(last.Bytes)) return last.Principal;
-        var (kind, name, login) = (PrincipalKind.Anonymous, "", 0L);
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: kind = reader.Member(PrincipalKind.Node); break;
-                case 2: name = reader.String(); break;
-                case 3: login = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var m = new WireMessage(encoded);
+        var principal = new Principal(m.Enum<PrincipalKind>(1), Name: m.String(2), Login: m.Int(3));
         if (encoded.Length > 2 * Principal.MaxNameBytes) throw new FormatException("A principal is too long.");
-        return (s_decoded = new Pair(new Principal(kind, name, login), encoded.ToArray())).Principal;
+        return (s_decoded = new Pair(principal, encoded.ToArray())).Principal;
     }
 }

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of ranges, of what is asked of them, and of keys with their numbers. Keys and values are
@@ -51,43 +53,20 @@ internal static class RangesCodec
 
     internal static RangeQuery ReadQuery(ReadOnlyMemory<byte> encoded)
     {
-        var range = KeyRange.All;
-        long limit = 0, revision = 0, minModified = 0, maxModified = 0, minCreated = 0, maxCreated = 0;
-        var sortBy = SortTarget.Key;
-        bool descending = false, keysOnly = false, countOnly = false;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: range = ReadRange(reader.Bytes()); break;
-                case 2: limit = reader.Int(); break;
-                case 3: revision = reader.Int(); break;
-                case 4: sortBy = reader.SortTarget(); break;
-                case 5: descending = reader.Bool(); break;
-                case 6: keysOnly = reader.Bool(); break;
-                case 7: countOnly = reader.Bool(); break;
-                case 8: minModified = reader.Int(); break;
-                case 9: maxModified = reader.Int(); break;
-                case 10: minCreated = reader.Int(); break;
-                case 11: maxCreated = reader.Int(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
+        var m = new WireMessage(encoded);
         return new RangeQuery
         {
-            Range = range,
-            Limit = limit,
-            Revision = revision,
-            SortBy = sortBy,
-            Descending = descending,
-            KeysOnly = keysOnly,
-            CountOnly = countOnly,
-            MinModRevision = minModified,
-            MaxModRevision = maxModified,
-            MinCreateRevision = minCreated,
-            MaxCreateRevision = maxCreated,
+            Range = m.Message(1, ReadRange),
+            Limit = m.Int(2),
+            Revision = m.Int(3),
+            SortBy = m.Enum<SortTarget>(4),
+            Descending = m.Bool(5),
+            KeysOnly = m.Bool(6),
+            CountOnly = m.Bool(7),
+            MinModRevision = m.Int(8),
+            MaxModRevision = m.Int(9),
+            MinCreateRevision = m.Int(10),
+            MaxCreateRevision = m.Int(11),
         };
     }
 

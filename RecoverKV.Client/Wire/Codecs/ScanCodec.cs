@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of the messages of scans. Keys and values are slices of the decoded buffer.</summary>
@@ -20,32 +22,10 @@ internal static class ScanCodec
 
     internal static ScanRequest DecodeRequest(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        var consistency = ReadConsistency.Linearizable;
-        ReadOnlyMemory<byte> cursor = default;
-        var maxItems = 0;
-        var cluster = Guid.Empty;
-        var range = KeyRange.All;
-        var reverse = false;
-        RangeQuery? query = null;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: consistency = reader.ReadConsistency(); break;
-                case 3: cursor = reader.Bytes(); break;
-                case 4: maxItems = reader.Int32(); break;
-                case 5: cluster = reader.Id(); break;
-                case 6: range = RangesCodec.ReadRange(reader.Bytes()); break;
-                case 7: reverse = reader.Bool(); break;
-                case 8: query = RangesCodec.ReadQuery(reader.Bytes()); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new ScanRequest(id, consistency, cursor, maxItems, cluster, range, reverse, query);
+        var m = new WireMessage(encoded);
+        return new ScanRequest(
+            Id: m.Int(1), m.Enum<ReadConsistency>(2), Cursor: m.Bytes(3), MaxItems: m.Int32(4), Cluster: m.Id(5),
+            Range: m.Message(6, RangesCodec.ReadRange), Reverse: m.Bool(7), Query: m.Message(8, RangesCodec.ReadQuery));
     }
 
     internal static WireWriter Encode(ScanReply reply)
@@ -81,34 +61,14 @@ internal static class ScanCodec
 
     internal static ScanReply DecodeReply(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0;
-        var status = ReadStatus.Done;
-        var items = new List<ScanItem>();
-        ReadOnlyMemory<byte> next = default;
-        ClusterView? view = null;
-        string? text = null;
-        var error = AccessError.None;
-        long uid = 0, revision = 0, count = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
+        var m = new WireMessage(encoded);
+        return new ScanReply(
+            Id: m.Int(1), m.Enum<ReadStatus>(2), Items: m.Messages(3, DecodeItem, ClientLimits.ScanItems),
+            Next: m.Bytes(4), View: m.Message(5, ClusterCodec.DecodeView), Text: m.OptionalString(6), Uid: m.Int(7),
+            Revision: m.Int(8), Count: m.Int(9))
         {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: status = reader.ReadStatus(); break;
-                case 3: ClientLimits.Add(items, DecodeItem(reader.Bytes()), ClientLimits.ScanItems); break;
-                case 4: next = reader.Bytes(); break;
-                case 5: view = ClusterCodec.DecodeView(reader.Bytes()); break;
-                case 6: text = reader.OptionalString(); break;
-                case 7: uid = reader.Int(); break;
-                case 8: revision = reader.Int(); break;
-                case 9: count = reader.Int(); break;
-                case 10: error = reader.AccessError(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new ScanReply(id, status, items, next, view, text, uid, revision, count) { Error = error };
+            Error = m.Enum<AccessError>(10),
+        };
     }
 
     private static ScanItem DecodeItem(ReadOnlyMemory<byte> encoded)

@@ -1,3 +1,5 @@
+using RecoverKV.Client.Wire;
+
 namespace RecoverKV.Client.Contracts;
 
 /// <summary>The wire form of the messages of watches. Keys and values are slices of the decoded buffer.
@@ -19,47 +21,10 @@ internal static class WatchesCodec
 
     internal static WatchRequest DecodeRequest(ReadOnlyMemory<byte> encoded)
     {
-        long id = 0, from = 0;
-        var range = KeyRange.All;
-        bool previous = false, withoutPuts = false, withoutDeletes = false;
-        var cluster = Guid.Empty;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: id = reader.Int(); break;
-                case 2: range = RangesCodec.ReadRange(reader.Bytes()); break;
-                case 3: from = reader.Int(); break;
-                case 4: previous = reader.Bool(); break;
-                case 5: withoutPuts = reader.Bool(); break;
-                case 6: withoutDeletes = reader.Bool(); break;
-                case 7: cluster = reader.Id(); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new WatchRequest(id, range, from, previous, withoutPuts, withoutDeletes, cluster);
-    }
-
-    internal static WireWriter Encode(CancelWatch request)
-    {
-        var writer = new WireWriter(16);
-        writer.Int(1, request.Id);
-        return writer;
-    }
-
-    internal static CancelWatch DecodeCancel(ReadOnlyMemory<byte> encoded)
-    {
-        long id = 0;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            if (field == 1) id = reader.Int();
-            else reader.Skip();
-        }
-
-        return new CancelWatch(id);
+        var m = new WireMessage(encoded);
+        return new WatchRequest(
+            Id: m.Int(1), Range: m.Message(2, RangesCodec.ReadRange), From: m.Int(3), Previous: m.Bool(4),
+            WithoutPuts: m.Bool(5), WithoutDeletes: m.Bool(6), Cluster: m.Id(7));
     }
 
     internal static WireWriter Encode(WatchReplies replies)
@@ -101,20 +66,9 @@ internal static class WatchesCodec
 
     internal static WatchReplies DecodeReplies(ReadOnlyMemory<byte> encoded)
     {
-        var answers = new List<WatchAnswer>();
-        ClusterView? view = null;
-        var reader = new WireReader(encoded);
-        while (reader.Next() is var field and not 0)
-        {
-            switch (field)
-            {
-                case 1: ClientLimits.Add(answers, DecodeAnswer(reader.Bytes()), ClientLimits.BatchItems); break;
-                case 2: view = ClusterCodec.DecodeView(reader.Bytes()); break;
-                default: reader.Skip(); break;
-            }
-        }
-
-        return new WatchReplies(answers, view);
+        var m = new WireMessage(encoded);
+        return new WatchReplies(
+            m.Messages(1, DecodeAnswer, ClientLimits.BatchItems), m.Message(2, ClusterCodec.DecodeView));
     }
 
     private static WatchAnswer DecodeAnswer(ReadOnlyMemory<byte> encoded)

@@ -179,6 +179,9 @@ public ref struct WireReader
         _wireType = 0;
     }
 
+    /// <summary>How many bytes have been read.</summary>
+    internal readonly int Position => _position;
+
     /// <summary>The number of the next field, or 0 at the end.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Next()

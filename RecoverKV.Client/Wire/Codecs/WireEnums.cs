@@ -18,9 +18,6 @@ internal static class WireEnums
     internal static ReadConsistency ReadConsistency(ref this WireReader reader) =>
         (ReadConsistency)Within(reader.Int(), (int)Contracts.ReadConsistency.Available);
 
-    internal static SortTarget SortTarget(ref this WireReader reader) =>
-        (SortTarget)Within(reader.Int(), (int)Contracts.SortTarget.Value);
-
     internal static ConditionTarget ConditionTarget(ref this WireReader reader) =>
         (ConditionTarget)Within(reader.Int(), (int)Contracts.ConditionTarget.Lease);
 
@@ -30,36 +27,21 @@ internal static class WireEnums
     internal static WatchStatus WatchStatus(ref this WireReader reader) =>
         (WatchStatus)Within(reader.Int(), (int)Contracts.WatchStatus.OtherStore);
 
-    internal static LeaseQuestion LeaseQuestion(ref this WireReader reader) =>
-        (LeaseQuestion)Within(reader.Int(), (int)Contracts.LeaseQuestion.List);
-
-    internal static NodeMode NodeMode(ref this WireReader reader) =>
-        (NodeMode)Within(reader.Int(), (int)Contracts.NodeMode.Alive);
-
-    internal static MembershipAction MembershipAction(ref this WireReader reader) =>
-        (MembershipAction)Within(reader.Int(), (int)Contracts.MembershipAction.Promote);
-
-    internal static MembershipStatus MembershipStatus(ref this WireReader reader) =>
-        (MembershipStatus)Within(reader.Int(), (int)Contracts.MembershipStatus.NeedsUpgrade);
-
-    internal static NodeStanding NodeStanding(ref this WireReader reader) =>
-        (NodeStanding)Within(reader.Int(), (int)Contracts.NodeStanding.Removed);
-
-    internal static OutsideReason OutsideReason(ref this WireReader reader) =>
-        (OutsideReason)Within(reader.Int(), (int)Contracts.OutsideReason.Observer);
-
     internal static AccessError AccessError(ref this WireReader reader) =>
-        reader.Member(Contracts.AccessError.TooLarge);
+        (AccessError)Within(reader.Int(), (int)Contracts.AccessError.TooLarge);
 
-    /// <summary>A value of an enum whose members are numbered from 0 to the given one.</summary>
-    internal static T Member<T>(ref this WireReader reader, T last) where T : struct, Enum =>
-        Unsafe.BitCast<int, T>(Within(reader.Int(), Unsafe.BitCast<T, int>(last)));
+    /// <summary>A member of any enum. The methods above are faster.</summary>
+    internal static T Defined<T>(ref WireReader reader) where T : struct, Enum
+    {
+        var value = Unsafe.BitCast<int, T>(Within(reader.Int(), int.MaxValue));
+        return Enum.IsDefined(value) ? value : throw BadValue();
+    }
 
     /// <summary>A string field whose empty form stands for null.</summary>
     internal static string? OptionalString(ref this WireReader reader) =>
         reader.String() is { Length: > 0 } s ? s : null;
 
-    private static int Within(long value, int last) => value >= 0 && value <= last
-        ? (int)value
-        : throw new FormatException("The message is malformed: bad enum value.");
+    private static int Within(long value, int last) => value >= 0 && value <= last ? (int)value : throw BadValue();
+
+    private static FormatException BadValue() => new("The message is malformed: bad enum value.");
 }
