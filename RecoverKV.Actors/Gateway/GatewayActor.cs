@@ -229,50 +229,19 @@ internal sealed class GatewayActor : UntypedActor
 
     private void AnswerWithoutReplica(object message, IActorRef sender)
     {
-        switch (message)
+        var self = _settings.Self;
+        var reply = message switch
         {
-            case WriteBatch batch:
-                sender.Tell(new WriteReplies(
-                    [.. batch.Requests.Select(
-                        r => new WriteAnswer(r.Session, r.Number, WriteStatus.NotSequencer, 0, []))]));
-                break;
-            case ReadBatch batch:
-                sender.Tell(new ReadReplies(
-                    [.. batch.Reads.Select(r => new ReadAnswer(r.Id, ReadStatus.NotAlive, []))]));
-                break;
-            case ScanRequest scan:
-                sender.Tell(new ScanReply(scan.Id, ReadStatus.NotAlive, [], default));
-                break;
-            case WatchRequest watch:
-                sender.Tell(new WatchReplies([new WatchAnswer(watch.Id, WatchStatus.NotAlive, [], 0)]));
-                break;
-            case LeaseRequest leases:
-                sender.Tell(new LeaseReply(leases.Id, ReadStatus.NotAlive, []));
-                break;
-            case MembershipRequest request:
-                sender.Tell(new MembershipReply(request.Id, MembershipStatus.NotSequencer, OutOfService));
-                break;
-            case PoolRequest request:
-                sender.Tell(new PoolResult(PoolStatus.Retry, OutOfService).To(request));
-                break;
-            case TransactionQuery query:
-                sender.Tell(new TransactionReply(query.Id, null));
-                break;
-            case AccessRequest request:
-                sender.Tell(new AccessReply(request.Id, ReadStatus.NotAlive));
-                break;
-            case NodeStatusRequest request:
-                var self = _settings.Self;
-                sender.Tell(new NodeStatus(
-                    request.Id, self.Node.Name, self.Host, self.Port, Environment.ProcessId, NodeMode.Zombie, 0, false,
-                    null, 0, 0, 0, 0, OutOfService));
-                break;
-            case PartitionNode partition:
-                sender.Tell(new AdminReply(partition.Id, false, OutOfService));
-                break;
-            case CheckpointNode checkpoint:
-                sender.Tell(new AdminReply(checkpoint.Id, false, OutOfService));
-                break;
-        }
+            MembershipRequest request => new MembershipReply(request.Id, MembershipStatus.NotSequencer, OutOfService),
+            PoolRequest request => new PoolResult(PoolStatus.Retry, OutOfService).To(request),
+            TransactionQuery query => new TransactionReply(query.Id, null),
+            NodeStatusRequest request => new NodeStatus(
+                request.Id, self.Node.Name, self.Host, self.Port, Environment.ProcessId, NodeMode.Zombie, 0, false,
+                null, 0, 0, 0, 0, OutOfService),
+            PartitionNode partition => new AdminReply(partition.Id, false, OutOfService),
+            CheckpointNode checkpoint => new AdminReply(checkpoint.Id, false, OutOfService),
+            _ => RequestRefusal.NotAlive.To(message),
+        };
+        if (reply is not null) sender.Tell(reply);
     }
 }

@@ -18,7 +18,6 @@ internal sealed class SpaceAdmission(
     ISpaceHost space, long maxBytes, IActorContext gateway, Action<object, IActorRef> serve)
 {
     private const int UnitsPerTurn = 256, SharedForMilliseconds = 60_000;
-    private const string Busy = "the key space is busy, or has reached a rate limit";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     private readonly FairQueue<(object Request, IActorRef Sender)> _queue = new(maxBytes);
@@ -107,13 +106,8 @@ internal sealed class SpaceAdmission(
         };
     }
 
-    private static void Refuse((object Request, IActorRef Sender) waiting) => waiting.Sender.Tell(waiting.Request switch
-    {
-        WriteBatch batch => new WriteReplies(
-            [.. batch.Requests.Select(w => new WriteAnswer(w.Session, w.Number, WriteStatus.Busy, 0, [], Busy))]),
-        ReadBatch batch => new ReadReplies([.. batch.Reads.Select(r => new ReadAnswer(r.Id, ReadStatus.Busy, []))]),
-        var scan => new ScanReply(((ScanRequest)scan).Id, ReadStatus.Busy, [], default),
-    });
+    private static void Refuse((object Request, IActorRef Sender) waiting) =>
+        waiting.Sender.Tell(RequestRefusal.Busy.To(waiting.Request));
 
     private void See(Principal principal)
     {

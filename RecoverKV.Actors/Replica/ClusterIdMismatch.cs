@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;
@@ -26,21 +27,6 @@ internal static class ClusterIdMismatch
             _ => Guid.Empty,
         };
         if (wanted == own || wanted == Guid.Empty || own == Guid.Empty) return null;
-        return message switch
-        {
-            WriteBatch writes => new WriteReplies([.. writes.Requests.Select(Refused)], view()),
-            ReadBatch reads => new ReadReplies([.. reads.Reads.Select(Refused)], view()),
-            ScanRequest scan => new ScanReply(scan.Id, ReadStatus.OtherStore, [], default, view()),
-            WatchRequest watch => new WatchReplies(
-                [new WatchAnswer(watch.Id, WatchStatus.OtherStore, [], 0)], view()),
-            LeaseRequest leases => new LeaseReply(leases.Id, ReadStatus.OtherStore, [], view()),
-            AccessRequest query => new AccessReply(query.Id, ReadStatus.OtherStore) { View = view() },
-            _ => null,
-        };
+        return RequestRefusal.OtherCluster.To(message, view());
     }
-
-    private static WriteAnswer Refused(WriteRequest write) =>
-        new(write.Session, write.Number, WriteStatus.OtherStore, 0, []);
-
-    private static ReadAnswer Refused(Read read) => new(read.Id, ReadStatus.OtherStore, []);
 }
