@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -13,7 +14,7 @@ namespace RecoverKV.Actors.Serialization;
 /// unless the preceding byte marks it as a four-byte string. Every element takes at least one byte and counts toward
 /// only one length, because arrays are not nested. The sum of all lengths thus cannot exceed the size of the message.
 /// </remarks>
-internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
+internal sealed class ControlStream(ReadOnlyMemory<byte> message) : SequentialStream
 {
     /// <summary>
     /// The stack limit for decoding, in bytes; a message with a view needs 4.5 KiB. It is low because Hyperion catches
@@ -27,23 +28,10 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
     private int _lastByte = -1, _byteBefore = -1;
 
     /// <inheritdoc/>
-    public override bool CanRead => true;
-
-    /// <inheritdoc/>
-    public override bool CanSeek => false;
-
-    /// <inheritdoc/>
-    public override bool CanWrite => false;
-
-    /// <inheritdoc/>
     public override long Length => message.Length;
 
     /// <inheritdoc/>
-    public override long Position
-    {
-        get => _position;
-        set => throw new NotSupportedException();
-    }
+    public override long Position => _position;
 
     /// <inheritdoc/>
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
@@ -74,18 +62,6 @@ internal sealed class ControlStream(ReadOnlyMemory<byte> message) : Stream
     /// marker (252), the same byte means an array of DateTime, and the four bytes are its length.
     /// </summary>
     private bool IsText => _lastByte == 1 + sizeof(int) && _byteBefore != 252;
-
-    /// <inheritdoc/>
-    public override void Flush() { }
-
-    /// <inheritdoc/>
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     /// <summary>Hyperion does not expose its nesting depth, so this measures the stack, which grows downward.</summary>
     private void CheckDepth()

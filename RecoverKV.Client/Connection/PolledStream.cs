@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using RecoverKV.Client.Network;
 using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Connection;
@@ -8,7 +9,7 @@ namespace RecoverKV.Client.Connection;
 /// A TCP connection whose operations complete on an <see cref="EventLoop"/>; those of <see cref="NetworkStream"/> need
 /// the thread pool. One read and one write may be pending at a time. Cancelling either closes the connection.
 /// </summary>
-internal sealed class PolledStream : Stream
+internal sealed class PolledStream : SequentialStream
 {
     private readonly EventLoop _loop;
     private volatile bool _isClosed;
@@ -26,19 +27,7 @@ internal sealed class PolledStream : Stream
 
     internal Socket Socket { get; }
 
-    public override bool CanRead => true;
-
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <exception cref="SocketException">The connection could not be established.</exception>
     internal async Task ConnectAsync(IPEndPoint endpoint, CancellationToken cancellation)
@@ -97,18 +86,6 @@ internal sealed class PolledStream : Stream
 
     // The base class would flush on the thread pool.
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

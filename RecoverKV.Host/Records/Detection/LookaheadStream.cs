@@ -1,9 +1,10 @@
 using System.Text;
+using RecoverKV.Client.Network;
 
 namespace RecoverKV.Host.Records.Detection;
 
 /// <summary>Holds the first MiB of a stream for detection, and then reads the stream from its start.</summary>
-internal sealed class LookaheadStream(Stream inner) : Stream
+internal sealed class LookaheadStream(Stream inner) : SequentialStream
 {
     /// <summary>Enough for the signature of gzip and for a UTF-8 byte order mark.</summary>
     private const int MinBytes = 3;
@@ -23,20 +24,8 @@ internal sealed class LookaheadStream(Stream inner) : Stream
     /// <summary>Whether <see cref="FillAsync"/> can add more.</summary>
     public bool CanFill => !IsComplete && _end < _buffer.Length;
 
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
     /// <summary>The number of bytes consumed. Other threads may read it.</summary>
-    public override long Position
-    {
-        get => Interlocked.Read(ref _position);
-        set => throw new NotSupportedException();
-    }
+    public override long Position => Interlocked.Read(ref _position);
 
     /// <summary>Reads ahead until the buffer is full, the stream ends, or <paramref name="timeout"/> has passed since
     /// the first new bytes arrived.</summary>
@@ -72,19 +61,6 @@ internal sealed class LookaheadStream(Stream inner) : Stream
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-        // Nothing is written.
-    }
 
     private async Task FinishPendingAsync(Task<int> pending)
     {
