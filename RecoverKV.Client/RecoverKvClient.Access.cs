@@ -129,10 +129,6 @@ public sealed partial class RecoverKvClient
             new(AccessAction.RevokePermission) { Role = Name(role), Permission = new(PermissionType.Read, range) },
             cancellationToken);
 
-    /// <inheritdoc cref="AccessQuestions.AskAsync"/>
-    internal Task<AccessReply> ReadAccessAsync(AccessRequest request, CancellationToken cancellation) =>
-        ClientCall.Run(() => AccessQuestions.AskAsync(request, cancellation));
-
     private static string Name(string name, [CallerArgumentExpression(nameof(name))] string? argument = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(name, argument);
