@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
@@ -53,6 +54,8 @@ internal sealed class Arbitrary(Prng random)
         if (type == typeof(StoredValue)) return new StoredValue(Bytes(), Number());
         if (type == typeof(ulong)) return (ulong)Number();
         if (type == typeof(StatePart)) return Part();
+        if (type == typeof(Forward)) return new Forward(new Epoch(Number()), ForwardedRequest());
+        if (type == typeof(Forwarded)) return ForPrincipal(random.OneOf(typeof(WriteReplies), typeof(LeaseReply)));
         if (type.IsAbstract) return Of(random.Pick(Kinds(type)));
         return Made(type) switch
         {
@@ -67,6 +70,12 @@ internal sealed class Arbitrary(Prng random)
     // What can be made of a closed set.
     private static List<Type> Kinds(Type type) =>
         [.. type.Assembly.GetTypes().Where(t => t.IsSubclassOf(type) && !t.IsAbstract).OrderBy(t => t.Name)];
+
+    private IClientMessage ForwardedRequest() => random.Chance(0.5)
+        ? new ForwardedWrites([ForPrincipal(typeof(WriteBatch))])
+        : ForPrincipal(typeof(LeaseRequest));
+
+    private Forwarded ForPrincipal(Type message) => new((Principal)Of(typeof(Principal)), (IClientMessage)Of(message));
 
     private WriteRequest Request()
     {
