@@ -4,7 +4,6 @@ using RecoverKV.Chaos.Coordination;
 using RecoverKV.Chaos.CrashPoints;
 using RecoverKV.Chaos.Etcd;
 using RecoverKV.Chaos.Faults;
-using RecoverKV.Chaos.Figures;
 using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Load;
 using RecoverKV.Chaos.Membership;
@@ -97,25 +96,19 @@ internal static partial class Program
         };
         crashPoints.SetAction(CrashPointsAsync);
         root.Add(crashPoints);
-        var figures = new Command("figures", "Measures the headline figures; see specs/compare-with-etcd.sh.")
-        {
-            Runs, MeasuredProgram, EtcdBench, Results,
-        };
-        figures.SetAction(FiguresAsync);
-        root.Add(figures);
         var size = new Command("size", "Measures restarts, scans, checkpoints and transfers of a store of many keys.")
         {
-            Keys, Runs, Results,
+            Keys, Runs,
         };
         size.SetAction((o, end) => SizeAsync(o, run => run.SizeAsync(o.GetValue(Runs)), end));
         root.Add(size);
         var overwrites = new Command("overwrites", "Measures data folders and memory while keys are overwritten.")
         {
-            Keys, Count, Results,
+            Keys, Count,
         };
         overwrites.SetAction((o, end) => SizeAsync(o, run => run.OverwritesAsync(o.GetValue(Count)), end));
         root.Add(overwrites);
-        var soak = new Command("soak", "The same by four callers, for a time.") { Keys, Minutes, Results };
+        var soak = new Command("soak", "The same by four callers, for a time.") { Keys, Minutes };
         soak.SetAction((o, end) => SizeAsync(o, run => run.SoakAsync(o.GetValue(Minutes)), end));
         root.Add(soak);
         root.Add(S3.S3Command.Create());
@@ -256,34 +249,13 @@ internal static partial class Program
         return true;
     }
 
-    private static async Task<int> FiguresAsync(ParseResult parsed, CancellationToken cancellation)
-    {
-        try
-        {
-            if (parsed.GetValue(Results) is { } file) PageSection.Check(file, FiguresRun.Section);
-            var run = new FiguresRun(
-                parsed.GetValue(Runs), parsed.GetValue(MeasuredProgram), parsed.GetValue(EtcdBench), Console.Out);
-            var text = await run.RunAsync(cancellation);
-            Console.WriteLine(text);
-            if (parsed.GetValue(Results) is { } page) PageSection.Write(page, FiguresRun.Section, text);
-            return 0;
-        }
-        catch (Exception e) when (e is ChaosException or InvalidDataException)
-        {
-            return Wrong(e.Message);
-        }
-    }
-
     private static async Task<int> SizeAsync(
         ParseResult parsed, Func<SizeRun, Task<string>> measure, CancellationToken cancellation)
     {
         var keys = parsed.GetValue(Keys);
         try
         {
-            var text = await measure(new SizeRun(keys, Console.Out, cancellation));
-            Console.WriteLine(text);
-            if (parsed.GetValue(Results) is { } page)
-                PageSection.Write(page, $"{parsed.CommandResult.Command.Name} of {keys} keys", text);
+            Console.WriteLine(await measure(new SizeRun(keys, Console.Out, cancellation)));
             return 0;
         }
         catch (Exception e) when (e is ChaosException or Host.CommandFailedException or Client.RecoverKvException)

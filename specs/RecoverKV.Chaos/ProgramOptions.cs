@@ -146,16 +146,6 @@ internal static partial class Program
         DefaultValueFactory = _ => 7400
     };
 
-    private static readonly Option<string?> MeasuredProgram = new("--program")
-    {
-        Description = "The recoverkv program to measure; by default the one built with this tool."
-    };
-
-    private static readonly Option<string?> EtcdBench = new("--etcd-bench")
-    {
-        Description = "The program built from specs/etcd-bench; without it, etcd is not measured."
-    };
-
     private static readonly Option<int> Runs = new("--runs")
     {
         Description = "How often each is measured.",

@@ -4,45 +4,47 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
-	"go.etcd.io/etcd/pkg/logutil"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
 )
 
 const members = 3
 
-// cluster is three processes with default settings except for the given flags, and a client for each. They are etcd,
-// unless program is the path of recoverkv.
+// cluster is three processes of a store, and a client for each. They have default settings, except for etcdFlags.
 type cluster struct {
-	dir     string
-	port    int
-	program string
-	flags   []string
+	*store
+	dir       string
+	etcdFlags string
+	// As of the last call of findLeader.
+	leader int
 	// The last one is for a node that joins.
 	processes [members + 1]*exec.Cmd
 	clients   [members]*clientv3.Client
 	others    []*clientv3.Client
 	// Keys that loads have written.
 	written int64
-	// Context switches of each thread, and of all.
-	switches    map[string]float64
-	allSwitches float64
+	// Context switches of each thread. The kernel forgets those of a thread that has ended.
+	switches map[string]float64
 }
 
-func startCluster(port int, program string, flags []string) (*cluster, error) {
-	dir, err := os.MkdirTemp("", "etcd-bench-")
-	if err != nil {
-		return nil, err
+func startCluster(s *store, etcdFlags string) (*cluster, error) {
+	c := &cluster{store: s, etcdFlags: etcdFlags, switches: map[string]float64{}}
+	// The load must not reach a server that already has one of the ports.
+	for port := s.port; port <= c.peerPort(members); port++ {
+		listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+		if err != nil {
+			return nil, err
+		}
+		_ = listener.Close()
 	}
-	c := &cluster{dir: dir, port: port, program: program, flags: flags, switches: map[string]float64{}}
+	var err error
+	c.dir, err = os.MkdirTemp(work, "")
 	for i := 0; i < members && err == nil; i++ {
 		if err = c.start(i); err == nil {
 			c.clients[i], err = connect(c.clientURL(i))
@@ -55,20 +57,16 @@ func startCluster(port int, program string, flags []string) (*cluster, error) {
 	return c, nil
 }
 
-// connect reconnects every 20 ms, so that gRPC's backoff does not count as etcd's restart time.
-func connect(urls ...string) (*clientv3.Client, error) {
-	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1, MaxDelay: 20 * time.Millisecond}
-	option := grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: time.Second})
-	// The client would log each retry while the nodes start.
-	quiet := logutil.DefaultZapLoggerConfig
-	quiet.OutputPaths = nil
-	return clientv3.New(
-		clientv3.Config{Endpoints: urls, DialOptions: []grpc.DialOption{option}, LogConfig: &quiet})
-}
-
 func (c *cluster) peerPort(i int) int     { return c.port + members + 1 + i }
 func (c *cluster) clientURL(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", c.port+i) }
 func (c *cluster) peerURL(i int) string   { return fmt.Sprintf("http://127.0.0.1:%d", c.peerPort(i)) }
+func (c *cluster) logFile(i int) string   { return filepath.Join(c.dir, fmt.Sprintf("n%d.log", i)) }
+func (c *cluster) follower() int          { return (c.leader + 1) % members }
+
+// targets are the nodes that -at selects.
+func (c *cluster) targets() []int {
+	return map[string][]int{"all": {0, 1, 2}, "leader": {c.leader}, "follower": {c.follower()}}[*at]
+}
 
 func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
 	var nodes, addresses []string
@@ -83,7 +81,7 @@ func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
 	}
 	config := fmt.Sprintf(`recoverkv { node = n%d, %s, data = %q, secret = "only for this benchmark"
 		etcd { enabled = on, port = %d } }`, i, peers, data, c.port+i)
-	return exec.Command(c.program, "node", "--config", data+".conf"), os.WriteFile(data+".conf", []byte(config), 0o600)
+	return command(c.program, "node", "--config", data+".conf"), os.WriteFile(data+".conf", []byte(config), 0o600)
 }
 
 func (c *cluster) etcd(i int) (*exec.Cmd, error) {
@@ -92,27 +90,39 @@ func (c *cluster) etcd(i int) (*exec.Cmd, error) {
 		peers = append(peers, fmt.Sprintf("n%d=%s", j, c.peerURL(j)))
 	}
 	name := fmt.Sprintf("n%d", i)
-	process := exec.Command("etcd", "--name", name, "--data-dir", filepath.Join(c.dir, name),
+	process := command(c.program, "--name", name, "--data-dir", filepath.Join(c.dir, name),
 		"--listen-client-urls", c.clientURL(i), "--advertise-client-urls", c.clientURL(i),
 		"--listen-peer-urls", c.peerURL(i), "--initial-advertise-peer-urls", c.peerURL(i),
 		"--initial-cluster", strings.Join(peers, ","), "--logger", "zap", "--log-level", "error")
-	process.Args = append(process.Args, c.flags...)
+	process.Args = append(process.Args, strings.Fields(c.etcdFlags)...)
 	if i == members {
 		process.Args = append(process.Args, "--initial-cluster-state", "existing")
 	}
 	return process, nil
 }
 
-func (c *cluster) start(i int) error {
-	command := c.etcd
-	if c.program != "" {
-		command = c.recoverKV
+func (c *cluster) fromTemplate(i int) (*exec.Cmd, error) {
+	data := filepath.Join(c.dir, fmt.Sprintf("n%d", i))
+	values := strings.NewReplacer("{index}", fmt.Sprint(i), "{dir}", data, "{port}", fmt.Sprint(c.port+i))
+	arguments := strings.Fields(c.program)
+	for j := range arguments {
+		arguments[j] = values.Replace(arguments[j])
 	}
-	process, err := command(i)
+	return command(arguments[0], arguments[1:]...), os.MkdirAll(data, 0o700)
+}
+
+func (c *cluster) start(i int) error {
+	commands := map[kind]func(int) (*exec.Cmd, error){recoverKV: c.recoverKV, etcd: c.etcd, minimal: c.fromTemplate}
+	process, err := commands[c.kind](i)
 	if err != nil {
 		return err
 	}
-	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	log, err := os.Create(c.logFile(i))
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	process.Stdout, process.Stderr = log, log
 	if err := process.Start(); err != nil {
 		return err
 	}
@@ -136,6 +146,17 @@ func (c *cluster) closeOthers() {
 	c.others = nil
 }
 
+// settle waits up to 5 s for the nodes to use less than a fifth of a core, so that the work that follows a load, such
+// as a checkpoint, does not slow the next store.
+func (c *cluster) settle() {
+	c.closeOthers()
+	for i := 0; i < 50; i++ {
+		if before := c.usage(); !sleep(100*time.Millisecond) || c.usagePer(1, before).cpuMicroseconds < 20000 {
+			return
+		}
+	}
+}
+
 func (c *cluster) stop() {
 	c.closeOthers()
 	for _, client := range c.clients {
@@ -149,16 +170,37 @@ func (c *cluster) stop() {
 	_ = os.RemoveAll(c.dir)
 }
 
-func (c *cluster) leader() (int, error) {
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		for i, client := range c.clients {
-			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-			status, err := client.Status(ctx, c.clientURL(i))
-			cancel()
-			if err == nil && status.Leader == status.Header.MemberId {
-				return i, nil
+func (c *cluster) findLeader() error {
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end) && running.Err() == nil; {
+		for i := range c.clients {
+			if c.leads(i) {
+				c.leader = i
+				return nil
 			}
 		}
+		sleep(100 * time.Millisecond)
 	}
-	return 0, errors.New("no leader after 30 s; are the ports free?")
+	return errors.New("no leader after 30 s")
+}
+
+func (c *cluster) leads(i int) bool {
+	ctx, cancel := context.WithTimeout(running, time.Second)
+	defer cancel()
+	if c.kind == minimal {
+		return i == 0 && put(ctx, c.clients[i], 0) == nil
+	}
+	status, err := c.clients[i].Status(ctx, c.clientURL(i))
+	return err == nil && status.Leader == status.Header.MemberId
+}
+
+// withLogs adds the end of each node's output to an error.
+func (c *cluster) withLogs(err error) error {
+	for i := 0; i < members && err != nil; i++ {
+		log, _ := os.ReadFile(c.logFile(i))
+		if len(log) > 1000 {
+			log = log[len(log)-1000:]
+		}
+		err = fmt.Errorf("%w\nnode %d: %s", err, i, log)
+	}
+	return err
 }

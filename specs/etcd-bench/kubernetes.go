@@ -13,13 +13,13 @@ import (
 )
 
 // kubernetesUpdates replaces objects of 2 KB as kube-apiserver does. Each update is seen by one of 100 watches.
-func kubernetesUpdates(c *cluster, duration time.Duration) ([]row, error) {
+func kubernetesUpdates(c *cluster) ([]figure, error) {
 	const callers, watches = 256, 100
 	clients, err := spread(c, 8)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(running)
 	defer cancel()
 	var updates, events int64
 	for i := 0; i < watches; i++ {
@@ -52,35 +52,35 @@ func kubernetesUpdates(c *cluster, duration time.Duration) ([]row, error) {
 	if _, _, err := timed(c, callers, c.warmupTime(), update); err != nil {
 		return nil, err
 	}
-	rate, cost, err := timed(c, callers, duration, update)
+	rate, cost, err := timed(c, callers, duration(*seconds), update)
 	for end := time.Now().Add(30 * time.Second); err == nil && atomic.LoadInt64(&events) != updates; {
-		if time.Sleep(10 * time.Millisecond); time.Now().After(end) {
+		if !sleep(10*time.Millisecond) || time.Now().After(end) {
 			err = fmt.Errorf("the watches got %d events for %d updates", atomic.LoadInt64(&events), updates)
 		}
 	}
-	return []row{{name: "Kubernetes updates/s, 256 callers, 100 watches", value: rate, cost: cost}}, err
+	return []figure{{name: "Kubernetes updates/s, 256 callers, 100 watches", value: rate, cost: cost}}, err
 }
 
 // pagedLists lists 250,000 and then 1,000,000 keys in pages of 500 at one revision, while one caller overwrites them.
-func pagedLists(c *cluster, duration time.Duration) ([]row, error) {
+func pagedLists(c *cluster) ([]figure, error) {
 	clients, err := spread(c, 2)
 	if err != nil {
 		return nil, err
 	}
-	result, stored := []row{}, 0
+	result, stored := []figure{}, 0
 	for _, keys := range []int{250000, 1000000} {
 		if err := fill(clients[0], stored, keys, 100); err != nil {
 			return nil, err
 		}
 		stored = keys
 		// Both stores write a snapshot after the fill.
-		time.Sleep(duration)
-		ctx, cancel := context.WithCancel(context.Background())
+		sleep(duration(*seconds))
+		ctx, cancel := context.WithCancel(running)
 		go func(keys int) {
 			for put(ctx, clients[1], rand.Intn(keys)) == nil {
 			}
 		}(keys)
-		listed, err := list(c, clients[0], keys, 4*duration)
+		listed, err := list(c, clients[0], keys, 4*duration(*seconds))
 		cancel()
 		if err != nil {
 			return nil, err
@@ -93,22 +93,22 @@ func pagedLists(c *cluster, duration time.Duration) ([]row, error) {
 
 // list reads all keys once. Its cost is per page. A list that takes longer than the limit is timed for its
 // first pages only.
-func list(c *cluster, client *clientv3.Client, keys int, limit time.Duration) (row, error) {
+func list(c *cluster, client *clientv3.Client, keys int, limit time.Duration) (figure, error) {
 	before, start := c.usage(), time.Now()
 	from, revision, read, pages := "bench/", int64(0), 0, 0.0
 	for ; read < keys && time.Since(start) < limit; pages++ {
-		page, err := client.Get(context.Background(), from,
+		page, err := client.Get(running, from,
 			clientv3.WithRange("bench0"), clientv3.WithLimit(500), clientv3.WithRev(revision))
 		if err != nil {
-			return row{}, err
+			return figure{}, err
 		}
 		if page.Count != int64(keys-read) || string(page.Kvs[0].Key) != key(read) {
-			return row{}, fmt.Errorf("the page after %d keys is wrong", read)
+			return figure{}, fmt.Errorf("the page after %d keys is wrong", read)
 		}
 		if revision == 0 {
 			revision = page.Header.Revision
 		}
 		from, read = string(page.Kvs[len(page.Kvs)-1].Key)+"\x00", read+len(page.Kvs)
 	}
-	return row{value: float64(read) / time.Since(start).Seconds(), cost: c.usagePer(pages, before)}, nil
+	return figure{value: float64(read) / time.Since(start).Seconds(), cost: c.usagePer(pages, before)}, nil
 }

@@ -1,93 +1,97 @@
-// etcd-bench runs the workloads of `recoverkv bench` against three etcd processes on this machine, through etcd's own
-// Go client, and prints the same JSON fields. The `figures` command of RecoverKV.Chaos builds and runs it.
-//
-// With -recoverkv it instead compares the two stores through etcd's API, and prints a table.
+// etcd-bench compares RecoverKV with etcd on three-node clusters that it starts on loopback. It prints Markdown tables
+// to stdout, and its progress to stderr. Run it with specs/compare-with-etcd.sh.
 package main
 
 import (
-	"encoding/json"
+	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 )
 
-type report struct {
-	Operations []operation `json:"operations"`
-	Nodes      []node      `json:"nodes"`
-	Recoveries []recovery  `json:"recoveries"`
-	Kill       *kill       `json:"kill"`
-}
+const help = `Usage: specs/compare-with-etcd.sh [OPTION]... [[NAME=]PROGRAM]...
 
-type node struct {
-	ResidentBytes int64 `json:"residentBytes"`
-}
+Each PROGRAM is a published recoverkv. Without one, this checkout is published and measured.
 
-type recovery struct {
-	Alive float64 `json:"alive"`
-}
+`
 
-type kill struct {
-	LongestPauseSeconds float64 `json:"longestPauseSeconds"`
-}
+var (
+	rowList = flag.String("rows", "all", "a list with commas of "+rowNames()+
+		";\nthe part before a hyphen selects a group, and api all but the native rows")
+	rounds  = flag.Int("rounds", 3, "measurements of each row and store")
+	seconds = flag.Float64("seconds", 3, "length of a measurement")
+	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd gets a sixth")
+	at      = flag.String("at", "all", "the nodes that clients connect to: all, leader, or one follower")
+	hold    = flag.String("hold", "",
+		"for a profiler: print the process ids of the store with this `NAME`, and run one row on it for -seconds")
+	etcdProgram = flag.String("etcd", "", "etcd's `PROGRAM`, or none (default: 3.5 of Debian 13, downloaded once)")
+	other       = flag.String("other", "",
+		"the `COMMAND` of a node of a further store, with {index} (0 to 2), {dir} and {port};\n"+
+			"it need only answer Put and Range, and node 0 counts as its leader")
+	otherPort = flag.Int("other-port", 0, "the first of that store's three client ports, if they are fixed")
+	firstPort = flag.Int("port", 23790, "the first port on loopback; each store takes ten")
+)
+
+var (
+	// running ends with a signal, and with it all calls and child processes.
+	running context.Context
+	// work holds all temporary files.
+	work string
+)
 
 func main() {
-	workload := flag.String("workload", "put-get", "put-get, fail-over or restart")
-	callers := flag.Int("callers", 256, "concurrent callers")
-	count := flag.Int("count", 50000, "keys")
-	warmup := flag.Duration("warmup", 2*time.Second, "time of puts and gets before the measurement")
-	port := flag.Int("port", 23790, "the first of eight ports on loopback")
-	program := flag.String("recoverkv", "", "the program to compare with etcd through etcd's API")
-	other := flag.String("other", "", "with -recoverkv: another build of RecoverKV to compare with, in place of etcd")
-	loads := flag.String("loads", "", "with -recoverkv: some of start, puts, gets, mixed, watches, join, idle, update "+
-		"and list, or single rows such as puts-16; all by default")
-	runs := flag.Int("runs", 3, "with -recoverkv: runs of each store")
-	duration := flag.Duration("duration", 4*time.Second, "with -recoverkv: time of a measurement")
-	flag.Parse()
-
-	var err error
-	if *program != "" {
-		err = compare([2]string{*program, *other}, *loads, *runs, *duration, *port)
-	} else {
-		err = printReport(*workload, *callers, *count, *warmup, *port)
+	flag.Usage = func() {
+		fmt.Fprint(os.Stderr, help)
+		flag.PrintDefaults()
 	}
-	if err != nil {
+	flag.Parse()
+	running, _ = signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	if err := run(); err != nil {
+		if running.Err() != nil {
+			err = errors.New("interrupted")
+		}
 		fmt.Fprintln(os.Stderr, "etcd-bench:", err)
 		os.Exit(1)
 	}
 }
 
-func printReport(workload string, callers, count int, warmup time.Duration, port int) error {
-	result, err := run(workload, callers, count, warmup, port)
+func run() error {
+	selected, err := selectRows(*rowList)
+	switch {
+	case err != nil:
+		return err
+	case *rounds < 1 || !(*seconds > 0) || !(*warmup >= 0):
+		return errors.New("-rounds and -seconds must be positive, and -warmup must not be negative")
+	case *at != "all" && *at != "leader" && *at != "follower":
+		return fmt.Errorf("-at: expected all, leader or follower, got %q", *at)
+	case *hold != "" && (len(selected) != 1 || selected[0].bench != ""):
+		return errors.New("-hold needs one row that is not native, such as -rows puts-1")
+	}
+	if work, err = os.MkdirTemp("", "etcd-bench-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	stores, err := selectStores(flag.Args())
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(result)
+	if *hold != "" {
+		*rounds = 1
+	}
+	return compare(stores, selected)
 }
 
-func run(workload string, callers, count int, warmup time.Duration, port int) (*report, error) {
-	var flags []string
-	if workload == "restart" {
-		// etcd counts log entries, 100,000 by default. This takes a snapshot as often as single puts would.
-		flags = []string{"--snapshot-count", fmt.Sprint(100000 / restartBatch)}
+func duration(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
+
+// sleep returns false if the program is interrupted.
+func sleep(length time.Duration) bool {
+	select {
+	case <-time.After(length):
+	case <-running.Done():
 	}
-	c, err := startCluster(port, "", flags)
-	if err != nil {
-		return nil, err
-	}
-	defer c.stop()
-	leader, err := c.leader()
-	if err != nil {
-		return nil, err
-	}
-	switch workload {
-	case "put-get":
-		// Talking to the leader alone saves etcd a forwarding hop.
-		return putGet(c.clients[leader], callers, count, warmup)
-	case "fail-over":
-		return failOver(c, leader, callers)
-	case "restart":
-		return restart(c, leader, count)
-	}
-	return nil, fmt.Errorf("unknown workload %q", workload)
+	return running.Err() == nil
 }

@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
-	"strings"
+	"syscall"
+	"unsafe"
 )
 
 type usage struct {
@@ -21,27 +22,28 @@ var (
 		`(?m)^(?:etcd_disk_wal_fsync|recoverkv_journal_sync)_duration_seconds_count(?:\{.*\})? (\S+)`)
 )
 
-// usage is that of all nodes since their start. The kernel reports CPU time in ticks of 10 ms.
+// usage is that of all nodes since their start.
 func (c *cluster) usage() (total usage) {
 	for _, process := range c.processes[:members] {
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", process.Process.Pid))
-		if fields := strings.Fields(string(stat)); len(fields) > 14 {
-			var user, system float64
-			_, _ = fmt.Sscan(fields[13]+" "+fields[14], &user, &system)
-			total.cpuMicroseconds += (user + system) * 10000
-		}
+		total.cpuMicroseconds += cpuMicroseconds(process.Process.Pid)
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", process.Process.Pid))
 		for _, thread := range threads {
-			status, _ := os.ReadFile(thread)
-			switches := sum(switchesLine, status)
-			total.switches += switches - c.switches[thread]
-			c.switches[thread] = switches
+			if status, err := os.ReadFile(thread); err == nil {
+				c.switches[thread] = sum(switchesLine, status)
+			}
 		}
 	}
-	// The kernel forgets the switches of a thread that has ended.
-	c.allSwitches += total.switches
-	total.switches = c.allSwitches
+	for _, switches := range c.switches {
+		total.switches += switches
+	}
 	return total
+}
+
+// cpuMicroseconds reads the clock of clock_getcpuclockid(3). /proc has only ticks of 10 ms.
+func cpuMicroseconds(pid int) float64 {
+	var used syscall.Timespec
+	_, _, _ = syscall.Syscall(syscall.SYS_CLOCK_GETTIME, uintptr(^pid<<3|2), uintptr(unsafe.Pointer(&used)), 0)
+	return float64(used.Nano()) / 1000
 }
 
 // usagePer is the usage since an earlier one, for each of count calls.
@@ -50,9 +52,9 @@ func (c *cluster) usagePer(count float64, earlier usage) usage {
 	return usage{(now.cpuMicroseconds - earlier.cpuMicroseconds) / count, (now.switches - earlier.switches) / count}
 }
 
-// syncs is how often a node has synced its log since its start, on average.
+// syncs is how often a node has synced its log since its start, on average; 0 if the store has no metrics.
 func (c *cluster) syncs() (mean float64, err error) {
-	for i := 0; i < members; i++ {
+	for i := 0; i < members && c.kind != minimal; i++ {
 		response, err := http.Get(c.clientURL(i) + "/metrics")
 		if err != nil {
 			return 0, err

@@ -1,5 +1,4 @@
 using System.Globalization;
-using RecoverKV.Chaos.Figures;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Chaos.Size;
@@ -37,5 +36,14 @@ internal sealed class SizeTable(TextWriter output)
         """);
 
     private IEnumerable<string> Rows => _measures.GroupBy(m => (m.What, m.Form), m => m.Value)
-        .Select(g => $"| {g.Key.What} | {FigureTable.Spread([.. g.Order()], g.Key.Form)} |");
+        .Select(g => $"| {g.Key.What} | {Spread([.. g.Order()], g.Key.Form)} |");
+
+    /// <summary>The median of sorted values, and their range if there are several.</summary>
+    private static string Spread(double[] sorted, string form)
+    {
+        var median = Format((sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2);
+        return sorted.Length > 1 ? $"{median} ({Format(sorted[0])} to {Format(sorted[^1])})" : median;
+
+        string Format(double value) => value.ToString(form, CultureInfo.InvariantCulture);
+    }
 }

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+)
+
+// row is a load that -rows can select. It gives the same figures, in the same order, for each store.
+type row struct {
+	name string
+	// Drives a cluster through etcd's client.
+	run func(*cluster) ([]figure, error)
+	// Whether it runs on the store's one warm cluster. Otherwise each round gets a new cluster, which it may damage.
+	shared bool
+	// Whether a minimal store can run it.
+	minimal   bool
+	etcdFlags string
+	// In a native row, RecoverKV runs `recoverkv bench` with these arguments, and run is only for etcd.
+	bench string
+	read  func(report) []figure
+}
+
+// figure is one measurement of a line of the table.
+type figure struct {
+	name          string
+	value         float64
+	lowerIsBetter bool
+	// What a call, an event or a page has cost the three nodes together.
+	cost usage
+	// Writes per fsync of a node; 0 if unknown.
+	batch float64
+}
+
+var rows = []row{
+	{name: "start", run: firstPuts, minimal: true},
+	calls("puts", "Puts/s", 256, 100),
+	calls("puts", "Puts/s", 64, 100),
+	calls("puts", "Puts/s", 16, 100),
+	calls("puts", "Puts/s", 4, 100),
+	calls("puts", "Puts/s", 1, 100),
+	calls("gets", "Gets/s", 256, 0),
+	calls("gets", "Gets/s", 1, 0),
+	calls("mixed", "90% gets and 10% puts per second", 256, 10),
+	calls("mixed", "90% gets and 10% puts per second", 16, 10),
+	{name: "watches", run: manyWatches, shared: true},
+	{name: "idle", run: idle, minimal: true},
+	// The new member must copy a snapshot, and not replay the whole log.
+	{name: "join", run: join, etcdFlags: "--snapshot-count 1000"},
+	{name: "kubernetes-updates", run: kubernetesUpdates},
+	{name: "kubernetes-lists", run: pagedLists},
+	native("256", "multi --callers 256 --count 400000 --warmup 15", rates("256 callers"), putGet(256, 50000), ""),
+	native("tls", "multi --callers 256 --count 400000 --warmup 15 --tls", rates("256 callers, TLS"), nil, ""),
+	native("1", "simple --count 5000 --warmup 10", latencies, putGet(1, 3000), ""),
+	native("kill", "multi --callers 256 --count 400000 --warmup 10 --kill sequencer --stay-down", pause, failOver, ""),
+	// etcd takes a snapshot every 100,000 log entries by default, and an entry of this load has several puts.
+	native("restart", "recovery --count 1000000 --more 1000", restartOfOne, restart,
+		fmt.Sprint("--snapshot-count ", 100000/restartBatch)),
+	native("outage", "recovery --count 1000000 --all", restartOfAll, nil, ""),
+}
+
+func rowNames() string {
+	var names []string
+	for _, r := range rows {
+		names = append(names, r.name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// selectRows returns the rows in the order of the table.
+func selectRows(list string) (selected []row, err error) {
+	wanted := map[string]bool{}
+	for _, name := range strings.Split(list, ",") {
+		known := false
+		for _, r := range rows {
+			if name == "all" || name == "api" && r.bench == "" || strings.HasPrefix(r.name+"-", name+"-") {
+				known, wanted[r.name] = true, true
+			}
+		}
+		if !known {
+			return nil, fmt.Errorf("-rows: expected some of %s, got %q", rowNames(), name)
+		}
+	}
+	for _, r := range rows {
+		if wanted[r.name] {
+			selected = append(selected, r)
+		}
+	}
+	return selected, nil
+}
