@@ -29,7 +29,7 @@ internal sealed record NodeWriter(
         var ended = await RunAsync((view, left) =>
         {
             if (write.Broken(view, Principal, out var bytes) is { } broken) throw broken;
-            if (write.Number is { Session: not 0 } own && own.Cluster != view.Cluster)
+            if (write.Number is { Session: not 0 } own && own.Cluster != ClusterId)
                 throw WriteFailures.OtherCluster();
             return new WriteCall(write, bytes, Promise, Principal, left);
         }, cancellation).ConfigureAwait(false);
