@@ -74,6 +74,9 @@ public class MutationSpec
         { nameof(InjectedBugs.ReadIndexNotAwaited), 1, "Scans see what was answered before" },
         { nameof(InjectedBugs.EarlierReadIndexUsed), 110, "Reads see what was answered before" },
         { nameof(InjectedBugs.SlowSequencerKept), 47, "Slow members do not stay in-sync" },
+        { nameof(InjectedBugs.ForwardedTwice), 18, "A request takes effect at most once" },
+        { nameof(InjectedBugs.ForwardedNotAwaited), 18, "A node has applied what it answers" },
+        { nameof(InjectedBugs.ForwardedAsOther), 19, "A write has its caller's rights" },
     };
 
     [Theory]
