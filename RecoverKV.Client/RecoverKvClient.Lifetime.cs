@@ -41,12 +41,11 @@ public sealed partial class RecoverKvClient
             Redirected = Redirected,
             Space = options.SpaceOnWire,
             IsFront = local is not null,
-            AddressOf = node => node == local?.Address ? local.Listener : node,
+            AddressOf = node => node == local?.Address ? local.Listener : null,
         };
         _core = new ClientCore(Send, _clock, Random.Shared, _poolQueue.Add, Loop);
         (_core.Map.Choosing, _core.Map.NeedsSweep) = (true, _sweeps.Wake);
         (_core.Map.AskContacts, _core.Map.LoginFailure) = (AskContacts, () => _connections.Login?.Failure);
-        _core.Watches.IsCutOff = local?.IsCutOff;
         if (options.Zone is not null || local is not null)
             _core.Map.Preference = new ReadPreference(options.Zone, local?.Address);
         _sweeps.Wake();

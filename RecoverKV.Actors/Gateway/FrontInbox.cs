@@ -16,7 +16,8 @@ internal sealed class FrontInbox(ActorSystem system, IActorRef replica) : IThrea
     private readonly Strand _strand = Strands.Of(system);
     private readonly Lock _gate = new();
     private readonly List<IFrontCall> _calls = [];
-    private bool _isClosed;
+
+    public bool IsClosed { get; private set; }
 
     /// <summary>Returns false if the replica has stopped. An idle one handles the call on this thread, so the caller
     /// must hold no lock.</summary>
@@ -24,7 +25,7 @@ internal sealed class FrontInbox(ActorSystem system, IActorRef replica) : IThrea
     {
         lock (_gate)
         {
-            if (_isClosed) return false;
+            if (IsClosed) return false;
             _calls.Add(call);
             if (_calls.Count > 1) return true;
         }
@@ -46,7 +47,7 @@ internal sealed class FrontInbox(ActorSystem system, IActorRef replica) : IThrea
     /// <summary>Ends the calls that wait here or in the core.</summary>
     public void Close(ReplicaCore core)
     {
-        lock (_gate) _isClosed = true;
+        lock (_gate) IsClosed = true;
         core.EndCalls(Stopped);
         foreach (var ended in core.Effects.OfType<Effect.CallEnded>()) NodeWriter.Complete(ended);
         foreach (var call in Take()) NodeWriter.Complete(new Effect.CallEnded(call) { Failure = Stopped });

@@ -22,6 +22,10 @@ internal sealed record NodeWriter(
 
     public Guid ClusterId => Node()?.Cluster ?? Guid.Empty;
 
+    /// <summary>Whether the replica takes calls. Otherwise they wait, but ordered ones fail, because they would lose
+    /// their order.</summary>
+    public bool IsReady => Node() is { View.Epoch: > 0, Progress.Inbox.IsClosed: false };
+
     public static void Complete(Effect.CallEnded ended) => ((Call)ended.Call).TrySetResult(ended);
 
     public async Task<WriteResult> WriteAsync(Write write, CancellationToken cancellation)
@@ -88,6 +92,7 @@ internal sealed record NodeWriter(
                 if (ended is not { Failure: FrontInbox.Stopped, MayBeApplied: false } || progress.HasLeft) return ended;
             }
 
+            if (Promise == WritePromise.InOrder) break;
             await Task.Delay(Pause, cancellation).ConfigureAwait(false);
         }
 

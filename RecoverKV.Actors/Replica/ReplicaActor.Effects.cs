@@ -22,6 +22,7 @@ internal sealed partial class ReplicaActor
         {
             _heartbeat = _core.LastHeartbeat;
             _access.Heartbeats.Record(_core.Cluster, _heartbeat.Epoch.Value, _heartbeat.Round);
+            if (_folder.Cluster != _core.Cluster) RememberStore();
         }
 
         _archive?.Advance();

@@ -258,7 +258,6 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
         _olderSequencer?.Tick(_core.IsForwarding);
         _load.Tick(now, _core.Committed);
         _owner.Progress.Tick(_core, now);
-        if (_folder.Cluster != _core.Cluster) RememberStore();
     }
 
     private ICaller Caller => _callers.Of(Sender, Now);

@@ -27,9 +27,9 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly StoreLimits _limits;
     private readonly RequestObserver? _observer;
-    private readonly Func<IWriter?>? _writer;
+    private readonly Func<LocalReplica?>? _local;
     private readonly StoreReads _reader;
-    private readonly Queue<Pending> _awaitingClient = new();
+    private readonly Queue<Pending> _awaitingClient = new(), _awaitingWriter = new();
     private readonly Queue<(Pending Pending, IWriter Writer, Task<WriteResult> Result)> _writes = new();
     private readonly HashSet<Pending> _reads = [];
     private readonly HashSet<IActorRef> _openWatches = [];
@@ -37,18 +37,19 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     private int _requests;
     private long _bytes;
 
-    public StoreActor(Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer, Func<IWriter?>? writer)
+    public StoreActor(
+        Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer, Func<LocalReplica?>? local)
     {
-        (_clients, _limits, _observer, _writer) = (clients(), limits, observer, writer);
+        (_clients, _limits, _observer, _local) = (clients(), limits, observer, local);
         _reader = new StoreReads(_clients.Deadline);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>A writer, while there is one, takes the writes and keep-alives in place of the client.</summary>
     internal static Props PropsFor(
-        Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer = null, Func<IWriter?>? writer = null)
-        => Props.Create(() => new StoreActor(clients, limits, observer, writer)).WithDeploy(Deploy.Local);
+        Func<ClientSource> clients, StoreLimits limits, RequestObserver? observer = null,
+        Func<LocalReplica?>? local = null) =>
+        Props.Create(() => new StoreActor(clients, limits, observer, local)).WithDeploy(Deploy.Local);
 
     // A watch that restarted would repeat events.
     protected override SupervisorStrategy SupervisorStrategy() =>
@@ -68,7 +69,9 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
                 if (_reads.Remove(read)) Finish(read, reply);
                 break;
             case CheckClient:
-                StartWaiting();
+                StartWaiting(_awaitingWriter);
+                StartWaiting(_awaitingClient);
+                if (_awaitingWriter.Count + _awaitingClient.Count == 0) Timers.Cancel(nameof(CheckClient));
                 break;
             case WatchActor.Closed:
                 _openWatches.Remove(Sender);
@@ -86,7 +89,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         const string stopped = "the store actor has stopped.";
-        foreach (var pending in _awaitingClient.Concat(_reads))
+        foreach (var pending in _awaitingWriter.Concat(_awaitingClient).Concat(_reads))
             pending.Reply(Failures.NotStarted(pending.Request, FailureReason.Unavailable, stopped));
         foreach (var (pending, writer, result) in _writes)
         {
@@ -116,14 +119,10 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
 
         _requests++;
         _bytes += pending.Bytes;
-        if (_awaitingClient.Count == 0 && Connected() is { } client)
-        {
-            Start(pending, client);
-            return;
-        }
-
-        _awaitingClient.Enqueue(pending);
-        if (_awaitingClient.Count > 1) return;
+        var waiting = pending.NeedsWriter ? _awaitingWriter : _awaitingClient;
+        if (waiting.Count == 0 && TryStart(pending)) return;
+        waiting.Enqueue(pending);
+        if (Timers.IsTimerActive(nameof(CheckClient))) return;
         Timers.StartPeriodicTimer(nameof(CheckClient), new CheckClient(), SweepInterval);
     }
 
@@ -131,41 +130,47 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         _clients.Current is { IsCompletedSuccessfully: true } connected ? connected.GetAwaiter().GetResult() : null;
 
     /// <summary>Starts the requests that arrived before a node had answered, or fails those that are overdue.</summary>
-    private void StartWaiting()
+    private void StartWaiting(Queue<Pending> waiting)
     {
-        var client = Connected();
-        while (_awaitingClient.TryPeek(out var pending) && (client is not null || pending.Age >= _clients.Deadline))
+        for (; waiting.TryPeek(out var pending); waiting.Dequeue())
         {
-            _awaitingClient.Dequeue();
-            if (client is not null) Start(pending, client);
-            else Finish(pending, NoNode(pending.Request));
+            if (TryStart(pending)) continue;
+            if (pending.Age < _clients.Deadline) return;
+            Finish(pending, NoNode(pending.Request));
         }
-
-        if (_awaitingClient.Count == 0) Timers.Cancel(nameof(CheckClient));
     }
 
     private StoreFailure NoNode(StoreRequest request) => Failures.NotStarted(
         request, FailureReason.Unavailable, $"no node is responding. {_clients.LastFailure}".TrimEnd());
 
-    private void Start(Pending pending, RecoverKvClient client)
+    private bool TryStart(Pending pending)
     {
-        var writer = _writer?.Invoke() ?? client;
-        switch (pending.Request)
+        if (!pending.NeedsWriter)
         {
-            case StoreWrite or OpenSession:
-                _writes.Enqueue((pending, writer, StoreWrites.Start(pending.Request, writer)));
-                if (_writes.Count == 1) AnswerWrites();
-                break;
-            case Watch watch:
-                StartWatch(watch, pending, client);
-                break;
-            default:
-                _reads.Add(pending);
-                _ = _reader.ReplyToAsync(pending.Request, client, writer).PipeTo(
-                    Self, success: reply => new ReadCompleted(pending, reply),
-                    failure: e => new ReadCompleted(pending, Failures.Of(pending.Request, Failures.Logged(e, _log))));
-                break;
+            if (Connected() is not { } client) return false;
+            if (pending.Request is Watch watch) StartWatch(watch, pending, client);
+            else AnswerLater(pending, _reader.ReplyToAsync(pending.Request, client));
+            return true;
         }
+
+        if ((_local?.Invoke() is { } local ? local.Writer : Connected()) is not { } writer) return false;
+        if (pending.Request is LeaseKeepAlive keep)
+        {
+            AnswerLater(pending, StoreReads.KeepAliveAsync(keep.Lease, writer));
+            return true;
+        }
+
+        _writes.Enqueue((pending, writer, StoreWrites.Start(pending.Request, writer)));
+        if (_writes.Count == 1) AnswerWrites();
+        return true;
+    }
+
+    private void AnswerLater(Pending pending, Task<StoreReply> answer)
+    {
+        _reads.Add(pending);
+        _ = answer.PipeTo(
+            Self, success: reply => new ReadCompleted(pending, reply),
+            failure: e => new ReadCompleted(pending, Failures.Of(pending.Request, Failures.Logged(e, _log))));
     }
 
     private void AnswerWrites()
@@ -198,7 +203,8 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         pending.Observe(null);
         // Without a subscriber, nothing would ever end the watch.
         if (pending.ReplyTo.IsNobody() || pending.ReplyTo.Path.Name == "deadLetters") return;
-        _openWatches.Add(Context.Watch(Context.ActorOf(WatchActor.PropsFor(watch, pending.ReplyTo, client))));
+        var props = WatchActor.PropsFor(watch, pending.ReplyTo, client, _local?.Invoke()?.CutOff ?? default);
+        _openWatches.Add(Context.Watch(Context.ActorOf(props)));
         _watchActors++;
     }
 
@@ -222,6 +228,8 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
         internal StoreRequest Request => request;
 
         internal IActorRef ReplyTo => replyTo;
+
+        internal bool NeedsWriter => request is StoreWrite or OpenSession or LeaseKeepAlive;
 
         internal long Bytes { get; } = RequestCheck.SizeOf(request);
 

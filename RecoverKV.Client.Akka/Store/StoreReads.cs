@@ -10,19 +10,19 @@ internal sealed class StoreReads(TimeSpan deadline)
 {
     private readonly SemaphoreSlim _largeReads = new(StoreLimits.LargeReads);
 
+    internal static async Task<StoreReply> KeepAliveAsync(long lease, IWriter writer) =>
+        await writer.KeepAliveAsync(lease, default).ConfigureAwait(false) is { } kept
+            ? new LeaseRenewed(lease, TimeSpan.FromMilliseconds(kept.TimeToLive))
+            : NoLease(lease);
+
     /// <summary>Returns the reply, or fails with the exception of the native client.</summary>
-    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client, IWriter writer)
+    internal async Task<StoreReply> ReplyToAsync(StoreRequest request, RecoverKvClient client)
     {
-        switch (request)
+        if (request is Get get)
         {
-            case Get get:
-                var read = await client.GetAsync(get.Key, get.Consistency).ConfigureAwait(false);
-                var value = read.Version is { } found ? new StoredValue(new OwnedBytes(found.Value), found.Uid) : null;
-                return new ValueRead(get.Key, value) { Age = read.Age };
-            case LeaseKeepAlive keep:
-                return await writer.KeepAliveAsync(keep.Lease, default).ConfigureAwait(false) is { } kept
-                    ? new LeaseRenewed(keep.Lease, TimeSpan.FromMilliseconds(kept.TimeToLive))
-                    : NoLease(keep.Lease);
+            var read = await client.GetAsync(get.Key, get.Consistency).ConfigureAwait(false);
+            var value = read.Version is { } found ? new StoredValue(new OwnedBytes(found.Value), found.Uid) : null;
+            return new ValueRead(get.Key, value) { Age = read.Age };
         }
 
         if (!await _largeReads.WaitAsync(deadline).ConfigureAwait(false))

@@ -12,7 +12,7 @@ namespace RecoverKV.Client.Akka.Store;
 /// asking, so the backlog of a slow subscriber stays in the nodes' key history.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Closing the watch disposes the token source.")]
-internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvClient client)
+internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvClient client, CancellationToken cutOff)
     : UntypedActor, IWithTimers
 {
     private const int BatchEvents = 1024;
@@ -21,7 +21,7 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
     // Longer than Akka's failure detector takes to report a node as terminated to a subscriber that watches this actor.
     private static readonly TimeSpan ReconnectWait = TimeSpan.FromSeconds(30);
 
-    private readonly CancellationTokenSource _cancellation = new();
+    private readonly CancellationTokenSource _cancellation = CancellationTokenSource.CreateLinkedTokenSource(cutOff);
     private readonly Queue<WatchEvent> _buffer = new();
     private IAsyncEnumerator<WatchEvent>? _events;
     private Task<bool>? _next;
@@ -33,8 +33,9 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    internal static Props PropsFor(Watch request, IActorRef subscriber, RecoverKvClient client) =>
-        Props.Create(() => new WatchActor(request, subscriber, client)).WithDeploy(Deploy.Local);
+    internal static Props PropsFor(
+        Watch request, IActorRef subscriber, RecoverKvClient client, CancellationToken cutOff) =>
+        Props.Create(() => new WatchActor(request, subscriber, client, cutOff)).WithDeploy(Deploy.Local);
 
     protected override void PreStart()
     {
@@ -137,7 +138,8 @@ internal sealed class WatchActor(Watch request, IActorRef subscriber, RecoverKvC
             }
 
             // The enumeration of a watch ends only with an exception.
-            if (_next.Exception is { } failure)
+            if (cutOff.IsCancellationRequested) _failure = Failures.Of(request, LocalReplica.WatchEnded);
+            else if (_next.Exception is { } failure)
                 _failure = Failures.Of(request, Failures.Logged(failure, Context.GetLogger()));
             else Take(_events!.Current);
             _next = null;

@@ -27,7 +27,7 @@ internal static class Dialer
         var tcp = await PolledConnector.ConnectAsync(at ?? node, loop, limit.Token).ConfigureAwait(false);
         try
         {
-            var stream = await SecureAsync(tcp, node, tls, limit.Token).ConfigureAwait(false);
+            var stream = await SecureAsync(tcp, node, tls, at is not null, limit.Token).ConfigureAwait(false);
             var incoming = new FrameReader(HandshakeRequest.MaxLength);
             var nonce = await HandshakeAsync(stream, incoming, handshake, redirected, limit.Token)
                 .ConfigureAwait(false);
@@ -112,7 +112,7 @@ internal static class Dialer
     }
 
     private static async Task<Stream> SecureAsync(
-        Stream stream, ContactPoint node, TlsOptions? tls, CancellationToken limit)
+        Stream stream, ContactPoint node, TlsOptions? tls, bool isOwn, CancellationToken limit)
     {
         if (tls is null) return stream;
         var host = Hosts.Bare(node.Host);
@@ -135,7 +135,7 @@ internal static class Dialer
         }
 
         using var shown = secured.Certificate;
-        var objection = secured.Objection ?? Credentials.WhyNotHost(shown!, host);
+        var objection = secured.Objection ?? (isOwn ? null : Credentials.WhyNotHost(shown!, host));
         if (objection is null) return secured.Stream;
         await secured.Stream.DisposeAsync().ConfigureAwait(false);
         throw new IOException($"{node} is not trusted: {objection}");

@@ -29,8 +29,8 @@ internal sealed class NodeConnections(
     /// <inheritdoc cref="HandshakeRequest.IsFront"/>
     internal bool IsFront { get; init; }
 
-    /// <summary>Where to connect in order to reach a node.</summary>
-    internal Func<ContactPoint, ContactPoint>? AddressOf { get; init; }
+    /// <summary>The local listener of a node; null for one in another process.</summary>
+    internal Func<ContactPoint, ContactPoint?>? AddressOf { get; init; }
 
     /// <summary>Logs in on each new connection; null if the client has no credentials.</summary>
     internal ILogin? Login { get; init; }

@@ -43,9 +43,6 @@ internal sealed partial class WatchKeeper
         ClusterMap map, Action<NodeRoute, IClientMessage> send, Func<long> clock, Random random, EventLoop loop) =>
         (_map, _send, _clock, _random, _loop) = (map, send, clock, random, loop);
 
-    /// <inheritdoc cref="HomeNode.IsCutOff"/>
-    internal Func<bool>? IsCutOff { get; set; }
-
     /// <summary>Begins a watch, and ends it with the enumeration.</summary>
     internal IAsyncEnumerable<WatchEvent> EventsAsync(
         KeyRange range, WatchOptions options, CancellationToken cancellation) =>
@@ -143,8 +140,6 @@ internal sealed partial class WatchKeeper
         lock (_gate)
         {
             if (_map.Replaced is { } why) EndAll(why);
-            if (_map.Table?.Sequencer is not { IsThere: true } && IsCutOff?.Invoke() == true)
-                EndAll("this node has lost contact with its cluster; use another node.");
             foreach (var stream in _streams.Values.Where(t => t.HasFailed(now)).ToList())
                 foreach (var watch in stream.Watches.ToList()) GoElsewhere(watch);
             foreach (var watch in _beginning.ToList())

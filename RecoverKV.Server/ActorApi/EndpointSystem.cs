@@ -11,7 +11,6 @@ using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;
 using RecoverKV.Client.Akka.Store;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Writes;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.ActorApi;
@@ -59,15 +58,19 @@ internal sealed class EndpointSystem
         RequestObserver observer = new ActorRequests(metrics).Answered;
         ClientSource Connect() => node.ClientOf(Principal.Named(settings.ActorApi.User), ClientOptions);
         var limits = LimitsOf(settings, settings.Memory);
-        var store = system.ActorOf(StoreActor.PropsFor(Connect, limits, observer, () => WriterOf(node)), StoreName);
+        var store = system.ActorOf(
+            StoreActor.PropsFor(Connect, limits, observer, () => ReplicaOf(node, node.CutOff)), StoreName);
         system.ActorOf(SpaceStores.PropsFor(node, store, observer), SpaceStores.Name);
         return new EndpointSystem(system, connections);
     }
 
-    /// <summary>What writes for a store actor; null if this node has no replica of its key space.</summary>
-    public static IWriter? WriterOf(NodeStore? space) => space is { IsOutside: false }
-        ? space.WriterOf(Principal.Named(space.Settings.ActorApi.User), WritePromise.InOrder)
-        : null;
+    /// <summary>Null if this node has no replica of the key space.</summary>
+    public static LocalReplica? ReplicaOf(NodeStore? space, CancellationToken cutOff = default)
+    {
+        if (space is not { IsOutside: false }) return null;
+        var writer = space.WriterOf(Principal.Named(space.Settings.ActorApi.User), WritePromise.InOrder);
+        return new LocalReplica(writer.IsReady ? writer : null, cutOff);
+    }
 
     /// <summary>The limits of a store actor whose key space has this memory.</summary>
     public static StoreLimits LimitsOf(NodeSettings settings, MemoryBudget memory)

@@ -91,7 +91,7 @@ internal sealed class SpaceStores(NodeStore node, IActorRef defaultStore, Reques
         var props = StoreActor.PropsFor(
             () => new ClientSource([settings.Self.Endpoint], options, followsNewCluster: space.Id == Guid.Empty),
             EndpointSystem.LimitsOf(settings, settings.Memory.ForQuota(space.Quota)), observer,
-            () => EndpointSystem.WriterOf(Host?.Find(space.Id) is { Service: Service.Full } here ? here.Store : null));
+            () => EndpointSystem.ReplicaOf(Host?.Find(space.Id) is { Service: Service.Full } own ? own.Store : null));
         if (_stores.Count == 0) Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(1));
         return _stores[space.Id] = Context.ActorOf(props, $"{name}.{space.Id:N}");
     }

@@ -68,6 +68,9 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
     /// <summary>Whether this node has no replica to forward for it, because it has been removed or not added.</summary>
     public bool IsOutside => Removed.IsCancellationRequested || Settings.Pool.IsJoining && View is { Epoch: 0 };
 
+    /// <summary>Cancelled when a member has lost its cluster, which ends the watches of its fronts.</summary>
+    public CancellationToken CutOff => IsOutside ? default : Progress?.CutOff ?? default;
+
     /// <summary>The client for requests that need no rights, such as the status of other nodes.</summary>
     public ClientSource Anonymous =>
         LazyInitializer.EnsureInitialized(ref field, () => ClientOf(Principal.Anonymous, new()));
@@ -110,9 +113,7 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
             Tls = Settings.Tls.ForClient(),
             Space = Settings.Space?.Name,
             Delegation = new Delegation(principal, ClusterSecret.ForDelegation(Settings)),
-            Home = new HomeNode(
-                new(Settings.Self.Host, Settings.Self.Port), new(host, Settings.BindPort),
-                () => Progress is { CutOff.IsCancellationRequested: true }),
+            Home = new HomeNode(new(Settings.Self.Host, Settings.Self.Port), new(host, Settings.BindPort)),
         };
     }
 

@@ -111,11 +111,11 @@ internal sealed class Forwarding
     }
 
     // While this replica owes an acknowledgement, the sequencer holds new writes back anyway, and they can share its
-    // packet. Otherwise a message is worth sending if it adds a half to what is in flight.
+    // packet.
     private void SendIfDue()
     {
         var owesAcknowledgement = _log.IsInSync && _log.Entries.Held.Contiguous > _log.Contiguous;
-        if (_route.IsLocal || !owesAcknowledgement && 2 * _outbox.Queued >= _outbox.Numbered) _outbox.Send();
+        if (_route.IsLocal || !owesAcknowledgement && _outbox.IsWorthAMessage) _outbox.Send();
     }
 
     private void Sweep()

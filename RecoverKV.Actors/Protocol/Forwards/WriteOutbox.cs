@@ -12,12 +12,14 @@ internal sealed class WriteOutbox(ProtocolContext context, ReplicaLog log, Seque
     private const int MinLinkRate = 1024;
 
     private static readonly TimeSpan UnusedSession = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan QuickResponse = TimeSpan.FromMilliseconds(10);
 
     private readonly ProtocolOptions _options = context.Options;
     private readonly WriteWindow[] _windows = [new(), new(), new()];
     private readonly Dictionary<Principal, Writer> _writers = [];
     private readonly Dictionary<(long Session, long Number), OpenWrite> _numbered = [];
     private long _lastOrder;
+    private TimeSpan _sentAt = Times.Never;
 
     /// <summary>All writes that have not ended.</summary>
     public HashSet<OpenWrite> Open { get; } = [];
@@ -25,6 +27,9 @@ internal sealed class WriteOutbox(ProtocolContext context, ReplicaLog log, Seque
     public int Queued { get; private set; }
 
     public int Numbered => _numbered.Count;
+
+    /// <summary>Whether the queued writes add a half to those in flight, or those seem to be held up.</summary>
+    public bool IsWorthAMessage => 2 * Queued >= Numbered || context.Now - _sentAt > QuickResponse;
 
     public OpenWrite? Find(WriteAnswer answer) => _numbered.GetValueOrDefault((answer.Session, answer.Number));
 
@@ -115,7 +120,7 @@ internal sealed class WriteOutbox(ProtocolContext context, ReplicaLog log, Seque
             lane.HasTurn = lane.Peek() is not null;
             if (lane.HasTurn) window.Turns.Enqueue(lane);
             if (requests is null) continue;
-            bytes += ForwardingCodec.Overhead;
+            (bytes, _sentAt) = (bytes + ForwardingCodec.Overhead, context.Now);
             (batches ??= []).Add(new Forwarded(lane.Writer.Principal, new WriteBatch(requests, log.Cluster)));
         }
 

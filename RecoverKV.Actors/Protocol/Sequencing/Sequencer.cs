@@ -48,9 +48,6 @@ internal sealed class Sequencer
     /// replica, responses to writes, and notices.</summary>
     public List<Effect> Effects => _context.Effects;
 
-    /// <summary>When a majority last acknowledged a heartbeat round; null unless a view is active.</summary>
-    public TimeSpan? MajorityHeardAt => _active?.Grants.QuorumAt;
-
     /// <summary>The uid that the last queued request has or will get; null unless a view is active.</summary>
     public Uid? LastQueued => _active?.Batches.Last + _queue.Count;
 

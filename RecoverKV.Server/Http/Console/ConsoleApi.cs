@@ -131,11 +131,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
         ConsoleOperation.Watch => WatchAsync(http, ended),
         ConsoleOperation.Put or ConsoleOperation.Delete when !IsEditable =>
             throw new BadHttpRequestException(ReadOnly, Status403Forbidden),
-        ConsoleOperation.Put => CallAsync<SingleKey.Put, SingleKey.Edited>(
-            http, (client, put, who, end) => SingleKey.PutAsync(WriterOf(who, client), put, end), ended,
-            MaxRequestBytes + 2L * LongestWrite),
-        ConsoleOperation.Delete => CallAsync<SingleKey.Delete, SingleKey.Edited>(
-            http, (client, delete, who, end) => SingleKey.DeleteAsync(WriterOf(who, client), delete, end), ended),
+        ConsoleOperation.Put => EditAsync<SingleKey.Put, SingleKey.Edited>(
+            http, SingleKey.PutAsync, ended, MaxRequestBytes + 2L * LongestWrite),
+        ConsoleOperation.Delete => EditAsync<SingleKey.Delete, SingleKey.Edited>(http, SingleKey.DeleteAsync, ended),
         _ => throw new BadHttpRequestException($"unknown operation \"{name}\"", Status404NotFound),
     };
 
@@ -160,9 +158,25 @@ internal sealed class ConsoleApi : IAsyncDisposable
         await ConsoleJson.WriteLineAsync(http, await _logins.LoginAsync(http, credentials), ended);
     }
 
-    private async Task CallAsync<TRequest, TResult>(
+    private Task EditAsync<TRequest, TResult>(
+        HttpContext http, Func<IWriter, TRequest, CancellationToken, Task<TResult>> edit, CancellationToken ended,
+        long maxBytes = MaxRequestBytes) => _node.IsOutside
+        ? CallAsync<TRequest, TResult>(http, (client, request, _, end) => edit(client, request, end), ended, maxBytes)
+        : ServeAsync<TRequest, TResult>(
+            http, (request, who) => edit(_node.WriterOf(who) with { Timeout = Deadline }, request, ended), maxBytes,
+            ended);
+
+    private Task CallAsync<TRequest, TResult>(
         HttpContext http, Func<RecoverKvClient, TRequest, Principal, CancellationToken, Task<TResult>> call,
-        CancellationToken ended, long maxBytes = MaxRequestBytes)
+        CancellationToken ended, long maxBytes = MaxRequestBytes) => ServeAsync<TRequest, TResult>(
+        http, async (request, principal) =>
+        {
+            await using var client = await ConnectAsync(principal, ended);
+            return await call(client, request, principal, ended);
+        }, maxBytes, ended);
+
+    private async Task ServeAsync<TRequest, TResult>(
+        HttpContext http, Func<TRequest, Principal, Task<TResult>> call, long maxBytes, CancellationToken ended)
     {
         var principal = await _logins.PrincipalAsync(http);
         if (!await _calls.WaitAsync(Deadline, ended))
@@ -174,9 +188,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
             if (!await _node.Budget.ReserveRequestAsync(memory, bytes, ended))
                 throw new BadHttpRequestException("this node has no memory for the request", Status429TooManyRequests);
             var request = await ReadAsync<TRequest>(http, maxBytes, ended);
-            await using var client = await ConnectAsync(principal, ended);
-            var result = await call(client, request, principal, ended);
-            await ConsoleJson.WriteLineAsync(http, result, ended);
+            await ConsoleJson.WriteLineAsync(http, await call(request, principal), ended);
         }
         finally
         {
@@ -190,12 +202,17 @@ internal sealed class ConsoleApi : IAsyncDisposable
         if (!await _watches.WaitAsync(TimeSpan.Zero, ended))
             throw new BadHttpRequestException(
                 $"this node's console already has {MaxWatches} watches: stop one of them", Status429TooManyRequests);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ended, _node.CutOff);
         try
         {
             var request = await ReadAsync<LiveWatch.Request>(http, MaxRequestBytes, ended);
             await using var client = await ConnectAsync(principal, ended);
             await LiveWatch.RunAsync(
-                client, request, (batch, cancellation) => ConsoleJson.WriteLineAsync(http, batch, cancellation), ended);
+                client, request, (batch, limit) => ConsoleJson.WriteLineAsync(http, batch, limit), end.Token);
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested && !ended.IsCancellationRequested)
+        {
+            throw Client.Akka.Store.LocalReplica.WatchEnded;
         }
         finally
         {
@@ -205,12 +222,6 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     private Task<RecoverKvClient> ConnectAsync(Principal principal, CancellationToken ended) =>
         _node.ConnectAsync(principal, ended, new() { Deadline = Deadline, ConnectTimeout = Deadline });
-
-    private IWriter WriterOf(Principal principal, RecoverKvClient client)
-    {
-        if (_node.IsOutside) return client;
-        return _node.WriterOf(principal) with { Timeout = Deadline };
-    }
 
     private static Task<T> ReadAsync<T>(HttpContext http, long maxBytes, CancellationToken ended)
     {

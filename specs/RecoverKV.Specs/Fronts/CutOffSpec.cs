@@ -1,6 +1,4 @@
 using Grpc.Core;
-using RecoverKV.Client;
-using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Etcd;
 using RecoverKV.Server.Testing;
 using RecoverKV.Specs.Etcd;
@@ -35,10 +33,6 @@ public sealed class CutOffSpec
         var waiter = LockAsync(await etcd.GrantAsync(600));
         await Poll.UntilAsync(
             () => etcd.RangeAsync(new() { Key = B("l/"), RangeEnd = EndOf("l/") }), range => range.Count == 2);
-        // The actor API and the console watch through such a client.
-        await using var client = await node.Server.Store.ConnectAsync(Principal.Anonymous, default);
-        await using var events = client.WatchAsync(KeyRange.Only("k")).GetAsyncEnumerator();
-        var forwardedWatch = events.MoveNextAsync().AsTask();
 
         var others = cluster.Nodes.Where(other => other != node).ToList();
         await Task.WhenAll(others.Select(other => other.KillAsync()));
@@ -48,8 +42,6 @@ public sealed class CutOffSpec
         Assert.Equal(EtcdErrors.NoLeader.Status, await EndAsync(() => led.PutAsync("k")));
         Assert.Contains("use another one", (await EndAsync(watch.NextAsync)).Detail, StringComparison.Ordinal);
         Assert.Equal(EtcdErrors.NoLeader.Status, await EndAsync(() => waiter));
-        var ended = await Assert.ThrowsAsync<NotDoneException>(() => forwardedWatch.WaitAsync(Poll.Limit));
-        Assert.Contains("lost contact with its cluster", ended.Message, StringComparison.Ordinal);
 
         await Task.WhenAll(others.Select(other => other.StartAsync()));
         await cluster.WaitUntilReadyAsync();

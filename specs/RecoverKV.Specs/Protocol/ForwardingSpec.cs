@@ -67,6 +67,16 @@ public sealed class ForwardingSpec
     }
 
     [Fact]
+    public void Writes_that_are_held_up_delay_no_other()
+    {
+        Open(new Call());
+        Submit(new Call(), new Call(), new Call());
+        _kit.Wait(40);
+
+        Assert.Single(Sent(Submit(new Call())));
+    }
+
+    [Fact]
     public void A_refusal_is_final_only_if_no_other_copy_may_be_applied()
     {
         Assert.Equal(WriteStatus.Full, Ends(Answer(Open(new Call()), WriteStatus.Full)).Single().Answer!.Status);
