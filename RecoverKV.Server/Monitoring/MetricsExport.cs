@@ -24,6 +24,9 @@ internal sealed class MetricsExport : IDisposable
     // Bounds the last export, which a node that stops waits for.
     private const int ShutdownMilliseconds = 1000;
 
+    // The library allocates each metric's table at once, by default for 2,000 series.
+    private const int MaxFixedSeries = 256;
+
     private readonly NodeStore _node;
     private readonly NodeGauges _gauges;
     private readonly SpaceGauges? _spaces;
@@ -44,7 +47,7 @@ internal sealed class MetricsExport : IDisposable
             .AddView(instrument =>
                 instrument.Name.EndsWith(".count", StringComparison.Ordinal) || IsOfOtherNode(instrument.Meter)
                     ? MetricStreamConfiguration.Drop
-                    : null);
+                    : HasOpenLabels(instrument.Name) ? null : new() { CardinalityLimit = MaxFixedSeries });
         if (settings.Http.Enabled || settings.Etcd.Enabled)
         {
             builder.AddPrometheusExporter(prometheus =>
@@ -77,6 +80,9 @@ internal sealed class MetricsExport : IDisposable
         _provider.Shutdown(ShutdownMilliseconds);
         _provider.Dispose();
     }
+
+    // Whether its labels name key spaces or nodes.
+    private static bool HasOpenLabels(string name) => name.Split('.') is [_, "space" or "pool", ..] or [.., "lag", _];
 
     private async Task ScrapeAsync(HttpContext http, bool isForTenants)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Configuration;
 using Akka.Dispatch;
 
@@ -14,13 +15,17 @@ internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequis
     /// <inheritdoc/>
     public override ExecutorService Produce(string id) => new DiskThread(id);
 
+    [SuppressMessage("Design", "CA1001", Justification = "Another thread may set the event after the shutdown.")]
     private sealed class DiskThread(string id) : ExecutorService(id)
     {
         // The thread ends after this time without work, so that an idle key space has none.
         private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
 
         private readonly Queue<IRunnable> _work = new();
-        private bool _isShutDown, _hasThread;
+
+        // Set outside the lock, which the woken thread would otherwise have to wait for.
+        private readonly AutoResetEvent _wake = new(false);
+        private bool _isShutDown, _isWaiting, _hasThread;
 
         public override void Execute(IRunnable run)
         {
@@ -30,18 +35,17 @@ internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequis
                 if (!_hasThread) new Thread(Work) { IsBackground = true, Name = Id }.UnsafeStart();
                 _hasThread = true;
                 _work.Enqueue(run);
-                Monitor.Pulse(_work);
+                if (!_isWaiting) return;
             }
+
+            _wake.Set();
         }
 
         /// <inheritdoc/>
         public override void Shutdown()
         {
-            lock (_work)
-            {
-                _isShutDown = true;
-                Monitor.Pulse(_work);
-            }
+            lock (_work) _isShutDown = true;
+            _wake.Set();
         }
 
         private void Work()
@@ -52,11 +56,15 @@ internal sealed class DiskThreadConfigurator(Config config, IDispatcherPrerequis
         // Null when the thread should end.
         private IRunnable? Next()
         {
-            lock (_work)
+            for (var mayWait = true; ; mayWait = _wake.WaitOne(IdleTime))
             {
-                if (_work.Count == 0 && !_isShutDown) Monitor.Wait(_work, IdleTime);
-                _hasThread = _work.TryDequeue(out var run);
-                return run;
+                lock (_work)
+                {
+                    _isWaiting = _work.Count == 0 && mayWait && !_isShutDown;
+                    if (_isWaiting) continue;
+                    _hasThread = _work.TryDequeue(out var run);
+                    return run;
+                }
             }
         }
     }
