@@ -97,6 +97,9 @@ internal sealed class ReplicaLog
     /// <summary>R5: the lease time of the accepted view.</summary>
     public TimeSpan LeaseTime => LeaseTimeOf(View);
 
+    // R7: committed entries that wait for the disk count too, because a replay applies them before it reaches a drop.
+    private Uid Kept => Uid.Max(Applicable, Uid.Min(Committed, Entries.Held.Contiguous));
+
     /// <summary>R5: all members use the view's lease time, so the setting can be changed node by node.</summary>
     public TimeSpan LeaseTimeOf(View view) =>
         view.Lease > TimeSpan.Zero && !_context.HasBug(InjectedBugs.LeaseOfEachNode)
@@ -117,7 +120,7 @@ internal sealed class ReplicaLog
     /// <summary>R2, R7: accepts a view, and drops the entries that are not part of its log.</summary>
     public void Accept(View view)
     {
-        var orphans = _divergent.Find(view, view.FirstUid.Previous, View.Epoch, Applicable);
+        var orphans = _divergent.Find(view, view.FirstUid.Previous, View.Epoch, Kept);
         var accepted = new ViewAccepted(view, orphans, Uid.Max(Committed, view.CommittedBefore));
         Evolve(accepted);
         _viewEvent = _journal.Write(accepted);
@@ -126,7 +129,7 @@ internal sealed class ReplicaLog
     /// <summary>R2, R7: drops the entries that are not part of a donor's log, which ends at this uid.</summary>
     public void DropOrphans(View view, Uid last)
     {
-        var orphans = _divergent.Find(view, last, View.Epoch, Applicable);
+        var orphans = _divergent.Find(view, last, View.Epoch, Kept);
         Drop(orphans);
         if (orphans.Length > 0) _journal.Write(new OrphansDropped(orphans));
         _divergent.CheckedAgainst(view);

@@ -67,6 +67,20 @@ public sealed class TrimmedHistorySpec
     }
 
     [Fact]
+    public void R7_committed_entries_that_wait_for_the_disk_are_kept_so_that_the_journal_can_be_replayed()
+    {
+        var kit = Zombie([Batch(1, 1, 2)]);
+        kit.Receive(1, new Commit(E(1), U(4)));
+        kit.Receive(1, Append(1, 3, 5, committed: 4));
+        var view = View(6, 1, 3, [1, 2], (4, 6), (6, 8)) with { TrimmedAt = E(4) };
+
+        kit.Receive(1, new InstallView(view)).Exactly(Journals(new ViewAccepted(view, [Range(5, 5)], U(5))));
+
+        kit.DiskCatchesUp();
+        Assert.Equal(U(4), kit.Crash().Core.Applied);
+    }
+
+    [Fact]
     public void R7_R11_a_new_disk_that_was_brought_to_the_log_of_a_cut_history_keeps_it()
     {
         var before = View(4, 1, 3, [1, 2], (4, 6)) with { TrimmedAt = E(3) };
