@@ -12,7 +12,8 @@ namespace RecoverKV.Simulation;
 internal sealed record FoundMistake(
     InjectedBugs Mistake, int Seed, string Property, ViolationException? WithoutIt, TimeSpan Elapsed);
 
-/// <summary>Puts each known mistake back, alone, and looks for the lowest seed that meets it.</summary>
+/// <summary>Puts each known mistake back, alone, and looks for the lowest seed that meets it. For a rare one, it
+/// runs only the seeds in which that is likely.</summary>
 internal static class MutationSearch
 {
     /// <summary>A mistake that no seed up to this one meets is not found.</summary>
@@ -25,7 +26,8 @@ internal static class MutationSearch
     public static FoundMistake? Find(InjectedBugs mistake, int threads)
     {
         var watch = Stopwatch.StartNew();
-        var lowest = Lowest(LastSeed, threads, seed => Run(seed, mistake));
+        var lowest = Lowest(
+            LastSeed, threads, seed => IsLikely(mistake, Scenario.Draw((ulong)seed)) ? Run(seed, mistake) : null);
         return lowest is var (seed, violation)
             ? new FoundMistake(mistake, seed, violation.Property, Run(seed, InjectedBugs.None), watch.Elapsed)
             : null;
@@ -66,4 +68,21 @@ internal static class MutationSearch
         workers.ForEach(w => w.Join());
         return best;
     }
+
+    private static bool IsLikely(InjectedBugs bug, Scenario run) => bug switch
+    {
+        InjectedBugs.RetryNotChecked or InjectedBugs.WatchOutlivesPermission => run.HasUsers,
+        InjectedBugs.LearnerVotes or InjectedBugs.RemovedLeaseIgnored or InjectedBugs.HistoryTrimmedTooFar =>
+            run.ChangesMembers,
+        InjectedBugs.AmnesiaTrusted => IsFrequent(Faults.LostTail, run),
+        InjectedBugs.OlderRunBelieved => IsFrequent(Faults.OldWords, run),
+        InjectedBugs.NoWaitAfterSequencerEnded => IsFrequent(Faults.SequencerCrash, run),
+        InjectedBugs.KeepAliveWithoutLease => run.Coordination.Leases
+            && IsFrequent(Faults.Succession | Faults.Partition | Faults.Pause | Faults.MailboxStall, run),
+        _ => true,
+    };
+
+    // A run with few kinds of faults has many of each.
+    private static bool IsFrequent(Faults faults, Scenario run) =>
+        run.Nodes > 1 && (run.Faults & faults) != 0 && long.PopCount((long)run.Faults) <= 4;
 }
