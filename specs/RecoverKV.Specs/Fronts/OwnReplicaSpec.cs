@@ -11,7 +11,7 @@ namespace RecoverKV.Specs.Fronts;
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class OwnReplicaSpec : ActorApiKit
 {
-    private const string Fronts = "recoverkv { actors.enabled = on, http.enabled = on }";
+    private const string Fronts = "recoverkv { actors.enabled = on, http { enabled = on, console = read-only } }";
 
     [Fact]
     public async Task Watches_end_at_a_node_that_has_lost_its_cluster()

@@ -186,7 +186,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task StartSpaceAsync(string space)
     {
-        _spacePorts.Add(Ports.Next(_nodes.Length));
+        _spacePorts.Add(Ports.Next(10));
         await _client.CreateSpaceAsync(
             space, new() { QuotaBytes = 64 << 20, EtcdPort = _spacePorts[^1] }, new("app", "app-password"));
         _spaces.Add(await RecoverKvClient.ConnectAsync(
