@@ -31,7 +31,7 @@ internal static class Cli
         };
         var root = only is null ? NewProgram(terminal) : NewRoot(HelpTopics.Introduction);
         if (only is not null) root.Add(only);
-        return InvokeAsync(root, args, terminal, CancellationToken.None);
+        return InvokeAsync(root, args, terminal, CancellationToken.None, endsProgram: true);
     }
 
     /// <summary>The root with all commands of the program.</summary>
@@ -75,7 +75,8 @@ internal static class Cli
 
     /// <summary>Parses and runs one command of a tree; every failure ends here as one line and an exit code.</summary>
     public static async Task<int> InvokeAsync(
-        RootCommand root, IReadOnlyList<string> args, Terminal terminal, CancellationToken cancellation)
+        RootCommand root, IReadOnlyList<string> args, Terminal terminal, CancellationToken cancellation,
+        bool endsProgram = false)
     {
         try
         {
@@ -89,8 +90,7 @@ internal static class Cli
         catch (Exception failure)
         {
             // The last stop of every failure: no stack trace reaches a user.
-            terminal.Error.WriteLine($"recoverkv: {Failures.Describe(failure)}");
-            return Failures.CodeOf(failure);
+            return UnhandledExceptionHandler.EndCommand(failure, terminal.Error, endsProgram);
         }
     }
 
