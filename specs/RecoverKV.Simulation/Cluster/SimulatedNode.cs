@@ -320,7 +320,8 @@ internal sealed class SimulatedNode
             case Effect.Administered:
                 break;
             case var _ when UserCall.Of(effect) is { } call:
-                Answer(call, effect);
+                // An earlier effect may have ended the process.
+                if (core == Core) Answer(call, effect);
                 break;
             case Effect.Journal journal:
                 _cluster.Trace.Add(now, "journal", Id.Name, "", journal.Fact);
