@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Storage.Disk;
+
 namespace RecoverKV.Actors.Storage;
 
 /// <summary>
@@ -6,11 +8,11 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal static class OwnThread
 {
-    /// <summary>Runs the work on a new thread.</summary>
+    /// <summary>Runs the work on a thread that does nothing else meanwhile.</summary>
     public static Task<T> Run<T>(Func<T> work, CancellationToken cancellation = default) =>
-        Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(work, cancellation, TaskCreationOptions.HideScheduler, SpareThreads.Instance);
 
     /// <inheritdoc cref="Run{T}"/>
     public static Task Run(Action work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, SpareThreads.Instance);
 }
