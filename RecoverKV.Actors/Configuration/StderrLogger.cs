@@ -7,7 +7,7 @@ namespace RecoverKV.Actors.Configuration;
 
 /// <summary>Passes the events of an actor system to its node's log, which is standard error by default. It never waits
 /// for that log. Akka.Remote reports failed connections several times a second while a peer is down; those events are
-/// left out unless the level is INFO or DEBUG.</summary>
+/// left out unless the level is DEBUG.</summary>
 public sealed class StderrLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
     private readonly NodeLogger _log = NodeLogger.Of(Context.System);
@@ -19,7 +19,7 @@ public sealed class StderrLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMe
         Receive<InitializeLogger>(_ => Sender.Tell(new LoggerInitialized()));
         Receive<LogEvent>(e =>
         {
-            if (level < LogLevel.WarningLevel || !IsAboutConnections(e)) _log.Add(AkkaLog.EntryOf(e));
+            if (level == LogLevel.DebugLevel || !IsAboutConnections(e)) _log.Add(AkkaLog.EntryOf(e));
         });
     }
 
@@ -36,6 +36,10 @@ public sealed class StderrLogger : ReceiveActor, IRequiresMessageQueue<ILoggerMe
         e is Warning && (IsRemoting(e.LogClass) || e.LogSource.StartsWith("remoting", StringComparison.Ordinal))
         || e is Error { Cause: AkkaException cause }
             && e.LogClass == typeof(OneForOneStrategy) && IsRemoting(cause.GetType())
+        // A connection has timed out. The transport reports a peer that stays unreachable.
+        || e is Error && IsRemoting(e.LogClass)
+            && $"{e.Message}".StartsWith("No response from remote", StringComparison.Ordinal)
+        || e is Info && $"{e.Message}".StartsWith("Removing receive buffers", StringComparison.Ordinal)
         // A port in use: the start fails with a line of its own.
         || e is Error { Cause: Akka.Remote.RemoteTransportException }
         // A peer addresses this node by another name, such as localhost.

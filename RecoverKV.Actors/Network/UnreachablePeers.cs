@@ -12,7 +12,7 @@ internal sealed class UnreachablePeers(Func<long> clock)
     /// unless the peer's name does not resolve or the attempt has timed out.</summary>
     internal const long GracePeriod = 3_000;
 
-    /// <summary>The minimum time between two log lines that report the same peer as unreachable.</summary>
+    /// <summary>An outage is logged once, and at least this long after the previous one of that peer.</summary>
     internal const long LogInterval = 60_000;
 
     /// <summary>An outage is forgotten if no attempt has confirmed it for this long.</summary>
@@ -37,7 +37,8 @@ internal sealed class UnreachablePeers(Func<long> clock)
             (outage.Cause, outage.LastAttempt) = (cause, now);
             outage.IsReported |= failure is UnresolvedHostException or OperationCanceledException
                 || now - outage.Since >= GracePeriod;
-            if (!outage.IsReported || _loggedAt.TryGetValue(peer, out var last) && now - last < LogInterval)
+            if (!outage.IsReported || outage.IsLogged
+                || _loggedAt.TryGetValue(peer, out var last) && now - last < LogInterval)
                 return null;
             (_loggedAt[peer], outage.IsLogged) = (now, true);
             return $"Cannot reach {peer}: {cause}";

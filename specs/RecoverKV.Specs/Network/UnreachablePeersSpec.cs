@@ -22,9 +22,9 @@ public sealed class UnreachablePeersSpec
     }
 
     [Fact]
-    public void A_long_outage_is_logged_once_a_minute_and_so_is_its_end()
+    public void A_long_outage_is_logged_once_and_so_is_its_end()
     {
-        Assert.Equal([OfB, OfB, OfB], Fail(B, 3 * UnreachablePeers.LogInterval));
+        Assert.Equal([OfB], Fail(B, 3 * UnreachablePeers.LogInterval));
         Assert.Equal("cannot reach b@b.invalid:2: refused", _peers.Describe());
         Assert.Equal("b@b.invalid:2 is reachable again", _peers.Reached(B));
         Assert.Null(_peers.Describe());
