@@ -37,6 +37,8 @@ internal enum FaultKind
     ReplaceNode,
     MoveSequencer,
     FailingSync,
+    SlowDisks,
+    Starvation,
 }
 
 internal static class FaultKinds
@@ -69,6 +71,8 @@ internal static class FaultKinds
         FaultKind.ThinLink => "all links limited to 50 Mbit/s, 1 MiB values",
         FaultKind.ForeignFolder => "data directory of another cluster",
         FaultKind.SlowDisk => "fsync takes 0.5 s on one node for 10 s",
+        FaultKind.SlowDisks => "fsync takes 1.2 s on all nodes for 10 s",
+        FaultKind.Starvation => "all nodes are short of CPU time for 10 s",
         FaultKind.FailingSync => "fsync fails on one node",
         FaultKind.Distance => "one node is 80 ms away for 15 s",
         FaultKind.PacketLoss => "one node's links lose 20% of the packets for 15 s",

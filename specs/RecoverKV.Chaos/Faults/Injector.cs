@@ -30,7 +30,7 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
                 cluster.Network.Throttles && cluster.Preloads.BadLink is not null,
             FaultKind.FullDisk or FaultKind.FullDisks => cluster.Disks.AreSmall,
             FaultKind.ClockJump => cluster.Preloads.FakeTime is not null,
-            FaultKind.SlowDisk or FaultKind.FailingSync => cluster.Preloads.SlowDisk is not null,
+            FaultKind.SlowDisk or FaultKind.SlowDisks or FaultKind.FailingSync => cluster.Preloads.SlowDisk is not null,
             _ => true,
         });
 
@@ -62,7 +62,12 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
             case FaultKind.PacketLoss:
                 return await DegradeAsync(node, milliseconds: 0, percent: 20);
             case FaultKind.SlowDisk:
-                return SlowDisk(node);
+                return SlowDisk(node, 500);
+            case FaultKind.SlowDisks:
+                return string.Join(", ", cluster.Nodes.Select(each => SlowDisk(each, 1200)));
+            case FaultKind.Starvation:
+                return string.Join(
+                    ", ", cluster.Nodes.Select(each => Slow(each, Slowness, random.Next(200, 1500), 50)));
             case FaultKind.FailingSync:
                 return FailSyncs(node);
             case FaultKind.CleanStop:
@@ -175,12 +180,13 @@ internal sealed class Injector(ChaosCluster cluster, Random random, TimeSpan lea
         return Name(node);
     }
 
-    private string SlowDisk(ChaosNode node)
+    private string SlowDisk(ChaosNode node, int milliseconds)
     {
-        node.SetDisk(TimeSpan.FromMilliseconds(500));
+        node.SetDisk(TimeSpan.FromMilliseconds(milliseconds));
+        var end = Task.Delay(Slowness);
         _heal.Add(async () =>
         {
-            await Task.Delay(Slowness);
+            await end;
             node.SetDisk(TimeSpan.Zero);
         });
         return Name(node);
