@@ -21,6 +21,8 @@ type cluster struct {
 	*store
 	dir       string
 	etcdFlags string
+	// Further settings of a node of RecoverKV at its next start.
+	settings func(node int) string
 	// As of the last call of findLeader.
 	leader int
 	// The last one is for a node that joins.
@@ -81,6 +83,9 @@ func (c *cluster) recoverKV(i int) (*exec.Cmd, error) {
 	}
 	config := fmt.Sprintf(`recoverkv { node = n%d, %s, data = %q, secret = "only for this benchmark"
 		etcd { enabled = on, port = %d } }`, i, peers, data, c.port+i)
+	if c.settings != nil {
+		config += fmt.Sprintf("\nrecoverkv { %s }", c.settings(i))
+	}
 	return command(c.program, "node", "--config", data+".conf"), os.WriteFile(data+".conf", []byte(config), 0o600)
 }
 
@@ -117,7 +122,7 @@ func (c *cluster) start(i int) error {
 	if err != nil {
 		return err
 	}
-	log, err := os.Create(c.logFile(i))
+	log, err := os.OpenFile(c.logFile(i), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}

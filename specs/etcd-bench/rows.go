@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"strings"
+	"syscall"
 )
 
 // row is a load that -rows can select. It gives the same figures, in the same order, for each store.
@@ -48,6 +49,17 @@ var rows = []row{
 	{name: "join", run: join, etcdFlags: "--snapshot-count 1000"},
 	{name: "kubernetes-updates", run: kubernetesUpdates},
 	{name: "kubernetes-lists", run: pagedLists},
+	fault("stop-follower", "Graceful stop and start of a follower", aFollower, restartGracefully),
+	fault("stop-leader", "Graceful stop and start of the leader", theLeader, restartGracefully),
+	fault("kill-follower", "kill -9 of a follower", aFollower, signalled(syscall.SIGKILL)),
+	fault("freeze-follower", "SIGSTOP of a follower", aFollower, signalled(syscall.SIGSTOP)),
+	fault("kill-leader", "kill -9 of the leader", theLeader, signalled(syscall.SIGKILL)),
+	fault("slow-disks", "Syncs of 1.2 s, and kill -9 of a follower", aFollower, slowDisksAndKill),
+	fault("hung-disk", "The leader's disk hangs", theLeader, hungDisk),
+	fault("loss", "The leader loses 20% of its packets, after 10 s", theLeader, lossyLinks),
+	fault("cpu", "Nodes at nice 19 beside busy loops", aFollower, starvation),
+	{name: "spaces", run: manySpaces},
+	{name: "rolling", run: rollingRestarts},
 	native("256", "multi --callers 256 --count 400000 --warmup 15", rates("256 callers"), putGet(256, 50000), ""),
 	native("tls", "multi --callers 256 --count 400000 --warmup 15 --tls", rates("256 callers, TLS"), nil, ""),
 	native("1", "simple --count 5000 --warmup 10", latencies, putGet(1, 3000), ""),
