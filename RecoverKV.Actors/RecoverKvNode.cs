@@ -69,6 +69,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         {
             var warnings = new RateLimitedLog(log.For(nameof(ClientListener)));
             Strands.Of(system).IsTimeSliced = true;
+            Strands.Of(system).Scheduler = SpaceQueue.Shared.Add;
             Clients = new ClientListener(
                 (ExtendedActorSystem)system, Network, Strands.Of(system),
                 line => warnings.Add(LogEvents.ClientDisconnected, line));

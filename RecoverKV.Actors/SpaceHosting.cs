@@ -52,6 +52,9 @@ internal interface ISpaceHost
     /// <summary>The state of its archiver; null if it has none.</summary>
     ArchiveFigures? Archive => null;
 
+    /// <summary>What bounds its campaigns; null for the default space, which never waits for others.</summary>
+    Protocol.Elections.ICampaignLimit? Campaigns => null;
+
     /// <summary>Sends a message to another replica. Returns false if Akka.Remote carries this space.</summary>
     bool TrySend(PeerEnvelope envelope) => false;
 }

@@ -23,6 +23,9 @@ namespace RecoverKV.Server;
 internal sealed class NodeFronts : IAsyncDisposable
 {
     private readonly Stack<IAsyncDisposable> _running = [];
+
+    // The ports whose clients go to other nodes when they close.
+    private readonly List<IAsyncDisposable> _balanced = [];
     private readonly TaskCompletionSource _disposed = new();
     private readonly NodeSettings _settings;
     private readonly NodeLogger _log;
@@ -70,13 +73,27 @@ internal sealed class NodeFronts : IAsyncDisposable
         if (http.Enabled) await StartAsync("the HTTP port", http.IsOptional, () => StartHttpAsync(http));
     }
 
+    /// <summary>Sends etcd's clients to other nodes, and finishes their calls while the replicas still serve.</summary>
+    public async Task DrainAsync()
+    {
+        Store.IsDraining = true;
+        await Task.WhenAll(CloseBalancedAsync(), Spaces.DrainAsync());
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await CloseBalancedAsync();
         while (_running.TryPop(out var front)) await front.DisposeAsync();
         _disposed.TrySetResult();
         _export?.Dispose();
         _meter?.Dispose();
+    }
+
+    private async Task CloseBalancedAsync()
+    {
+        await Task.WhenAll(_balanced.Select(port => port.DisposeAsync().AsTask()));
+        _balanced.Clear();
     }
 
     private async Task StartAsync(string front, bool isOptional, Func<Task> start)
@@ -107,8 +124,8 @@ internal sealed class NodeFronts : IAsyncDisposable
 
     private async Task StartEtcdAsync(EtcdSettings etcd)
     {
-        _running.Push(new SpacePorts(Spaces.Host, Spaces.Calls, _log));
-        _running.Push(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export, Spaces));
+        _balanced.Add(new SpacePorts(Spaces.Host, Spaces.Calls, _log));
+        _balanced.Add(await EtcdEndpoint.StartAsync(Store, _log.For("etcd API"), _export, Spaces));
         EtcdUrl = Url(etcd.Tls, etcd.Host, etcd.Port);
     }
 

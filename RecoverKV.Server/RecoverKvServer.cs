@@ -153,7 +153,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
     {
         var report = _log.For(nameof(RecoverKvServer));
         foreach (var warning in Settings.Warnings) report(new LoggedEvent(LogEvents.SettingWarning, warning));
-        // The fronts outlive the node's last moments, in which their calls go to other nodes.
+        // The probes, and the fronts whose clients have no other node, outlive the replicas.
         await using var fronts = _fronts;
         await fronts.StartAsync();
         while (await RunNodeAsync() == NodeExit.Restart && !_stopping.IsCancellationRequested)
@@ -188,6 +188,7 @@ public sealed class RecoverKvServer : IAsyncDisposable
             _started.TrySetResult();
             await ((Task)node.Completion.WaitAsync(_stopping.Token))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_stopping.IsCancellationRequested && !_isAborted) await _fronts.DrainAsync();
             if (_stopping.IsCancellationRequested) await Spaces.Host.StopAsync(isGraceful: !_isAborted);
         }
 

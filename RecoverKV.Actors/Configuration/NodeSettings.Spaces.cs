@@ -49,6 +49,7 @@ public sealed partial record NodeSettings
                 Addresses = members.ToDictionary(member => member.Node, member => member.Endpoint),
                 IsJoining = isJoining,
                 IdleRoundsPerSlice = 50,
+                RestInterval = 20 * Protocol.HeartbeatInterval,
                 MemoryQuota = quota,
                 HistoryBytes = history,
                 HistoryBesideQuota = Protocol.HistoryBesideQuota - 2 * (Protocol.HistoryBytes - history),

@@ -376,6 +376,15 @@ public sealed partial record NodeSettings
             : throw InvalidSettingsException.Expected(path, $"{members.Count}", count);
     }
 
+    // The settings for the long times keep their meaning for those who have set them.
+    private static TimeSpan Briefly(SettingsReader read, string path, TimeSpan least, params string[] longer) =>
+        read.Text(path).ToLowerInvariant() switch
+        {
+            "auto" => longer.Any(read.IsSet) ? TimeSpan.Zero : Times.Max(TimeSpan.FromMilliseconds(100), least),
+            "off" or "false" or "no" => TimeSpan.Zero,
+            _ => read.Duration(path, alternative: ", auto, or off"),
+        };
+
     private static ProtocolOptions ReadProtocol(SettingsReader read, NodeId[] nodes, MemoryBudget memory)
     {
         var frameSize = memory.FrameSize;
@@ -392,6 +401,8 @@ public sealed partial record NodeSettings
             HeartbeatInterval = read.Duration("heartbeat-interval"),
             SilenceLimit = read.Duration("silence-limit"),
             ToleratedDelay = read.Duration("tolerated-delay"),
+            ShortLease = Briefly(read, "read-lease", TimeSpan.Zero, "lease"),
+            DropAfter = Briefly(read, "drop-after", 3 * read.Duration("tolerated-delay"), "lease", "silence-limit"),
             ElectionRankDelay = read.Duration("election-rank-delay"),
             ElectionJitter = read.Duration("election-jitter"),
             CampaignTimeout = read.Duration("campaign-timeout"),

@@ -28,6 +28,9 @@ internal sealed record PoolSettings
     /// <summary>How long a member may be unreachable before a spare replaces it; null if none does.</summary>
     public required TimeSpan? AutoReplaceAfter { get; init; }
 
+    /// <summary>The most replicas of key spaces that are placed on the node.</summary>
+    public int MaxReplicas { get; init; }
+
     /// <summary>Whether the settings lead to any other node.</summary>
     public bool HasContacts => Contacts.Count > 0 || Discovery.Method != DiscoverySettings.List;
 
@@ -44,6 +47,7 @@ internal sealed record PoolSettings
             IsObserver = read.Choice("observer", SettingsReader.OnOff),
             Contacts = [.. join.Concat(others).Where(contact => !self.IsAt(contact.Host, contact.Port)).Distinct()],
             Zone = ReadZone(read),
+            MaxReplicas = read.Int("max-replicas", 0, 100_000),
             Discovery = DiscoverySettings.Read(read, self, config),
             AutoReplaceAfter = read.Text("auto-replace-after").ToLowerInvariant() is "off" or "false" or "no"
                 ? null

@@ -88,6 +88,8 @@ internal static class LogEvents
     public static readonly LogEventType JournalReadDelayed = new(4104, nameof(JournalReadDelayed), Warning);
     public static readonly LogEventType JournalTruncationFailed = new(4105, nameof(JournalTruncationFailed), Warning);
     public static readonly LogEventType WalCopyFailed = new(4106, nameof(WalCopyFailed), Warning);
+    public static readonly LogEventType DiskSlow = new(4107, nameof(DiskSlow), Warning);
+    public static readonly LogEventType DiskRecovered = new(4108, nameof(DiskRecovered), Warning);
     public static readonly LogEventType CheckpointWritten = new(4200, nameof(CheckpointWritten), Information);
     public static readonly LogEventType CheckpointLoaded = new(4201, nameof(CheckpointLoaded), Information);
     public static readonly LogEventType CheckpointFailed = new(4202, nameof(CheckpointFailed), Warning);

@@ -212,4 +212,37 @@ internal enum InjectedBugs
 
     /// <summary>R17: all writes are forwarded for the principal of the first.</summary>
     ForwardedAsOther,
+
+    /// <summary>R5: a follower goes on reading by itself when its short lease has expired.</summary>
+    ShortLeaseNeverEnds,
+
+    /// <summary>R5: a short lease may outlast the sequencer's own.</summary>
+    ShortLeaseOutlastsGrantor,
+
+    /// <summary>R8: a view commits while a dropped member has a short lease.</summary>
+    ShortLeaseNotAwaited,
+
+    /// <summary>R8: a follower that takes its lease from heartbeats is treated like one that asks for it.</summary>
+    LongLeaseNotAwaited,
+
+    /// <summary>R8: a silent member is waited for until the silence limit.</summary>
+    HoldUpIgnored,
+
+    /// <summary>R8: a sequencer whose followers fall silent in turn stays.</summary>
+    TurnsIgnored,
+
+    /// <summary>R8: a sequencer counts its own pause as the silence of others.</summary>
+    OwnPauseIsSilence,
+
+    /// <summary>R1: the time limit of a campaign ignores the measured delays.</summary>
+    CampaignTimeFixed,
+
+    /// <summary>R5: the lease time ignores the measured delays.</summary>
+    LeaseTimeFixed,
+
+    /// <summary>R18: a resting replica counts as holding a read lease.</summary>
+    RestCountsAsLease,
+
+    /// <summary>R18: a resting replica never doubts its sequencer.</summary>
+    RestNeverEnds,
 }

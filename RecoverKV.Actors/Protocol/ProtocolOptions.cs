@@ -57,6 +57,23 @@ public sealed record ProtocolOptions
     /// <summary>A member that was not heard for this long is dropped from the in-sync set (R8).</summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromMilliseconds(1000);
 
+    /// <summary>R5: the shortest read lease that a follower asks for. With zero, heartbeats grant it leases of
+    /// <see cref="Lease"/>, as in release 0.3.0.</summary>
+    internal TimeSpan ShortLease { get; init; }
+
+    /// <summary>R8: the shortest time for which a silent member may hold up a commit; zero for
+    /// <see cref="SilenceLimit"/>.</summary>
+    internal TimeSpan DropAfter { get; init; }
+
+    /// <summary>R18: the time between the heartbeats of a view that rests; zero if none does.</summary>
+    internal TimeSpan RestInterval { get; init; }
+
+    /// <summary>R18: for how long a call keeps a view from resting.</summary>
+    internal TimeSpan RestAfter { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>R18: bounds the campaigns of a node's replicas; null for no bound.</summary>
+    internal Elections.ICampaignLimit? Campaigns { get; init; }
+
     /// <summary>R8: by how much a member may delay a write beyond a majority, on average, and stay in-sync.</summary>
     internal TimeSpan ToleratedDelay { get; init; } = TimeSpan.FromMilliseconds(30);
 

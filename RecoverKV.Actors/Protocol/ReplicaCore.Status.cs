@@ -42,6 +42,24 @@ public sealed partial class ReplicaCore
     /// <inheritdoc cref="ReadLease.ServesAt"/>
     internal bool Serves(TimeSpan now) => _parts.Lease.ServesAt(now);
 
+    /// <inheritdoc cref="ReadLease.IsValidAt"/>
+    internal bool HasReadLease(TimeSpan now) => _parts.Lease.IsValidAt(now);
+
+    /// <summary>R18: whether the view rests, so that no tick is needed before <see cref="RestEndsAt"/>.</summary>
+    internal bool IsResting => _parts.Rest.IsResting;
+
+    /// <inheritdoc cref="Replication.Rest.OverdueAt"/>
+    internal TimeSpan RestEndsAt => _parts.Rest.OverdueAt;
+
+    /// <summary>R11: whether its disk is known to lack something.</summary>
+    internal bool HasLostData => _parts.Service.DataLoss is not null;
+
+    /// <inheritdoc cref="ElectionTimer.HasLiveCandidateAt"/>
+    internal bool HasLiveCandidate(TimeSpan now) => _parts.ElectionTimer.HasLiveCandidateAt(now);
+
+    /// <inheritdoc cref="Journal.WaitAt"/>
+    internal TimeSpan DiskWait(TimeSpan now) => _parts.Journal.WaitAt(now);
+
     /// <summary>Whether the state has everything that a request waits for.</summary>
     internal bool HasReached(ReadPoint point) => point.IsReached(Applied);
 
@@ -138,14 +156,14 @@ public sealed partial class ReplicaCore
     {
         var (log, self) = (_parts.Log, _context.Self.Node);
         if (_parts.Leadership.HasSequencer) return self;
-        var isHeard = now - _parts.ElectionTimer.LastHeartbeat < log.LeaseTime;
+        var isHeard = now - _parts.ElectionTimer.LastHeartbeat < log.LeaseTime || _parts.Rest.CoversSilenceAt(now);
         return isHeard && log.HasView && log.IsViewCurrent && View.Sequencer != self ? View.Sequencer : null;
     }
 
     /// <summary>What this replica may do now.</summary>
     public NodeMode Mode(TimeSpan now) =>
         !_parts.Log.IsInSync || _parts.Service is not { Mismatch: null, DataLoss: null } ? NodeMode.Zombie
-        : _parts.Lease.IsValidAt(now) ? NodeMode.Alive
+        : _parts.Lease.IsAliveAt(now) ? NodeMode.Alive
         : NodeMode.Ready;
 
     /// <summary>Whether a tick at each heartbeat is enough: the replica is in service, heartbeats arrive, and no work
@@ -172,6 +190,7 @@ public sealed partial class ReplicaCore
             ?? service.DataLoss
             ?? (service.DiskTrouble is { } trouble ? $"its disk is not accepting writes: {trouble}" : null)
             ?? diagnostics.Disagreement
+            ?? _parts.Disk.Describe(now)
             ?? (Standing == NodeStanding.Waiting ? "this node is waiting to be added to a cluster" : null)
             ?? (KnownSequencer(now) is null ? diagnostics.WhyNoSequencer(now, _parts.Voter.RefusesFirstView) : null)
             ?? _parts.Transfer.Describe(now)

@@ -139,6 +139,11 @@ public sealed partial class ReplicaCore
             return;
         }
 
+        _parts.Delay.Tick(IsResting);
+        _context.FetchTimeout =
+            Options.FetchTimeout + Times.Max(2 * _parts.Delay.RoundTrip, _parts.Log.LeaseTime - Options.Lease);
+        _parts.Rest.Tick();
+        if (_parts.Service.DiskTrouble is null) _parts.Disk.Tick();
         _parts.Survey.Tick();
         if (Options.StepsOnTick) _parts.Applier.Step();
         _parts.Quota.Tick();
@@ -147,7 +152,7 @@ public sealed partial class ReplicaCore
         Settle();
         _parts.Upkeep.Tick();
         _parts.Election.Tick();
-        _parts.Relay.Tick();
+        if (!_parts.Rest.CoversSilenceAt(now)) _parts.Relay.Tick();
         _parts.Departure.Tick();
         _parts.Reads.Tick();
         _parts.Watches.Tick();
@@ -206,7 +211,7 @@ public sealed partial class ReplicaCore
     /// stops.</summary>
     public void Submit(TimeSpan now, ICaller caller, IReadOnlyList<WriteRequest> requests)
     {
-        if (!Begin(now)) return;
+        if (!BeginCall(now)) return;
         if (_embedded?.TrySubmit(caller, requests) != true) _context.RedirectWrites(caller, requests);
         Settle();
     }
@@ -214,7 +219,7 @@ public sealed partial class ReplicaCore
     /// <summary>R17: calls of this node's fronts, in their order.</summary>
     internal void Forward(TimeSpan now, ReadOnlySpan<IFrontCall> calls)
     {
-        var isRunning = Begin(now);
+        var isRunning = BeginCall(now);
         _parts.Forwarding.Submit(calls);
         if (isRunning) Settle();
     }
@@ -233,20 +238,20 @@ public sealed partial class ReplicaCore
     /// <summary>R5: reads that arrived together, each handled as if it had arrived alone.</summary>
     public void Read(TimeSpan now, ICaller caller, ReadConsistency consistency, IReadOnlyList<Read> reads)
     {
-        if (Begin(now)) _parts.Reads.Read(caller, consistency, reads.Items());
+        if (BeginCall(now)) _parts.Reads.Read(caller, consistency, reads.Items());
     }
 
     /// <summary>R5: a read. It is answered now, or when the writes that it must see are applied, or refused as soon as
     /// this replica may not answer it.</summary>
     public void Read(TimeSpan now, ICaller caller, ReadConsistency consistency, Read read)
     {
-        if (Begin(now)) _parts.Reads.Read(caller, consistency, [read]);
+        if (BeginCall(now)) _parts.Reads.Read(caller, consistency, [read]);
     }
 
     /// <summary>R5: a page of a scan, as consistent as a read of all its keys.</summary>
     public void Scan(TimeSpan now, ICaller caller, ScanRequest request)
     {
-        if (Begin(now)) _parts.Reads.Scan(caller, request);
+        if (BeginCall(now)) _parts.Reads.Scan(caller, request);
     }
 
     /// <summary>R16: what a request must wait for that the host serves from the users and roles. The host calls it
@@ -254,7 +259,7 @@ public sealed partial class ReplicaCore
     /// <returns>Null if this replica may not answer linearizable reads.</returns>
     internal ReadPoint? AwaitAccessChanges(TimeSpan now, ReadPoint? point)
     {
-        if (!Begin(now) || !_parts.Lease.Serves) return null;
+        if (!BeginCall(now) || !_parts.Lease.Serves) return null;
         return point is { } earlier
             ? _parts.ReadIndex.Resolve(earlier)
             : _parts.ReadIndex.PointFor(_parts.Log.ExpectedAccessChange);
@@ -263,13 +268,13 @@ public sealed partial class ReplicaCore
     /// <summary>R13: a keep-alive, or another request about client leases.</summary>
     public void Ask(TimeSpan now, ICaller caller, LeaseRequest request)
     {
-        if (Begin(now)) _parts.ClientLeases.Ask(caller, request);
+        if (BeginCall(now)) _parts.ClientLeases.Ask(caller, request);
     }
 
     /// <summary>R14: begins a watch.</summary>
     public void Watch(TimeSpan now, ICaller caller, WatchRequest request)
     {
-        if (Begin(now)) _parts.Watches.Begin(caller, request);
+        if (BeginCall(now)) _parts.Watches.Begin(caller, request);
     }
 
     /// <summary>R14: ends a watch.</summary>
@@ -291,7 +296,7 @@ public sealed partial class ReplicaCore
     /// view without it. <see cref="Effect.Left"/> follows in any case, within a few lease times.</summary>
     public void Leave(TimeSpan now)
     {
-        if (!Begin(now)) return;
+        if (!BeginCall(now)) return;
         _parts.Departure.Begin();
         Settle();
     }
@@ -300,7 +305,7 @@ public sealed partial class ReplicaCore
     /// needs.</summary>
     internal MembershipVerdict ChangeMembership(TimeSpan now, MembershipRequest request)
     {
-        if (!Begin(now)) return new MembershipVerdict(MembershipStatus.NotSequencer);
+        if (!BeginCall(now)) return new MembershipVerdict(MembershipStatus.NotSequencer);
         var verdict = _parts.Membership.Handle(request);
         Settle();
         return verdict;
@@ -379,6 +384,15 @@ public sealed partial class ReplicaCore
     {
         _context.Now = now;
         return !_parts.Service.IsHalted;
+    }
+
+    // The same for a call, which wakes a view that rests (R18).
+    private bool BeginCall(TimeSpan now)
+    {
+        if (!Begin(now)) return false;
+        _parts.Rest.Called();
+        Settle();
+        return true;
     }
 
     // Ends an input: delivers the messages that this replica has sent to itself, and those of an embedded sequencer.

@@ -1,4 +1,8 @@
+using RecoverKV.Actors.Protocol.Elections;
 using RecoverKV.Actors.Protocol.Forwards;
+using RecoverKV.Actors.Protocol.Pace;
+using RecoverKV.Actors.Protocol.Reads;
+using RecoverKV.Actors.Protocol.Replication;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
@@ -24,14 +28,18 @@ internal sealed class ReplicaParts : IReplicaControl
         Checkpoints = new Checkpoints(context, Service, Journal, Log, machine, Quota);
         Identity = new PeerIdentity(context, Service, Log);
         Survey = new LeadSurvey(context, Journal, Log);
-        var timer = ElectionTimer = new ElectionTimer(context, Log);
+        Delay = new QuorumDelay(context, Journal, Log);
+        var timer = ElectionTimer = new ElectionTimer(context, Log, Delay);
+        Rest = new Rest(context, Log, machine, timer);
+        Disk = new SlowDisk(context, Journal);
         Isolation = new Isolation(context, Log);
         Diagnostics = new Diagnostics(context, Log, timer);
 
         // Serving clients, and applying what is committed.
         var blocked = new BlockedReads(context.Options);
         var integrity = new IntegrityCheck(machine);
-        Lease = new ReadLease(context, Service, Log, machine);
+        Lease = new ReadLease(context, Service, Log, machine, Rest);
+        Grants = new ShortLeaseGrants(context, Log, Lease);
         ReadIndex = new ReadIndex(context, Log, Lease);
         Watches = new WatchService(context, Log, machine, Lease, ReadIndex, blocked);
         Reads = new ReadService(context, Log, machine, Lease, ReadIndex, Isolation, blocked, Watches);
@@ -53,14 +61,14 @@ internal sealed class ReplicaParts : IReplicaControl
         // Roles.
         Voter = new Voter(
             context, Service, this, Journal, Log, timer, Diagnostics, Reads, Leadership, Applier, Synchronization,
-            Gaps);
-        Election = new Election(context, Service, Log, timer, Diagnostics, Leadership, Voter);
+            Gaps, Rest);
+        Election = new Election(context, Service, Log, timer, Diagnostics, Leadership, Voter, Delay, Grants, Rest);
         Departure = new Departure(context, Service, Log, Reads, Leadership, Forwarding, Election);
         Membership = new MembershipService(context, Service, Log, Lease, Leadership, Election);
         Relay = new ViewRelay(context, Log, timer, Leadership);
         Follower = new Follower(
             context, Service, Journal, Log, Quota, Survey, timer, Isolation, Lease, integrity, Leadership, Applier,
-            Acknowledger, Gaps, Recovery, Election);
+            Acknowledger, Gaps, Recovery, Election, Rest);
     }
 
     public ServiceState Service { get; } = new();
@@ -71,6 +79,10 @@ internal sealed class ReplicaParts : IReplicaControl
     public PeerIdentity Identity { get; }
     public LeadSurvey Survey { get; }
     public ElectionTimer ElectionTimer { get; }
+    public QuorumDelay Delay { get; }
+    public Rest Rest { get; }
+    public SlowDisk Disk { get; }
+    public ShortLeaseGrants Grants { get; }
     public Isolation Isolation { get; }
     public Diagnostics Diagnostics { get; }
     public ReadLease Lease { get; }

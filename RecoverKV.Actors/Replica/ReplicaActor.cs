@@ -112,6 +112,7 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
             LogBytesInMemory = Math.Min(options.LogBytesInMemory, share),
             StepsOnTick = false,
             EmbedsSequencer = false,
+            Campaigns = _host.Space.Campaigns,
             Cluster = folder.Cluster,
             NewCluster = Guid.NewGuid(),
             IsSuccessor = folder.IsSuccessor,

@@ -21,17 +21,29 @@ internal sealed class ReplicaProgress
     private volatile bool _isStarting = true;
     private volatile bool _lacksSequencer;
     private volatile bool _hasLeft;
+    private volatile bool _mayLag = true;
+    private volatile bool _hasServed;
+    private long _diskWait;
     private volatile FrontInbox? _inbox;
     private TimeSpan _lease;
     private Uid _storedAtStart;
     private TimeSpan? _lackingSince;
 
-    /// <summary>Whether the replica may not yet have applied all that it had applied before its restart. That ends when
-    /// it has, or when it is cut off.</summary>
+    /// <summary>Whether its state may be older than one that it has served before its restart.</summary>
+    public bool MayLag => _mayLag;
+
+    /// <summary>Whether it has been able to answer linearizable reads since its start.</summary>
+    public bool HasServed => _hasServed;
+
+    /// <summary>For how long its journal has been waiting for the disk, as of the last tick.</summary>
+    public TimeSpan DiskWait => new(Volatile.Read(ref _diskWait));
+
+    /// <summary>Whether the replica has yet to find a sequencer and to apply what is on its disk. That also ends when
+    /// it is cut off.</summary>
     public bool IsStarting => _isStarting;
 
-    /// <summary>Whether the replica has started and knows no sequencer, as during an election.</summary>
-    public bool LacksSequencer => _lacksSequencer && !_isStarting;
+    /// <summary>Whether the replica has started and knows no sequencer, and its disk is not the reason.</summary>
+    public bool LacksSequencer => _lacksSequencer && !_isStarting && DiskWait < MinLease;
 
     /// <summary>Cancelled when it has lacked a sequencer for longer than an election takes. There is a new token once
     /// it has one again.</summary>
@@ -53,9 +65,14 @@ internal sealed class ReplicaProgress
     /// <summary>The replica has handled an input.</summary>
     public void Advance(ReplicaCore core, TimeSpan now)
     {
-        if (_isStarting && core.KnownSequencer(now) is not null
-            && core.Applied >= Uid.Min(_storedAtStart, core.Contiguous))
+        if (_hasServed || core.Applied < Uid.Min(_storedAtStart, core.Contiguous)) return;
+        // A new data directory says nothing about what an earlier one has served.
+        var knowsCommitted = core.LastHeartbeat != default || core.View.HasMember(core.Options.Self);
+        var serves = core.Serves(now);
+        if (serves || (knowsCommitted && core.Applied >= core.Committed && !core.HasLostData)) _mayLag = false;
+        if (_isStarting && (serves || core.KnownSequencer(now) is not null))
             (_lackingSince, _lacksSequencer, _isStarting) = (null, false, false);
+        _hasServed = serves;
     }
 
     /// <summary>Time has passed.</summary>
@@ -63,8 +80,11 @@ internal sealed class ReplicaProgress
     {
         // The only member of a cluster cannot lose it.
         var isAlone = core.View.Members is [var only] && only == core.Options.Self;
-        _lacksSequencer = !_hasLeft && !isAlone && core.KnownSequencer(now) is null;
-        if (!_lacksSequencer)
+        _lacksSequencer = !_hasLeft && !isAlone && core.KnownSequencer(now) is null && !core.HasLiveCandidate(now);
+        var hadStalled = DiskWait >= MinLease;
+        Volatile.Write(ref _diskWait, core.DiskWait(now).Ticks);
+        // When a stalled disk recovers, the election has yet to take place.
+        if (!_lacksSequencer || (hadStalled && DiskWait < MinLease))
         {
             _lackingSince = null;
             if (_cutOff.IsCancellationRequested) _cutOff = new CancellationTokenSource();
@@ -82,6 +102,7 @@ internal sealed class ReplicaProgress
     public void Stopped()
     {
         (_isStarting, _lacksSequencer, _lackingSince) = (true, false, null);
+        (_mayLag, _hasServed) = (true, false);
         if (_cutOff.IsCancellationRequested) _cutOff = new CancellationTokenSource();
     }
 

@@ -27,7 +27,7 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
             case Ticker.Tick:
                 return true;
             case PeerEnvelope { Message: Heartbeat } or SequencerOutput.Replicate(Heartbeat):
-                return IsIdle;
+                return IsIdle || core.IsResting;
             case PeerEnvelope { Message: HeartbeatAck } or MemberLags or DiskSpaceMonitor.Seen
                 or ClusterViewRequest or NodeStatusRequest or ReplicaActor.Inspect or ArchiveFeed.Request:
                 return false;
@@ -43,7 +43,8 @@ internal sealed class ReplicaTicks(ReplicaCore core, ITimerScheduler timers, Tim
     public void Tick(TimeSpan now, bool isHostSettled)
     {
         core.Tick(now);
-        _ticker.Review(now, isHostSettled && core.IsSettled(now));
+        if (isHostSettled && core.IsResting && !core.IsForwarding) _ticker.Rest(core.RestEndsAt - now);
+        else _ticker.Review(now, isHostSettled && core.IsSettled(now));
     }
 
     // A settled replica has heard a heartbeat within two intervals, so this leaves one more until its lease ends.

@@ -32,7 +32,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     private readonly Func<ClusterView> _currentView;
     private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly LagReporter _lags = new();
-    private readonly TimeSpan _heartbeatInterval;
+    private readonly TimeSpan _heartbeatInterval, _restInterval;
     private readonly bool _isOfSpace;
     private bool _hasBacklog;
     private Ticker _ticker = null!;
@@ -44,7 +44,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
     public SequencerActor(NodeSettings settings, ProtocolOptions options, IActorRef gateway, ClusterView view)
     {
         (_sequencer, _heartbeatInterval) = (new Sequencer(options), options.HeartbeatInterval);
-        _isOfSpace = settings.Space is not null;
+        (_isOfSpace, _restInterval) = (settings.Space is not null, options.RestInterval);
         _callers = new Callers(options.AnswerBytes, NodeAccess.Of(Context.System).Audit);
         _links = new PeerLinks((ExtendedActorSystem)Context.System, settings);
         (_gateway, _view, _currentView) = (gateway, view, () => _view!);
@@ -91,8 +91,11 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 break;
             case Ticker.Tick:
                 _sequencer.Tick(now, isHeartbeatDue: _ticker.IsIdle);
+                // Resting spaces share a few moments, so that their heartbeats travel together.
+                if (_sequencer.IsResting)
+                    _ticker.Rest(_restInterval - new TimeSpan(now.Ticks % (_restInterval / 8).Ticks));
                 // One dead node must not keep all key spaces awake.
-                _ticker.Review(now, _isOfSpace ? _sequencer.IsQuiet : _sequencer.IsSettled);
+                else _ticker.Review(now, _isOfSpace ? _sequencer.IsQuiet : _sequencer.IsSettled);
                 _callers.Tick(now);
                 _refusals.Tick(now);
                 if (_lags.Next(now, _sequencer) is { } lags) _replica.Tell(lags, Self);
@@ -108,6 +111,7 @@ internal sealed class SequencerActor : UntypedActor, IWithTimers
                 break;
         }
 
+        if (_ticker.IsResting && !_sequencer.IsResting) _ticker.Work(now);
         CarryOut(areResults: message is SequencerInput.Applied);
     }
 

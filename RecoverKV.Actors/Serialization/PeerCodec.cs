@@ -70,6 +70,8 @@ public static class PeerCodec
                 writer.Int(HeartbeatField.Version, m.Version);
                 writer.Bool(HeartbeatField.WantsSurvey, m.WantsSurvey);
                 writer.Int(HeartbeatField.Exclusion, (long)m.Exclusion);
+                writer.Bool(HeartbeatField.OffersShortLease, m.OffersShortLease);
+                writer.Int(HeartbeatField.Rest, m.Rest.Ticks);
                 break;
             case HeartbeatAck m:
                 writer.Int(HeartbeatAckField.Round, m.Round);
@@ -86,21 +88,31 @@ public static class PeerCodec
                 writer.Int(HeartbeatAckField.MarkSlice, (long)m.Mark.Slice);
                 writer.Int(HeartbeatAckField.Version, m.Version);
                 writer.Int(HeartbeatAckField.LeadCost, m.LeadCost.Ticks);
+                writer.Bool(HeartbeatAckField.UsesShortLease, m.UsesShortLease);
+                writer.Bool(HeartbeatAckField.MayRest, m.MayRest);
                 break;
             case ReadIndexRequest m:
                 writer.Int(ReadIndexRequestField.Run, m.Run);
                 writer.Int(ReadIndexRequestField.Number, m.Number);
+                writer.Int(ReadIndexRequestField.Clock, m.Clock.Ticks);
+                writer.Int(ReadIndexRequestField.Lease, m.Lease.Ticks);
                 break;
             case ReadIndexReply m:
                 writer.Int(ReadIndexReplyField.Run, m.Run);
                 writer.Int(ReadIndexReplyField.Number, m.Number);
                 writer.Int(ReadIndexReplyField.Index, m.Index.Value);
+                writer.Int(ReadIndexReplyField.Clock, m.Clock.Ticks);
+                writer.Int(ReadIndexReplyField.Lease, m.Lease.Ticks);
                 break;
             case Probe m:
                 writer.Int(ProbeField.Number, m.Number);
+                writer.Int(ProbeField.Clock, m.Clock.Ticks);
                 break;
             case ProbeReply m:
                 writer.Int(ProbeReplyField.Number, m.Number);
+                writer.Int(ProbeReplyField.Clock, m.Clock.Ticks);
+                writer.Int(ProbeReplyField.Sync, m.Sync.Ticks);
+                writer.Int(ProbeReplyField.Pause, m.Pause.Ticks);
                 break;
             case Forward m:
                 var field = m.Request is ForwardedWrites ? ForwardField.Writes : ForwardField.Question;
@@ -214,6 +226,8 @@ public static class PeerCodec
             Version = (int)f[HeartbeatField.Version],
             WantsSurvey = f[HeartbeatField.WantsSurvey] != 0,
             Exclusion = (Exclusion)f[HeartbeatField.Exclusion],
+            OffersShortLease = f[HeartbeatField.OffersShortLease] != 0,
+            Rest = new TimeSpan(f[HeartbeatField.Rest]),
         },
         "h" => new HeartbeatAck(
             f.Epoch, f[HeartbeatAckField.Round], f[HeartbeatAckField.Run], new TimeSpan(f[HeartbeatAckField.Clock]),
@@ -226,12 +240,30 @@ public static class PeerCodec
             (int)f[HeartbeatAckField.Version])
         {
             LeadCost = new TimeSpan(f[HeartbeatAckField.LeadCost]),
+            UsesShortLease = f[HeartbeatAckField.UsesShortLease] != 0,
+            MayRest = f[HeartbeatAckField.MayRest] != 0,
         },
-        "R" => new ReadIndexRequest(f.Epoch, f[ReadIndexRequestField.Run], f[ReadIndexRequestField.Number]),
+        "R" => new ReadIndexRequest(f.Epoch, f[ReadIndexRequestField.Run], f[ReadIndexRequestField.Number])
+        {
+            Clock = new TimeSpan(f[ReadIndexRequestField.Clock]),
+            Lease = new TimeSpan(f[ReadIndexRequestField.Lease]),
+        },
         "r" => new ReadIndexReply(
-            f.Epoch, f[ReadIndexReplyField.Run], f[ReadIndexReplyField.Number], new Uid(f[ReadIndexReplyField.Index])),
-        "P" => new Probe(f.Epoch, f[ProbeField.Number]),
-        "p" => new ProbeReply(f.Epoch, f[ProbeReplyField.Number]),
+            f.Epoch, f[ReadIndexReplyField.Run], f[ReadIndexReplyField.Number], new Uid(f[ReadIndexReplyField.Index]))
+        {
+            Clock = new TimeSpan(f[ReadIndexReplyField.Clock]),
+            Lease = new TimeSpan(f[ReadIndexReplyField.Lease]),
+        },
+        "P" => new Probe(f.Epoch, f[ProbeField.Number])
+        {
+            Clock = new TimeSpan(f[ProbeField.Clock]),
+        },
+        "p" => new ProbeReply(f.Epoch, f[ProbeReplyField.Number])
+        {
+            Clock = new TimeSpan(f[ProbeReplyField.Clock]),
+            Sync = new TimeSpan(f[ProbeReplyField.Sync]),
+            Pause = new TimeSpan(f[ProbeReplyField.Pause]),
+        },
         "W" or "w" when f.Forwarded is null => throw new FormatException("A forwarded message is empty."),
         "W" => new Forward(f.Epoch, f.Forwarded),
         "w" => new ForwardReply(f.Epoch, (Forwarded)f.Forwarded),

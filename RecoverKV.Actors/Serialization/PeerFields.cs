@@ -6,7 +6,7 @@ internal static class PeerFields
     // Every message begins with its header. The epoch follows, except in a control message and in Hello.
     public const int HeaderField = 1, EpochField = 2, ControlField = 2;
 
-    public const int HighestField = HeartbeatAckField.LeadCost;
+    public const int HighestField = HeartbeatAckField.MayRest;
 
     public static class AppendField
     {
@@ -26,33 +26,35 @@ internal static class PeerFields
     public static class HeartbeatField
     {
         public const int Round = 3, Committed = 4, LeaseRun = 5, LeaseFrom = 6, AgreedAt = 7, AgreedDigest = 8,
-            AgreedRound = 9, AgreedSlice = 10, Slice = 11, Version = 12, WantsSurvey = 13, Exclusion = 14;
+            AgreedRound = 9, AgreedSlice = 10, Slice = 11, Version = 12, WantsSurvey = 13, Exclusion = 14,
+            OffersShortLease = 15, Rest = 16;
     }
 
     public static class HeartbeatAckField
     {
         public const int Round = 3, Run = 4, Clock = 5, Contiguous = 6, Highest = 7, CutOff = 8, TicksLate = 9,
-            Lacks = 10, MarkAt = 11, MarkDigest = 12, MarkRound = 13, MarkSlice = 14, Version = 15, LeadCost = 16;
+            Lacks = 10, MarkAt = 11, MarkDigest = 12, MarkRound = 13, MarkSlice = 14, Version = 15, LeadCost = 16,
+            UsesShortLease = 17, MayRest = 18;
     }
 
     public static class ReadIndexRequestField
     {
-        public const int Run = 3, Number = 4;
+        public const int Run = 3, Number = 4, Clock = 5, Lease = 6;
     }
 
     public static class ReadIndexReplyField
     {
-        public const int Run = 3, Number = 4, Index = 5;
+        public const int Run = 3, Number = 4, Index = 5, Clock = 6, Lease = 7;
     }
 
     public static class ProbeField
     {
-        public const int Number = 3;
+        public const int Number = 3, Clock = 4;
     }
 
     public static class ProbeReplyField
     {
-        public const int Number = 3;
+        public const int Number = 3, Clock = 4, Sync = 5, Pause = 6;
     }
 
     public static class ForwardField

@@ -38,6 +38,9 @@ internal sealed class StateMachine : IStateMachine
     public bool IsPaused => _state.IsPaused;
 
     /// <inheritdoc/>
+    public bool IsIdle => Watches.Count == 0 && _state.Leases.Count == 0 && _state.History.IsSwept;
+
+    /// <inheritdoc/>
     public StateUsage Usage => new(
         _state.Bytes, _state.FileBytes, _state.Compacted == _state.Revision ? _state.History.KeptBytes : 0,
         _state.AppliedBytes, _state.Keys.HistoryBytes);

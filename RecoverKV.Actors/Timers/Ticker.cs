@@ -42,12 +42,15 @@ internal sealed class Ticker
     /// <summary>Whether ticks come at the longer interval.</summary>
     public bool IsIdle { get; private set; }
 
+    /// <summary>Whether the next tick is the one of <see cref="Rest"/>.</summary>
+    public bool IsResting { get; private set; }
+
     /// <summary>There is work.</summary>
     public void Work(TimeSpan now)
     {
         _workedAt = now;
         if (!IsIdle) return;
-        IsIdle = false;
+        IsIdle = IsResting = false;
         Start(_interval);
     }
 
@@ -56,11 +59,18 @@ internal sealed class Ticker
     /// <param name="isSettled">Whether nothing waits for the next tick.</param>
     public void Review(TimeSpan now, bool isSettled)
     {
-        if (!isSettled) Work(now);
+        if (!isSettled || IsResting) Work(now);
         if (IsIdle || now - _workedAt < IdleAfter || _idleInterval <= Interval) return;
         IsIdle = true;
         // The first of these ticks is not late for whatever the last short one found not yet due.
         _timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, Interval, _idleInterval);
+    }
+
+    /// <summary>R18: no tick is needed for this time, unless there is work.</summary>
+    public void Rest(TimeSpan time)
+    {
+        IsIdle = IsResting = true;
+        Start(time > _interval ? time : _interval);
     }
 
     private void Start(TimeSpan interval) => _timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, interval);

@@ -26,6 +26,9 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     /// its turn after a time slice.</summary>
     internal bool IsTimeSliced { get; set; }
 
+    /// <summary>Runs the strand in place of the thread pool.</summary>
+    internal Action<IThreadPoolWorkItem>? Scheduler { get; set; } = schedule;
+
     /// <summary>Queues a work item to run after all earlier ones.</summary>
     internal void Execute(IThreadPoolWorkItem run)
     {
@@ -54,8 +57,8 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
 
     private void Schedule()
     {
-        if (schedule is null) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        else schedule(this);
+        if (Scheduler is not { } run) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        else run(this);
     }
 
     private void Work(Func<bool>? isWanted)

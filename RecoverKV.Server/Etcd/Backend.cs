@@ -47,6 +47,9 @@ internal sealed class Backend(NodeStore own)
     /// <summary>The settings of the node.</summary>
     public NodeSettings Settings => own.Settings;
 
+    /// <summary>Cancelled when the calls that wait should go to another node.</summary>
+    public CancellationToken Stopping { get; init; }
+
     /// <summary>Counts the calls and connections.</summary>
     public NodeMetrics Metrics => own.Metrics;
 
@@ -60,6 +63,9 @@ internal sealed class Backend(NodeStore own)
     /// etcd's Go client for good, so it is said only when it is true.</summary>
     public RpcException Unavailable =>
         own.Progress is { LacksSequencer: true } ? EtcdErrors.NoLeader : EtcdErrors.TimedOut;
+
+    /// <summary>Whether the node waits for its disk.</summary>
+    public bool WaitsForDisk => own.Progress?.DiskWait > TimeSpan.FromSeconds(1);
 
     /// <summary>Checks passwords, tokens and access rules.</summary>
     public Logins Logins => LazyInitializer.EnsureInitialized(ref field, () => new Logins(this));
@@ -176,6 +182,12 @@ internal sealed class Backend(NodeStore own)
             cancellation.ThrowIfCancellationRequested();
             // Its last writes were answered without being applied here.
             if (own.Progress is { HasLeft: true }) throw EtcdErrors.Stopped;
+            if (own.Progress is { MayLag: true } && principal != Principal.Node)
+            {
+                await PauseAsync(since, ReadTimeout, cancellation);
+                continue;
+            }
+
             var page = await own.Gateway.ScanAsync(principal, request);
             switch (page?.Status)
             {

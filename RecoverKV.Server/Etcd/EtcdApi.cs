@@ -23,7 +23,7 @@ internal sealed class EtcdApi
 
     public EtcdApi(NodeStore node, MetricsExport? metrics, CancellationToken stopping)
     {
-        _backend = new Backend(node);
+        _backend = new Backend(node) { Stopping = stopping };
         var wrongPort = WrongPort.MessageForHttp(PortName, node.Settings);
         (_grpc, _routes) = (new GrpcRoutes(wrongPort), new Routes(wrongPort));
         var maintenance = new MaintenanceService(_backend);

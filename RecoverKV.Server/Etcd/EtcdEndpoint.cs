@@ -17,13 +17,19 @@ namespace RecoverKV.Server.Etcd;
 /// restarts of the node within the process.</summary>
 internal sealed class EtcdEndpoint : IAsyncDisposable
 {
+    private const long MaxHoldMilliseconds = 60_000;
+
     private readonly NodeStore _node;
     private readonly EtcdApi _api;
     private readonly WebServer _server;
 
     private EtcdEndpoint(NodeStore node, Action<LoggedEvent> log, MetricsExport? metrics)
     {
-        (_node, _server) = (node, new WebServer(EtcdApi.PortOf(node, log) with { OnConnection = ServeAsync }));
+        var port = EtcdApi.PortOf(node, log) with { OnConnection = ServeAsync };
+        // A node that takes longer, as for a state transfer, must still report its status and serve other spaces.
+        var end = Environment.TickCount64 + MaxHoldMilliseconds;
+        port = port with { HoldsConnections = () => Environment.TickCount64 < end && node.IsArriving };
+        (_node, _server) = (node, new WebServer(port));
         _api = new EtcdApi(node, metrics, _server.Stopping);
     }
 
@@ -43,12 +49,13 @@ internal sealed class EtcdEndpoint : IAsyncDisposable
     {
         var (endpoint, domain) = (new EtcdEndpoint(node, log, metrics), $".{node.Settings.Etcd.SpaceDomain}");
         await endpoint._server.StartAsync(
-            HalfClose.ExceptForLocks(http => spaces is not null && Select(http, spaces) is { } space
-                ? spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)
-                : spaces is not null && node.Settings.Pool.IsSpare ? spaces.Calls.ServeDefaultAsync(http, endpoint._api)
-                : endpoint._api.ServeAsync(http)),
-            endpoint);
+            HalfClose.ExceptForLocks(WaitingCall.ElsewhereWhenDraining(node, RouteAsync)), endpoint);
         return endpoint;
+
+        Task RouteAsync(HttpContext http) => spaces is not null && Select(http, spaces) is { } space
+            ? spaces.Calls.ServeAsync(space, SpaceApi.Etcd, http)
+            : spaces is not null && node.Settings.Pool.IsSpare ? spaces.Calls.ServeDefaultAsync(http, endpoint._api)
+            : endpoint._api.ServeAsync(http);
 
         string? Select(HttpContext http, KeySpaces pool) => (domain == "." ? null : SpaceOf(http, domain))
             ?? (pool.Host.ForwardsDefault && http.Request.Path != "/metrics" ? Client.SpaceName.Default : null);

@@ -31,7 +31,8 @@ internal sealed class Probes(NodeStore node)
 
     private async Task ReadyAsync(HttpContext http) => await RespondAsync(
         http,
-        await StatusAsync() is not { } status ? NoStatus
+        node.IsDraining ? NodeStore.ShuttingDown
+        : await StatusAsync() is not { } status ? NoStatus
         : http.Request.Query.ContainsKey("spare") && status.Figures is not null ? Readiness.WhyNotRebuilt(status)
         : Readiness.WhyNotReady(status));
 

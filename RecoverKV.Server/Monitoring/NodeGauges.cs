@@ -118,6 +118,8 @@ internal sealed class NodeGauges
         Add("disk.used", "By", "The size of the data directory.", (_, f) => f.DiskQuota > 0 ? f.DiskBytes : null);
         Add("disk.quota", "By", "The size at which writes that add data are rejected.",
             (_, f) => f.DiskQuota > 0 ? f.DiskQuota : null);
+        Add("journal.wait", "s", "For how long the journal has been waiting for the disk.",
+            (_, _) => _node.Progress?.DiskWait.TotalSeconds);
         Add("full", null, "Whether the node has no space for more data.", (_, f) => Flag(f.IsFull));
         Add("checkpoint.age", "s", "The time since the node's last checkpoint.",
             (_, f) => f.CheckpointAge?.TotalSeconds);

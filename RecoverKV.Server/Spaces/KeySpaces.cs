@@ -78,6 +78,9 @@ internal sealed class KeySpaces : ISpaceRouter, IAsyncDisposable
     public Task<PoolReply> HandleAsync(PoolRequest request, Principal principal, string origin) =>
         Task.Run(async () => (await _commands.HandleAsync(request.Body, principal, origin)).To(request));
 
+    /// <inheritdoc cref="SpaceCalls.DrainAsync"/>
+    public Task DrainAsync() => _calls.IsValueCreated || Host.LocatedAt > 0 ? Calls.DrainAsync() : Task.CompletedTask;
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

@@ -21,6 +21,8 @@ namespace RecoverKV.Server.Store;
 /// </summary>
 internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = null) : IAsyncDisposable
 {
+    public const string ShuttingDown = "this node is shutting down; use another one";
+
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _standing = new();
     private bool _isDisposed;
@@ -61,6 +63,13 @@ internal sealed class NodeStore(NodeSettings settings, NodeMetrics? metrics = nu
 
     /// <summary>Whether the node has started, and has not ended since.</summary>
     public bool IsRunning => _current is { Completion.IsCompleted: false };
+
+    /// <summary>Whether the node sends its clients to others, because it is about to stop.</summary>
+    public bool IsDraining { get; set; }
+
+    /// <summary>Whether the replica has yet to serve for the first time, while others may.</summary>
+    public bool IsArriving => Progress is null or { HasServed: false, CutOff.IsCancellationRequested: false }
+        && !IsOutside && View?.Learners.Any(node => node.Node == Settings.Self.Node.Name && !node.IsObserver) != true;
 
     /// <summary>Completes with the first run.</summary>
     public Task Started => _started.Task;

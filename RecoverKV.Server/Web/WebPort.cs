@@ -36,6 +36,9 @@ internal sealed record WebPort(string Name, string Host, int Port, string Remedy
     /// certificate that is presented must be valid in any case.</summary>
     public bool ChecksCertificates { get; init; }
 
+    /// <summary>Whether a new HTTP/2 connection must wait, because gRPC's balancers use every open one.</summary>
+    public Func<bool> HoldsConnections { get; init; } = static () => false;
+
     /// <summary>Sets the front's other limits and options.</summary>
     public Action<KestrelServerOptions> Configure { get; init; } = static _ => { };
 

@@ -87,6 +87,7 @@ internal sealed class WebServer(WebPort port) : IAsyncDisposable
             listen.Use(next => connection => PlainHttp2.RunAsync(connection, next, Stopping));
         }
 
+        listen.Use(next => connection => BalancedConnections.RunAsync(connection, next, port, Stopping));
         listen.Use(next => connection => port.OnConnection(connection, next));
     }
 }

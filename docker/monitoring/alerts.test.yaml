@@ -326,6 +326,22 @@ tests:
         exp_samples:
           - { labels: '{alertname="RecoverKVJournalSyncSlow"}', value: 1 }
 
+  - name: a disk hangs
+    interval: 1m
+    input_series:
+      - series: up{job="recoverkv", instance="a"}
+        values: 1x15
+      - series: recoverkv_journal_wait_seconds{job="recoverkv", instance="a"}
+        values: 2x5 30+60x9
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="RecoverKVDiskHung"}', value: 1 }
+
   - name: the quotas fill up
     interval: 1m
     input_series:

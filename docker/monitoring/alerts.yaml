@@ -145,6 +145,15 @@ groups:
           action: Move other I/O off the node's disk, or give it a faster one. It delays writes while it is in-sync.
           runbook: docs/operate/deploy.md#requirements
 
+      # A sync that never ends is in no histogram.
+      - alert: RecoverKVDiskHung
+        expr: recoverkv_journal_wait_seconds > 10
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of {{ $labels.instance }} has not completed a sync for {{ $value | humanizeDuration }}.
+          action: Check the node's volume and its kernel log. The others go on without it while they are a majority.
+          runbook: docs/operate/deploy.md#requirements
+
       - alert: RecoverKVMemoryNearlyFull
         expr: recoverkv_memory_used_bytes / recoverkv_memory_quota_bytes > 0.8
         for: 10m

@@ -19,8 +19,13 @@ internal static class MutationSearch
     /// <summary>A mistake that no seed up to this one meets is not found.</summary>
     public const int LastSeed = 3000;
 
+    /// <summary>The bugs that only cost time within the bounds of the properties. Specs in simulated time find
+    /// them.</summary>
+    public static IReadOnlyList<InjectedBugs> OfTiming { get; } =
+        [InjectedBugs.HoldUpIgnored, InjectedBugs.TurnsIgnored, InjectedBugs.OwnPauseIsSilence];
+
     public static IReadOnlyList<InjectedBugs> All { get; } =
-        [.. Enum.GetValues<InjectedBugs>().Where(m => m != InjectedBugs.None)];
+        [.. Enum.GetValues<InjectedBugs>().Where(m => m != InjectedBugs.None).Except(OfTiming)];
 
     /// <returns>Null if no seed meets it.</returns>
     public static FoundMistake? Find(InjectedBugs mistake, int threads)
@@ -79,6 +84,14 @@ internal static class MutationSearch
         InjectedBugs.NoWaitAfterSequencerEnded => IsFrequent(Faults.SequencerCrash, run),
         InjectedBugs.KeepAliveWithoutLease => run.Coordination.Leases
             && IsFrequent(Faults.Succession | Faults.Partition | Faults.Pause | Faults.MailboxStall, run),
+        InjectedBugs.CampaignTimeFixed => run.LastingDelays.Sync > run.Options.Lease,
+        InjectedBugs.LeaseTimeFixed => run.LastingDelays.RoundTrip > TimeSpan.Zero,
+        InjectedBugs.ShortLeaseOutlastsGrantor => run.Options.ShortLease >= run.Options.Lease,
+        InjectedBugs.RestCountsAsLease or InjectedBugs.RestNeverEnds => run.Options.RestInterval > TimeSpan.Zero,
+        InjectedBugs.CheckpointBeforeJournal => run.MeanBetweenCheckpoints.TotalMilliseconds is > 0 and <= 500
+            && (run.MaxDiskDelay.TotalMilliseconds > 5 || run.Faults.HasFlag(Faults.DiskStall))
+            && IsFrequent(Faults.Crash | Faults.CrashMany | Faults.FailedWrite, run),
+        InjectedBugs.InSyncCandidatesOnly => run.HasLastingFaults,
         _ => true,
     };
 

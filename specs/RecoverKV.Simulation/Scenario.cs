@@ -22,9 +22,31 @@ public sealed record Scenario
     /// changing members.</summary>
     public bool HasFronts => Seed % 16 == 0 || Seed % 32 is >= 18 and <= 23;
 
+    /// <summary>Whether some processes use only long leases and never rest, as those of 0.3.0 do.</summary>
+    public bool HasOlderNodes => new Prng(Seed ^ 0x01DE).Chance(0.2);
+
     /// <summary>Whether only a majority is healed at first; see <see cref="Cluster.LastingFaults"/>.</summary>
     public bool HasLastingFaults =>
         Machines > 1 && Faults is not (Faults.None or Faults.SlowNode) && new Prng(Seed ^ 0x1A58).Chance(0.5);
+
+    /// <summary>How long the syncs, the round trips or the recurring pauses of that majority take.</summary>
+    public (TimeSpan Sync, TimeSpan RoundTrip, TimeSpan Pause) LastingDelays
+    {
+        get
+        {
+            var (random, none) = (new Prng(Seed ^ 0x510E), TimeSpan.Zero);
+            var delay = Options.Lease * random.OneOf(0.5, 1.2, 2, 4);
+            return random.Below(24) switch
+            {
+                _ when !HasLastingFaults => default,
+                0 => (delay, none, none),
+                1 => (none, delay, none),
+                2 => (delay, delay, none),
+                3 => (none, none, delay),
+                _ => default,
+            };
+        }
+    }
 
     /// <summary>Whether the ordinary delays are small enough to tell a slow node from the others.</summary>
     public bool IsQuiet { get; init; }
@@ -111,7 +133,7 @@ public sealed record Scenario
     public required ProtocolOptions Options { get; init; }
 
     /// <summary>The bound of the liveness property.</summary>
-    public TimeSpan Recovery => TimeSpan.FromSeconds(10) + 30 * Options.Lease + 60 * MaxDelay;
+    public TimeSpan Recovery => TimeSpan.FromSeconds(10) + 30 * Options.Lease + 60 * MaxDelay + 100 * LastingDelay;
 
     /// <summary>How long it may take to fetch so many entries, in chunks as small as they are drawn.</summary>
     public TimeSpan FetchTime(long entries)
@@ -121,7 +143,9 @@ public sealed record Scenario
     }
 
     /// <summary>How long it may take to ask for one part, and to write it.</summary>
-    public TimeSpan PartTime => 2 * MaxDelay + MaxDiskDelay;
+    public TimeSpan PartTime => 2 * MaxDelay + MaxDiskDelay + LastingDelay;
+
+    public TimeSpan LastingDelay => LastingDelays.Sync + LastingDelays.RoundTrip + 2 * LastingDelays.Pause;
 
     // Few kinds in one run meet each other more often than all of them would; and some do what they can only by
     // themselves.
@@ -271,7 +295,25 @@ public sealed record Scenario
             };
         }
 
+        // With tiny batches, the sequencer's own requests are more than such a majority can commit.
+        if (scenario.LastingDelay > TimeSpan.Zero)
+        {
+            var batches = scenario.Options with { BatchRequests = 512, BatchBytes = 16 * 1024 };
+            scenario = scenario with { Options = batches with { WaitingRequests = 1000, WaitingBytes = 1_000_000 } };
+        }
+
         var ordinary = TimeSpan.FromMilliseconds(10) + scenario.MaxDelay + scenario.MaxDiskDelay;
-        return scenario with { Options = scenario.Options with { ToleratedDelay = factor * ordinary } };
+        var (random, lease) = (new Prng(scenario.Seed ^ 0x5407), scenario.Options.Lease);
+        return scenario with
+        {
+            Options = scenario.Options with
+            {
+                ToleratedDelay = factor * ordinary,
+                ShortLease = lease * random.OneOf(0, 0.02, 0.1, 0.1, 0.5, 1),
+                DropAfter = ordinary * random.OneOf(0, 1.5, 3, 3),
+                RestInterval = lease * (scenario.IsQuiet ? 0 : random.OneOf(0, 0, 2)),
+                RestAfter = lease * random.OneOf(0, 0.01, 0.1),
+            },
+        };
     }
 }

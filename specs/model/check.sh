@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Checks protocol.pml exhaustively, then checks that each injected bug violates it. Needs spin and gcc.
-# Usage: specs/model/check.sh [EPOCHS UIDS LEARNER [BUG ASSERTION]]    (default: all searches below)
+# Checks the models exhaustively, then checks that each injected bug violates them. Needs spin and gcc.
+# Usage: specs/model/check.sh [leases | EPOCHS UIDS LEARNER [BUG ASSERTION]]    (default: all searches below)
 # A search that fails leaves its files, and a trace if there is one. MODEL_TIMEOUT limits each search, in seconds.
 set -euo pipefail
 work=$(mktemp -d)
-cp "$(dirname "$0")/protocol.pml" "$work"
+cp "$(dirname "$0")"/*.pml "$work"
+model=protocol.pml
 cd "$work"
 
 fail() {
@@ -17,15 +18,16 @@ fail() {
 search() {
   local bug=${4:-None} expected=${5:-} optimize=-O2 violated
   local name="EPOCHS=$1 UIDS=$2 LEARNER=$3 BUG=$bug"
+  [ "$model" = protocol.pml ] || name="$model BUG=$bug"
   local defines=("-DEPOCHS=$1" "-DUIDS=$2" "-DLEARNER=$3" "-DBUG=$bug")
   # A bug is found so soon that compiling takes longer than the search.
   [ "$bug" = None ] || optimize=-O0
-  spin "${defines[@]}" -a protocol.pml
+  spin "${defines[@]}" -a "$model"
   gcc "$optimize" -w -DSAFETY -DNOREDUCE -DNOFAIR -DMEMLIM=4000 -o pan pan.c
-  timeout "${MODEL_TIMEOUT:-1200}" ./pan -n -m10000 -w22 > pan.out || fail "$name: pan failed or timed out"
+  timeout "${MODEL_TIMEOUT:-1200}" ./pan -n -m200000 -w22 > pan.out || fail "$name: pan failed or timed out"
   violated=$(sed -n 's/^pan:1: assertion violated \([A-Za-z]*\).*/\1/p' pan.out)
   if [ "$violated" != "$expected" ]; then
-    [ -z "$violated" ] || spin "${defines[@]}" -t -p -g -w protocol.pml > trace.txt || true
+    [ -z "$violated" ] || spin "${defines[@]}" -t -p -g -w "$model" > trace.txt || true
     fail "$name: expected ${expected:-no violation}, got ${violated:-no violation}"
   fi
   # pan exits with 0 even if it has reached its limit of depth or memory.
@@ -36,9 +38,20 @@ search() {
   echo "ok - $name: $(awk '/states, stored/ { print $1 }' pan.out) states${expected:+, violates $expected}"
 }
 
-if [ $# -gt 0 ]; then
+leases() {
+  local model=leases.pml bug
+  search 0 0 0
+  for bug in PromiseUnderLease ShortLeaseNeverEnds ShortLeaseOutlastsGrantor {Short,Long}LeaseNotAwaited; do
+    search 0 0 0 "$bug" noLease
+  done
+}
+
+if [ "${1:-}" = leases ]; then
+  leases
+elif [ $# -gt 0 ]; then
   search "$@"
 else
+  leases
   search 4 2 0
   search 3 1 1
   search 4 0 1

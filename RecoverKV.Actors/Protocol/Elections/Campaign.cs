@@ -1,3 +1,6 @@
+using RecoverKV.Actors.Protocol.Elections;
+using RecoverKV.Actors.Protocol.Sequencing;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>Why a replica wants a new view.</summary>
@@ -12,6 +15,9 @@ internal sealed record ElectionPurpose(
 {
     /// <summary>The nodes that were wanted in the first attempt. Later attempts leave out those that failed.</summary>
     public NodeId[] FirstWanted { get; } = Wanted ?? [];
+
+    /// <summary>R5: the lease time that the sequencer has found to fit its heartbeat rounds, if any.</summary>
+    public TimeSpan? Lease { get; init; }
 }
 
 /// <summary>
@@ -20,7 +26,7 @@ internal sealed record ElectionPurpose(
 /// </summary>
 internal sealed class Campaign(
     ProtocolContext context, ReplicaLog log, Leadership leadership, Epoch epoch, ElectionPurpose purpose,
-    NodeId[] nodes, CampaignFailures failures)
+    NodeId[] nodes, CampaignFailures failures, QuorumDelay delay)
 {
     private readonly ProtocolOptions _options = context.Options;
     private readonly TimeSpan _startedAt = context.Now;
@@ -30,6 +36,7 @@ internal sealed class Campaign(
     private readonly HashSet<MemberId> _accepted = [];
     private TimeSpan _progressAt = context.Now;
     private TimeSpan _sentAt = context.Now;
+    private TimeSpan? _majorityAt;
 
     // Set with Base, when the promises suffice.
     private Synchronize? _synchronize;
@@ -87,14 +94,21 @@ internal sealed class Campaign(
     public IEnumerable<NodeId> Responsive =>
         (_view is not null ? _accepted : Promises.Keys).Select(member => member.Node);
 
+    /// <summary>For how long it has been running.</summary>
+    public TimeSpan Age => context.Now - _startedAt;
+
     private int Majority => _members.Length / 2 + 1;
 
     /// <summary>Time has passed: checks the timeouts, and repeats unanswered requests.</summary>
     public void Tick()
     {
         // A sequencer that continues holds up the waiting writes, and can retry without the members that are silent.
-        if (context.Now - _progressAt > (ContinuesTenure ? _options.CampaignTimeout / 2 : _options.CampaignTimeout))
-            (Failure, HasTimedOut) = ("no progress", true);
+        var limit = ContinuesTenure ? _options.CampaignTimeout / 2 : _options.CampaignTimeout;
+        // The longest step is a request, a fetch and a sync that waits for another one. A sync may never end, so its
+        // part has a bound, which doubles with each failure.
+        var most = delay.Proven + _options.CampaignTimeout * (2 << Math.Min(failures.Timeouts, 16));
+        if (!context.HasBug(InjectedBugs.CampaignTimeFixed)) limit += 3 * Times.Min(delay.WithSync, most);
+        if (context.Now - _progressAt > limit && !delay.WasPaused) (Failure, HasTimedOut) = ("no progress", true);
         else if (Base is null) ChooseDonor();
         else if (_view is null) CreateView();
         if (Failure is null && context.Now - _sentAt >= _options.ResendInterval) SendRequests();
@@ -112,8 +126,7 @@ internal sealed class Campaign(
     public void OnSynchronized(MemberId from, Uid contiguous)
     {
         if (_synchronize is null || _view is not null || !_targets.Contains(from)) return;
-        if (contiguous > _synchronized.GetValueOrDefault(from) || contiguous == _synchronize.Target)
-            _progressAt = context.Now;
+        if (!_synchronized.TryGetValue(from, out var before) || contiguous > before) _progressAt = context.Now;
         _synchronized[from] = contiguous;
         CreateView();
     }
@@ -121,9 +134,7 @@ internal sealed class Campaign(
     /// <summary>A replica has the view on disk.</summary>
     public void OnAccepted(MemberId from)
     {
-        if (_view is null) return;
-        _accepted.Add(from);
-        _progressAt = context.Now;
+        if (_view is not null && _accepted.Add(from)) _progressAt = context.Now;
     }
 
     // Sends the request of the current phase to those that have not answered it.
@@ -225,11 +236,21 @@ internal sealed class Campaign(
         var longest = Times.Max(_options.ResendInterval, _options.CampaignTimeout / 3);
         var isRetry = failures.Synchronizations > 0;
         var wait = isRetry ? longest : Times.Min(_options.ResendInterval * (1 + Purpose.JoinDelay), longest);
-        var expected = Purpose.Handover > Epoch.Zero ? newest.InSync
+        var expected = Purpose.Handover > Epoch.Zero ? newest.InSync.Union(Purpose.Wanted ?? [])
             : Purpose is { Change: not null, Wanted: { } wanted } ? wanted.Union(newest.InSync)
             : Purpose.Wanted
                 ?? newest.Members.Select(member => member.Node).Where(node => isRetry || node != newest.Sequencer);
-        return context.Now - _startedAt < wait && !expected.All(HasPromised);
+        return !expected.All(HasPromised) && WaitsForRest(_startedAt, wait);
+    }
+
+    // The wait begins when a majority has responded, and is longer if that was slow. Otherwise each view change of an
+    // overloaded cluster would lose a member, and so cause the next one.
+    private bool WaitsForRest(TimeSpan askedAt, TimeSpan wait)
+    {
+        var since = _majorityAt ??= context.Now;
+        if (context.Now - since >= wait + Times.Min(since - askedAt, _options.CampaignTimeout)) return false;
+        _progressAt = context.Now;
+        return true;
     }
 
     // R11: a wanted node's new incarnation takes the place of its old one.
@@ -239,7 +260,7 @@ internal sealed class Campaign(
 
     private void BeginSynchronizing(Synchronize synchronize)
     {
-        (_synchronize, _synchronizingSince) = (synchronize, context.Now);
+        (_synchronize, _synchronizingSince, _majorityAt) = (synchronize, context.Now, null);
         var promised = _members.Where(CanVote).ToArray();
         var wanted = promised
             .Where(member => member == context.Self || Purpose.Wanted?.Contains(member.Node) != false).ToArray();
@@ -255,10 +276,8 @@ internal sealed class Campaign(
         // R15: a learner becomes a member only together with being in-sync.
         if (from.Members.Length > 0 && !_members.All(m => from.HasMember(m.Node) || ready.Contains(m))) return;
         // The other targets get a moment, so that a single view admits them all.
-        if (ready.Length < _targets.Length && context.Now - _synchronizingSince < _options.ResendInterval) return;
+        if (ready.Length < _targets.Length && WaitsForRest(_synchronizingSince, _options.ResendInterval)) return;
         var history = from.HistoryWith(Epoch, last.Next, TrimPoint(from));
-        // A shorter lease time needs an election for which a majority has waited out the longer one.
-        var hasWaited = !ContinuesTenure && Purpose.Handover == Epoch.Zero;
         _view = new View
         {
             Epoch = Epoch,
@@ -269,12 +288,28 @@ internal sealed class Campaign(
             History = history,
             TrimmedAt = history[0].FirstUid > from.History.FirstOrDefault().FirstUid ? from.Epoch : from.TrimmedAt,
             Cluster = from.Cluster != Guid.Empty ? from.Cluster : _options.NewCluster,
-            Lease = hasWaited ? _options.Lease : Times.Max(_options.Lease, log.LeaseTimeOf(from)),
+            Lease = LeaseTimeAfter(from),
             FrameSize = Math.Max(from.FrameSize, _options.FrameSize),
             Roster = _roster,
         };
         _progressAt = context.Now;
         SendRequests();
+    }
+
+    // R5: a shorter lease time needs an election for which a majority has waited out the longer one, or the promises
+    // of all that may hold a lease.
+    private TimeSpan LeaseTimeAfter(View previous)
+    {
+        // This campaign has taken two round trips, which bounds a measurement that a late message has spoiled.
+        var measured = LeaseFit.RoundTrips * delay.RoundTripUpTo(Age / 2);
+        var wanted = context.HasBug(InjectedBugs.LeaseTimeFixed)
+            ? _options.Lease
+            : Times.Max(_options.Lease, Times.Max(measured, Purpose.Lease));
+        var mayShorten = ContinuesTenure
+            ? Purpose.Lease is not null && previous.Epoch == leadership.LedEpoch
+                && previous.Members.Where(previous.IsInSync).All(CanVote)
+            : Purpose.Handover == Epoch.Zero;
+        return mayShorten ? wanted : Times.Max(wanted, log.LeaseTimeOf(previous));
     }
 
     // R7: up to this uid every member has the committed entries, so no epoch history is needed below it. Only the

@@ -1,4 +1,7 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Elections;
+using RecoverKV.Actors.Protocol.Reads;
+using RecoverKV.Actors.Protocol.Replication;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -7,7 +10,7 @@ namespace RecoverKV.Actors.Protocol;
 /// thread-safe.</summary>
 internal sealed class Election(
     ProtocolContext context, ServiceState service, ReplicaLog log, ElectionTimer timer, Diagnostics diagnostics,
-    Leadership leadership, Voter voter)
+    Leadership leadership, Voter voter, QuorumDelay delay, ShortLeaseGrants grants, Rest rest)
 {
     private readonly ProtocolOptions _options = context.Options;
 
@@ -16,6 +19,7 @@ internal sealed class Election(
     private Campaign? _campaign;
 
     private CampaignFailures _failures;
+    private TimeSpan _failedAt = Times.Never;
 
     // The highest epoch that any replica is known to have promised.
     private Epoch _highestSeen;
@@ -35,6 +39,11 @@ internal sealed class Election(
     /// <summary>When this node's latest tenure began.</summary>
     public TimeSpan ElectedAt { get; private set; }
 
+    // R18: a node may have hundreds of replicas without a quorum.
+    private TimeSpan BackOff => _options.Campaigns is null
+        ? TimeSpan.Zero
+        : Times.Min((context.Now - timer.LastHeartbeat) / 8, _options.Lease);
+
     private Epoch NextEpoch => Epoch.Max(log.Promised.Epoch, _highestSeen).Next;
 
     // A canvass may go by this view or the accepted one, because a shown view may have no effect on an election. A
@@ -52,19 +61,21 @@ internal sealed class Election(
     /// <summary>Time has passed.</summary>
     public void Tick()
     {
-        if (_canvass is { } canvass && context.Now - canvass.StartedAt >= _options.ResendInterval)
+        if (_canvass is { } canvass
+            && context.Now - canvass.StartedAt >= _options.ResendInterval + 2 * delay.RoundTrip)
         {
-            _canvass = null;
+            (_canvass, _failedAt) = (null, context.Now);
             if (!leadership.IsLeading)
             {
                 diagnostics.NoteFailedCanvass(canvass.Responded, canvass.WouldPromise);
-                timer.RetryWithin(_options.ElectionJitter);
+                timer.RetryWithin(_options.ElectionJitter + BackOff);
             }
         }
 
+        Ping();
         _campaign?.Tick();
         ReviewCampaign();
-        if (!timer.IsDue || leadership.IsLeading) return;
+        if (leadership.IsLeading || rest.CoversSilenceAt(context.Now) || !timer.IsDue) return;
         if (log.HasView ? IsCandidate && !timer.IsBound : !voter.RefusesFirstView) Canvass(new ElectionPurpose());
     }
 
@@ -74,7 +85,7 @@ internal sealed class Election(
     {
         // R15: a change that finds no majority is asked for again and again, and must not hold up other views.
         if (_canvass?.Purpose.Change is not null && purpose.Change is null) _canvass = null;
-        if (_canvass is not null || _campaign is not null || service.IsLeaving) return;
+        if (_canvass is not null || _campaign is not null || service.IsLeaving || MustQueue(purpose)) return;
         _canvass = new Canvassing(NextEpoch, purpose, context.Now);
         var question = new Canvass(_canvass.Epoch, purpose.Handover, Newest.Epoch);
         foreach (var node in Nodes) context.Send(node, question);
@@ -102,6 +113,7 @@ internal sealed class Election(
     {
         if (_campaign is null && !leadership.HasSequencer) return;
         (_campaign, _canvass) = (null, null);
+        _options.Campaigns?.End(_options.Run);
         leadership.Resign();
     }
 
@@ -119,8 +131,10 @@ internal sealed class Election(
     {
         var view = log.View;
         if (message.Epoch != view.Epoch || from.Node != view.Sequencer || !IsCandidate || leadership.IsLeading) return;
+        // A slow sequencer may have dropped members for its own delays.
+        var others = message.Slow ? view.Members.Select(member => member.Node) : view.InSync;
         Canvass(new ElectionPurpose(
-            [.. view.InSync.Where(node => node != from.Node)], message.Epoch,
+            [.. others.Where(node => node != from.Node)], message.Epoch,
             SlowPredecessor: message.Slow ? from.Node : null));
     }
 
@@ -143,7 +157,8 @@ internal sealed class Election(
         if (!IsEnough(canvass.WouldPromise, canvass.Purpose)) return;
         _canvass = null;
         // This replica may have promised to another candidate meanwhile.
-        if (canvass.Epoch > log.Promised.Epoch) BeginCampaign(canvass.Epoch, canvass.Purpose);
+        if (canvass.Epoch > log.Promised.Epoch && !MustQueue(canvass.Purpose))
+            BeginCampaign(canvass.Epoch, canvass.Purpose);
     }
 
     /// <summary>A replica has rejected a message because of its epoch.</summary>
@@ -179,6 +194,26 @@ internal sealed class Election(
         ReviewCampaign();
     }
 
+    // R18: a node that is stopping waits for its handovers, and bounds them itself.
+    private bool MustQueue(ElectionPurpose purpose) =>
+        purpose.Handover == Epoch.Zero && _options.Campaigns?.IsReached(context.Now) == true;
+
+    // An ordinary election is over before the first ping. A candidate's pings also keep its voters waiting.
+    private void Ping()
+    {
+        if (_campaign is { } campaign)
+        {
+            if (campaign.Age >= _options.ResendInterval) delay.Ping(Nodes, campaign.Epoch, _options.ResendInterval);
+            return;
+        }
+
+        var isLate = leadership.IsLeading
+            ? context.Now - _failedAt < log.LeaseTime
+            : context.Now - timer.LastHeartbeat > 1.5 * log.LeaseTime && !rest.CoversSilenceAt(context.Now)
+                && (log.HasView ? IsCandidate : !voter.RefusesFirstView);
+        if (isLate) delay.Ping(Nodes, Epoch.Zero, _options.ResendInterval + BackOff);
+    }
+
     private bool IsEnough(HashSet<MemberId> voters, ElectionPurpose purpose)
     {
         if (!voters.Contains(context.Self)) return false;
@@ -198,7 +233,8 @@ internal sealed class Election(
 
     private void BeginCampaign(Epoch epoch, ElectionPurpose purpose)
     {
-        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes, _failures);
+        var campaign = _campaign = new Campaign(context, log, leadership, epoch, purpose, Nodes, _failures, delay);
+        _options.Campaigns?.Begin(context.Now, _options.Run);
         var request = new RequestPromise(epoch, purpose.Handover);
         // Its own promise comes first. The old view can then commit only what this replica has already acknowledged.
         voter.OnRequestPromise(context.Self, log.Cluster, request);
@@ -214,6 +250,7 @@ internal sealed class Election(
         else if (campaign.HasSucceeded)
         {
             (_campaign, _failures) = (null, default);
+            _options.Campaigns?.End(_options.Run);
             if (!campaign.ContinuesTenure) ElectedAt = context.Now;
             leadership.Lead(campaign, ForeignLeasesEndAt(campaign));
         }
@@ -226,7 +263,7 @@ internal sealed class Election(
         var previous = campaign.Base!;
         var mustWait = !campaign.ContinuesTenure && campaign.Purpose.Handover > Epoch.Zero
             && !previous.Members.Where(previous.IsInSync).All(campaign.Promises.ContainsKey);
-        return mustWait ? context.Now + log.LeaseTimeOf(previous) : context.Now;
+        return mustWait ? context.Now + log.LeaseTimeOf(previous) : grants.EndWithout(campaign.Promises.Keys);
     }
 
     private void Abandon(Campaign campaign, string reason)
@@ -235,7 +272,8 @@ internal sealed class Election(
             LogEvents.CampaignAbandoned, $"{context.Self} abandoned its campaign for epoch {campaign.Epoch}: {reason}");
         diagnostics.NoteFailedCampaign(campaign);
         if (campaign.HasTimedOut) _failures = _failures.With(campaign);
-        if (context.Now - leadership.LastView?.QuorumAt <= 2 * log.LeaseTime)
+        // The three phases of a campaign and its timeout take up to eight responses.
+        if (context.Now - leadership.LastView?.QuorumAt <= Times.Max(2 * log.LeaseTime, 8 * delay.Proven))
         {
             // One member's trouble does not end the tenure. Try again without those that did not respond, and without
             // a change of the membership, which will be asked for again. If the chosen members failed to synchronize,
@@ -253,7 +291,7 @@ internal sealed class Election(
         // because it is not a member (R15) or may not reach the right ones.
         var yields = campaign.IsOfNonMember
             || (campaign.HasTimedOut && _failures.EndsTurn && log.View.Members.Length > 1);
-        var pause = yields ? 4 * log.LeaseTime : TimeSpan.Zero;
+        var pause = yields ? 4 * (log.LeaseTime + delay.RoundTrip) : TimeSpan.Zero;
         timer.RetryWithin(_options.CampaignTimeout / 2, after: pause);
     }
 }

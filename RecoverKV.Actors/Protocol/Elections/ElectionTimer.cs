@@ -1,12 +1,18 @@
+using RecoverKV.Actors.Protocol.Elections;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R1: for how long this replica is bound to its sequencer, and when it becomes a candidate. Not
 /// thread-safe.</summary>
-internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
+internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log, QuorumDelay delay)
 {
     private readonly ProtocolOptions _options = context.Options;
     private SplitMix64 _random = new(context.Options.Seed);
     private TimeSpan _dueAt;
+    private TimeSpan _candidateHeardAt = Times.Never;
+
+    // How many round trips are added, because the configured jitter cannot separate distant candidates.
+    private double _roundTrips;
 
     /// <summary>When this replica last acknowledged a heartbeat or accepted a view, or an earlier process may
     /// have.</summary>
@@ -16,7 +22,19 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
     public bool IsBound => context.Now - LastHeartbeat < log.LeaseTime;
 
     /// <summary>Whether it is this replica's turn to canvass.</summary>
-    public bool IsDue => context.Now >= _dueAt;
+    public bool IsDue =>
+        context.Now >= _dueAt && !delay.WasPaused && context.Now >= _dueAt + _roundTrips * delay.RoundTrip;
+
+    /// <summary>Whether the candidate that has this replica's promise is still at work.</summary>
+    public bool HasLiveCandidateAt(TimeSpan now) =>
+        now - _candidateHeardAt < 2 * (_options.ResendInterval + delay.RoundTrip);
+
+    /// <summary>That candidate has sent a sign of life.</summary>
+    public void CandidateHeard()
+    {
+        _candidateHeardAt = context.Now;
+        Reset();
+    }
 
     /// <summary>The replica starts.</summary>
     /// <param name="silentSince">Since when no earlier process has acknowledged anything.</param>
@@ -33,7 +51,7 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
 
     /// <summary>Starts the wait again. The nodes that follow the sequencer in the list of members go first, so that
     /// candidates rarely collide. Members outside the in-sync set go last, because they may have to catch up.</summary>
-    public void Reset()
+    public void Reset(TimeSpan sooner = default)
     {
         var nodes = log.View.Roster is null ? _options.Nodes : [.. log.View.Members.Select(member => member.Node)];
         var distance = Array.IndexOf(nodes, context.Self.Node) - Array.IndexOf(nodes, log.View.Sequencer) - 1;
@@ -43,11 +61,15 @@ internal sealed class ElectionTimer(ProtocolContext context, ReplicaLog log)
             : log.Promised.Epoch > Epoch.Zero ? _options.CampaignTimeout
             : TimeSpan.Zero;
         RetryWithin(_options.ElectionJitter);
-        _dueAt += wait + rank * _options.ElectionRankDelay;
+        _dueAt += wait - sooner + rank * _options.ElectionRankDelay;
         if (log.HasView && !log.IsInSync) _dueAt += nodes.Length * _options.ElectionRankDelay + _options.ResendInterval;
     }
 
     /// <summary>Becomes due after a pause and a random part of this time.</summary>
-    public void RetryWithin(TimeSpan time, TimeSpan after = default) =>
-        _dueAt = context.Now + after + TimeSpan.FromTicks((long)(_random.NextUnit() * time.Ticks));
+    public void RetryWithin(TimeSpan time, TimeSpan after = default)
+    {
+        var share = _random.NextUnit();
+        _dueAt = context.Now + after + TimeSpan.FromTicks((long)(share * time.Ticks));
+        _roundTrips = 1 + share * context.Nodes.Length;
+    }
 }

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Replication;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -7,7 +8,7 @@ namespace RecoverKV.Actors.Protocol;
 internal sealed class Voter(
     ProtocolContext context, ServiceState service, IReplicaControl control, Journal journal, ReplicaLog log,
     ElectionTimer timer, Diagnostics diagnostics, ReadService reads, Leadership leadership, Applier applier,
-    Synchronization synchronization, GapRepair gaps)
+    Synchronization synchronization, GapRepair gaps, Rest rest)
 {
     /// <summary>Whether this replica must not help to create a first view, because it lost its data (R11) or joins a
     /// cluster (R15).</summary>
@@ -26,7 +27,7 @@ internal sealed class Voter(
         // that can.
         if (log.View is { Roster: { } roster } view && message.View <= view.Epoch)
             isEligible &= message.View >= roster.BasedOn && view.HasMember(from);
-        var would = isEligible && service.DiskTrouble is null
+        var would = isEligible && service.DiskTrouble is null && !IsEngaged(from, message)
             && MayPromise(from, cluster, message.Epoch, message.Handover);
         context.Send(from.Node, new CanvassReply(message.Epoch, would, log.Promised.Epoch));
     }
@@ -43,7 +44,7 @@ internal sealed class Voter(
             if (!MayPromise(from, cluster, epoch, message.Handover)) return;
             LeaveEpoch(isForSelf: from == context.Self);
             log.Promise(epoch, from.Node);
-            timer.Reset();
+            timer.CandidateHeard();
         }
         else if (log.Promised.Candidate != from.Node || log.IsViewCurrent) return;
 
@@ -108,6 +109,16 @@ internal sealed class Voter(
     {
         if (message.Epoch == log.View.Epoch && log.IsViewCurrent && log.IsInSync && log.IsViewDurable)
             context.Send(from.Node, new InstallView(log.View));
+    }
+
+    // Another campaign would only interrupt one that is slow, or a view that rests. A candidate whose own disk is
+    // stalled could not finish.
+    private bool IsEngaged(MemberId from, Canvass message)
+    {
+        if (from == context.Self && journal.WaitAt(context.Now) > log.LeaseTime && !leadership.IsLeading) return true;
+        var isSuccessor = log.HasView && message.Handover == log.Promised.Epoch;
+        if (from.Node == log.Promised.Candidate || isSuccessor) return false;
+        return timer.HasLiveCandidateAt(context.Now) || rest.CoversSilenceAt(context.Now);
     }
 
     // An epoch is promised once, and not while a read lease may run that this replica helped to grant. The sequencer

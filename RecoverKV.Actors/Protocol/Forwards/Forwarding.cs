@@ -49,7 +49,13 @@ internal sealed class Forwarding
     /// <summary>A heartbeat of the accepted view. Its sequencer may lack what was sent in an earlier one.</summary>
     public void OnHeartbeat(Heartbeat heartbeat)
     {
-        if (!_route.Follow(heartbeat)) return;
+        var wasOpen = _route.IsOpen;
+        if (!_route.Follow(heartbeat))
+        {
+            if (!wasOpen) Tick();
+            return;
+        }
+
         foreach (var write in _outbox.Open)
         {
             write.Writer.PausedUntil = Times.Never;

@@ -12,8 +12,9 @@ internal sealed class Journal(ProtocolContext context, long last)
     private const int MaxUnsynced = 1024;
 
     private readonly Queue<(long Number, Action Then)> _waiting = new();
-    private readonly Queue<long> _unsyncedSizes = new();
+    private readonly Queue<(long Bytes, TimeSpan At)> _unsynced = new();
     private long _unsyncedBytes;
+    private (TimeSpan Time, TimeSpan At) _lastSync;
 
     /// <summary>The number of the last event.</summary>
     public long Last { get; private set; } = last;
@@ -24,6 +25,16 @@ internal sealed class Journal(ProtocolContext context, long last)
     /// <summary>Whether the disk does not keep up.</summary>
     public bool IsBacklogged => Last - Durable >= MaxUnsynced || _unsyncedBytes >= context.Options.CatchUpBytes;
 
+    /// <summary>How long the last complete sync took.</summary>
+    public TimeSpan LastSyncTime => _lastSync.Time;
+
+    /// <summary>For how long the oldest event that is not on disk has been waiting.</summary>
+    public TimeSpan WaitAt(TimeSpan now) => _unsynced.TryPeek(out var oldest) ? now - oldest.At : TimeSpan.Zero;
+
+    /// <summary>How long a sync takes: the current one so far, or the last one while that is recent.</summary>
+    public TimeSpan SyncTimeAt(TimeSpan now) =>
+        Times.Max(WaitAt(now), now - _lastSync.At < 4 * _lastSync.Time ? _lastSync.Time : null);
+
     /// <summary>Counts an event that was read from the disk.</summary>
     public void Replayed() => Durable = ++Last;
 
@@ -33,7 +44,7 @@ internal sealed class Journal(ProtocolContext context, long last)
         long bytes = 0;
         if (fact is EntriesAppended { Batch: var batch })
             foreach (var request in batch.Requests.Items()) bytes += request.Encoded.Length;
-        _unsyncedSizes.Enqueue(bytes);
+        _unsynced.Enqueue((bytes, context.Now));
         _unsyncedBytes += bytes;
         context.Emit(new Effect.Journal(++Last, fact));
         return Last;
@@ -51,7 +62,8 @@ internal sealed class Journal(ProtocolContext context, long last)
     public void Persisted(long number)
     {
         Durable = number;
-        while (_unsyncedSizes.Count > Math.Max(0, Last - Durable)) _unsyncedBytes -= _unsyncedSizes.Dequeue();
+        _lastSync = (WaitAt(context.Now), context.Now);
+        while (_unsynced.Count > Math.Max(0, Last - Durable)) _unsyncedBytes -= _unsynced.Dequeue().Bytes;
     }
 
     /// <summary>Runs the actions whose events are on disk.</summary>

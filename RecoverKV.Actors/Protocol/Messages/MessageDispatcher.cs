@@ -12,6 +12,8 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
     {
         if (!parts.Identity.Accepts(header, message)) return;
         if (!_log.HasGap) parts.Isolation.Reached();
+        if (message is Append or Forward or ReadIndexRequest) parts.Rest.Called();
+        else if (message is not (Heartbeat or HeartbeatAck)) parts.Rest.Wake();
         if (parts.Service.DataLoss is not null) parts.Recovery.Receive(header.From, message);
         else Dispatch(header.From, header.Cluster, message);
     }
@@ -37,17 +39,26 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
         switch (message)
         {
             case SequencerOutput.Replicate replicate:
-                if (replicate.Message is Append append) parts.Upkeep.OnOwnBatch(append.Batch);
+                if (replicate.Message is Append append)
+                {
+                    parts.Rest.Called();
+                    parts.Upkeep.OnOwnBatch(append.Batch);
+                }
+
                 parts.Follower.OnOwn(replicate.Message);
                 if (replicate.Message is Heartbeat heartbeat) parts.Forwarding.OnHeartbeat(heartbeat);
+                parts.Grants.ServeWaiting();
                 break;
             case SequencerOutput.Status status:
                 parts.Upkeep.OnStatus(status, isFirst: _leadership.Status is null);
                 _leadership.OnStatus(status);
                 break;
             case SequencerOutput.ChangeView change:
-                parts.Election.Canvass(
-                    new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay, Change: change.Membership));
+                parts.Election.Canvass(new ElectionPurpose(change.Wanted, JoinDelay: change.JoinDelay)
+                {
+                    Change = change.Membership,
+                    Lease = change.Lease,
+                });
                 break;
             case SequencerOutput.ProposalDropped dropped: parts.Upkeep.OnProposalDropped(dropped.Number); break;
             case SequencerOutput.DigestAgreed agreed: parts.Follower.CheckDigest(agreed.Mark); break;
@@ -66,6 +77,8 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Canvass m: parts.Voter.OnCanvass(from, cluster, m); return;
             case CanvassReply m: parts.Election.OnCanvassReply(from, m); return;
             case Refuse m: parts.Election.OnRefuse(from, m); return;
+            case Probe { Number: 0 } m: OnPing(from.Node, m); return;
+            case ProbeReply { Number: 0 } m: parts.Delay.OnReply(from.Node, m); return;
             case Probe m: parts.Survey.OnProbe(from.Node, m); return;
             case ProbeReply m: parts.Survey.OnReply(from.Node, m.Number); return;
             case Fetch m: parts.Source.OnFetch(from, m); return;
@@ -74,6 +87,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Compacted m: parts.Gaps.OnCompacted(from.Node, m); return;
             case StatePage m: parts.Transfer.OnStatePage(from.Node, m); return;
             case ViewWanted m: parts.Relay.OnViewWanted(from, m); break;
+            case Leaving m: parts.Grants.OnLeaving(from, m.Run); break;
         }
 
         if (message.Epoch < _log.Promised.Epoch && !context.HasBug(InjectedBugs.NoEpochGate))
@@ -93,7 +107,7 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
                 parts.Follower.OnHeartbeat(m);
                 parts.Forwarding.OnHeartbeat(m);
                 break;
-            case ReadIndexRequest m: parts.ReadIndex.OnRequest(from.Node, m); break;
+            case ReadIndexRequest m: parts.Grants.OnRequest(from, m); break;
             case ReadIndexReply m: parts.Reads.OnReadIndex(m); break;
             case RequestPromise m: parts.Voter.OnRequestPromise(from, cluster, m); break;
             case Synchronize m: parts.Voter.OnSynchronize(from, m); break;
@@ -103,6 +117,13 @@ internal sealed class MessageDispatcher(ProtocolContext context, ReplicaParts pa
             case Handover m: parts.Election.OnHandover(from, m); break;
             case TailLost m: parts.Recovery.OnTailLost(m); break;
         }
+    }
+
+    private void OnPing(NodeId from, Probe ping)
+    {
+        if (ping.Clock == TimeSpan.Zero) _leadership.Wake();
+        if (_log.Promised == new Promised(ping.Epoch, from)) parts.ElectionTimer.CandidateHeard();
+        parts.Delay.OnPing(from, ping);
     }
 
     // Whether the message belongs to the accepted view. The sequencer of a view that was missed is asked for it.

@@ -39,10 +39,12 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
         Append m => Is(m.Batch) && Is(m.Committed),
         Appended m => Is(m.Contiguous) && Is(m.Highest),
         Commit m => Is(m.Committed),
-        Heartbeat m => Is(m.Round) && Is(m.Committed) && Is(m.LeaseFrom) && Is(m.Agreed),
+        Heartbeat m => Is(m.Round) && Is(m.Committed) && Is(m.LeaseFrom) && Is(m.Agreed) && IsDelay(m.Rest),
         HeartbeatAck m => Is(m.Round) && Is(m.Clock) && Is(m.Contiguous) && Is(m.Highest) && Is(m.Mark)
             && Is(m.LeadCost),
-        ReadIndexReply m => Is(m.Index),
+        ReadIndexRequest m => Is(m.Clock) && IsDelay(m.Lease),
+        ReadIndexReply m => Is(m.Index) && Is(m.Clock) && IsDelay(m.Lease),
+        ProbeReply m => Is(m.Clock) && IsDelay(m.Sync) && IsDelay(m.Pause),
         Forward m => m.Request is ForwardedWrites or Forwarded { Message: LeaseRequest },
         Fetch m => Is(m.Range),
         Compacted m => Is(m.Checkpoint),
@@ -66,6 +68,8 @@ internal readonly struct MessageValidator(Epoch known, Uid held)
     private bool Is(Uid uid) => Is(uid.Value) && uid.Value - held.Value <= UidsAhead;
 
     private static bool Is(TimeSpan time) => time >= -LongestTime && time <= LongestTime;
+
+    private static bool IsDelay(TimeSpan time) => time >= TimeSpan.Zero && time <= LongestTime / 1000;
 
     private bool Is(UidRange range) => range.First.Value >= 1 && range.First <= range.Last && Is(range.Last);
 

@@ -117,6 +117,12 @@ public sealed record Heartbeat(
 
     /// <summary>R8: why the receiver is kept out of the in-sync set, for its status.</summary>
     internal Exclusion Exclusion { get; init; }
+
+    /// <summary>R5: whether the sequencer's node grants short leases.</summary>
+    internal bool OffersShortLease { get; init; }
+
+    /// <summary>R18: the time until the next heartbeat if the view rests; otherwise zero.</summary>
+    internal TimeSpan Rest { get; init; }
 }
 
 /// <summary>R8: why a member that has caught up is kept out of the in-sync set.</summary>
@@ -153,22 +159,57 @@ public sealed record HeartbeatAck(
 {
     /// <summary>R8: how long a write would take if the sender led; zero unless a survey has measured it.</summary>
     internal TimeSpan LeadCost { get; init; }
+
+    /// <summary>R5: whether this run of the sender reads by itself only under a short lease in this view.</summary>
+    internal bool UsesShortLease { get; init; }
+
+    /// <summary>R18: whether the sender has nothing to do.</summary>
+    internal bool MayRest { get; init; }
 }
 
 /// <summary>R5: asks the sequencer's node up to which uid a linearizable read must wait now.</summary>
 /// <param name="Epoch">The epoch of the sender's view.</param>
 /// <param name="Run">The sender's process run, so that a later one does not take the reply for its own.</param>
 /// <param name="Number">Counts the requests of that run.</param>
-internal sealed record ReadIndexRequest(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch);
+internal sealed record ReadIndexRequest(Epoch Epoch, long Run, long Number) : PeerMessage(Epoch)
+{
+    /// <summary>The sender's clock, from which a lease counts.</summary>
+    public TimeSpan Clock { get; init; }
+
+    /// <summary>The short lease that it asks for; zero for none.</summary>
+    public TimeSpan Lease { get; init; }
+}
 
 /// <summary>R5: nothing above <paramref name="Index"/> was committed when the request arrived.</summary>
-internal sealed record ReadIndexReply(Epoch Epoch, long Run, long Number, Uid Index) : PeerMessage(Epoch);
+internal sealed record ReadIndexReply(Epoch Epoch, long Run, long Number, Uid Index) : PeerMessage(Epoch)
+{
+    /// <summary>The clock of the request.</summary>
+    public TimeSpan Clock { get; init; }
 
-/// <summary>R8: stands for a write in a <see cref="LeadSurvey"/>.</summary>
-internal sealed record Probe(Epoch Epoch, long Number) : PeerMessage(Epoch);
+    /// <summary>The short lease that is granted; zero for none.</summary>
+    public TimeSpan Lease { get; init; }
+}
+
+/// <summary>R8: stands for a write in a <see cref="LeadSurvey"/>. With the number 0 it is a ping (R1), which is
+/// answered at once, and whose epoch is that of the sender's campaign, or zero.</summary>
+internal sealed record Probe(Epoch Epoch, long Number) : PeerMessage(Epoch)
+{
+    /// <summary>The sender's clock; zero for a ping that needs no reply.</summary>
+    public TimeSpan Clock { get; init; }
+}
 
 /// <summary>R8: everything that the sender had journaled when the probe arrived is on its disk.</summary>
-internal sealed record ProbeReply(Epoch Epoch, long Number) : PeerMessage(Epoch);
+internal sealed record ProbeReply(Epoch Epoch, long Number) : PeerMessage(Epoch)
+{
+    /// <summary>The clock of a ping.</summary>
+    public TimeSpan Clock { get; init; }
+
+    /// <summary>How long the sender's syncs take.</summary>
+    public TimeSpan Sync { get; init; }
+
+    /// <summary>How long its recurring pauses are.</summary>
+    public TimeSpan Pause { get; init; }
+}
 
 /// <summary>R17: <see cref="ForwardedWrites"/>, or a <see cref="Forwarded"/> request about leases. Refusals are
 /// counted, so a transport may lose, delay and reorder this message and its reply, but not repeat them.</summary>

@@ -52,6 +52,13 @@ internal sealed class PaceMonitor(ProtocolContext context)
         _roundAt = context.Now;
     }
 
+    /// <summary>A heartbeat round begins that measures nothing.</summary>
+    public void SkipRound()
+    {
+        foreach (var meter in _meters.Values) meter.AbandonRounds();
+        (_roundAt, _surveyUntil) = (context.Now, Times.Never);
+    }
+
     /// <summary>A heartbeat round begins.</summary>
     public void BeginRound(LedView led, long round)
     {

@@ -1,11 +1,13 @@
+using RecoverKV.Actors.Protocol.Replication;
 using RecoverKV.Actors.State;
 
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R5: this replica's read lease. The sequencer echoes readings of the replica's own clock. From them the
-/// replica knows until when it may answer linearizable reads, and how old its state is at most. Not
-/// thread-safe.</summary>
-internal sealed class ReadLease(ProtocolContext context, ServiceState service, ReplicaLog log, IStateMachine machine)
+/// replica knows that it is in service, and how old its state is at most. The echo is also its read lease, unless it
+/// is a follower that asks for short ones. Not thread-safe.</summary>
+internal sealed class ReadLease(
+    ProtocolContext context, ServiceState service, ReplicaLog log, IStateMachine machine, Rest rest)
 {
     // The share of the lease time that may be used. The rest covers clocks that run at different rates.
     private const double UsablePart = 0.9;
@@ -14,6 +16,7 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
     private const int MaxAge = 2;
 
     private TimeSpan? _until;
+    private TimeSpan? _echoedUntil;
 
     // The latest view whose sequencer has been heard, and so answers read index requests.
     private Epoch? _indexedView;
@@ -29,6 +32,15 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
     /// <summary>Whether this replica may answer linearizable reads at the time of the current input.</summary>
     public bool Serves => ServesAt(context.Now);
 
+    /// <summary>Whether it reads by itself only under a short lease in this view.</summary>
+    public bool IsShort { get; private set; }
+
+    /// <summary>For how much longer the lease lasts.</summary>
+    public TimeSpan Left => (_until ?? Times.Never) - context.Now;
+
+    private bool IsFit => log.IsViewCurrent && log.IsInSync && log.Applicable == log.Committed
+        && service is { IsLeaving: false, IsHalted: false };
+
     /// <summary>An upper bound on the age of the state, in milliseconds; -1 if none is known.</summary>
     public long Age => _freshAt is { } at ? (long)Math.Ceiling((context.Now - at).TotalMilliseconds) : -1;
 
@@ -36,22 +48,27 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
     /// <see cref="ReadIndex"/> as an observer or a member outside the in-sync set. In that case the age only turns
     /// away the reads that would wait long; safety does not depend on it.</summary>
     public bool ServesAt(TimeSpan now) => log.IsInSync
-        ? IsValidAt(now)
+        ? IsAliveAt(now)
         : log.IsViewCurrent && _indexedView == log.View.Epoch && now - _freshAt < MaxAge * log.LeaseTime
             && (log.View.HasMember(context.Self) || log.View.HasObserver(context.Self.Node))
             && service is { IsLeaving: false, IsHalted: false, DataLoss: null };
 
     /// <summary>Whether this replica may answer linearizable reads by itself at this time.</summary>
-    public bool IsValidAt(TimeSpan now) =>
-        log.IsViewCurrent && log.IsInSync && log.Applicable == log.Committed
-        && service is { IsLeaving: false, IsHalted: false }
-        && (now < _until || context.HasBug(InjectedBugs.NoLeaseCheck));
+    public bool IsValidAt(TimeSpan now) => IsFit
+        && (now < _until || context.HasBug(InjectedBugs.NoLeaseCheck)
+            || (context.HasBug(InjectedBugs.RestCountsAsLease) && rest.CoversSilenceAt(now)));
+
+    /// <summary>Whether it is in-sync, and has a lease or can expect one within a round trip.</summary>
+    public bool IsAliveAt(TimeSpan now) =>
+        IsFit && (now < _echoedUntil || rest.CoversSilenceAt(now) || context.HasBug(InjectedBugs.NoLeaseCheck));
 
     /// <summary>Takes the echo of a heartbeat. At the echoed time the sequencer had the authority of a majority, and
     /// nothing above the heartbeat's committed uid was committed. An older echo never shortens the lease.</summary>
     public void TakeEcho(Heartbeat heartbeat)
     {
         _indexedView = heartbeat.Epoch;
+        IsShort = heartbeat.OffersShortLease && context.Options.ShortLease > TimeSpan.Zero
+            && log.View.Sequencer != context.Self.Node;
         if (heartbeat.LeaseRun != context.Options.Run) return;
         // Until a new sequencer has committed its predecessor's last uids, it does not know which of them were.
         if (heartbeat.Committed >= log.View.FirstUid.Previous)
@@ -59,8 +76,14 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
         Applied(machine.Applied);
         if (!log.IsInSync) return;
         var from = context.HasBug(InjectedBugs.LeaseFromArrival) ? context.Now : heartbeat.LeaseFrom;
-        _until = Times.Max(from + log.LeaseTime * UsablePart, _until);
+        _echoedUntil = Times.Max(from + log.LeaseTime * UsablePart, _echoedUntil);
+        if (!IsShort) _until = _echoedUntil;
     }
+
+    /// <summary>Takes a short lease that was granted to this run in the accepted view.</summary>
+    public void TakeGrant(TimeSpan from, TimeSpan time) => _until = context.HasBug(InjectedBugs.ShortLeaseNeverEnds)
+        ? _echoedUntil
+        : Times.Max(from + time * UsablePart, _until);
 
     /// <summary>The state has reached this uid.</summary>
     public void Applied(Uid applied)
@@ -71,5 +94,5 @@ internal sealed class ReadLease(ProtocolContext context, ServiceState service, R
     }
 
     /// <summary>Gives the lease up.</summary>
-    public void End() => _until = null;
+    public void End() => _until = _echoedUntil = null;
 }

@@ -33,7 +33,10 @@ internal sealed class FetchTracker(ProtocolOptions options)
     private TimeSpan Soon => options.FetchTimeout / 40;
 
     // For so long it counts what a peer has failed in, or said.
-    private TimeSpan Lately => 2 * options.FetchTimeout;
+    private TimeSpan Lately => 2 * Timeout;
+
+    /// <summary>After this time a fetch is given up.</summary>
+    public TimeSpan Timeout { get; set; } = options.FetchTimeout;
 
     /// <summary>An id for a question to a peer that no other one has.</summary>
     public long NextId() => ++_id;
@@ -43,7 +46,7 @@ internal sealed class FetchTracker(ProtocolOptions options)
     {
         foreach (var (id, fetch) in _underWay)
         {
-            if (now - fetch.SentAt <= options.FetchTimeout) continue;
+            if (now - fetch.SentAt <= Timeout) continue;
             _underWay.Remove(id);
             Failed(now, fetch.Peer);
             _atOnce = 1;

@@ -14,6 +14,7 @@ internal sealed class GapRepair(
     /// <summary>Asks the next peer for some of the missing entries, if any are missing and a fetch is due.</summary>
     public void Continue()
     {
+        fetches.Timeout = context.FetchTimeout;
         fetches.Expire(context.Now);
         if (transfer.IsActive || !fetches.MayAsk(context.Now) || journal.IsBacklogged) return;
         if (!log.HasGap && synchronization.Goal is null && !FetchesTooMuch) return;

@@ -23,7 +23,6 @@ internal sealed class StateTransfer(
     // The longest pause after a copy could not be written, in fetch timeouts.
     private const int MaxPauseTimeouts = 600;
 
-    private readonly TimeSpan _fetchTimeout = context.Options.FetchTimeout;
     private Transfer? _transfer;
     private TimeSpan _startedAt;
 
@@ -96,7 +95,7 @@ internal sealed class StateTransfer(
         if (transfer.IsGivenUp) _transfer = null;
         if (!isWritten)
         {
-            (_transfer, _partial, _notBefore) = (null, null, context.Now + _pauseTimeouts * _fetchTimeout);
+            (_transfer, _partial, _notBefore) = (null, null, context.Now + _pauseTimeouts * context.FetchTimeout);
             _pauseTimeouts = Math.Min(2 * _pauseTimeouts, MaxPauseTimeouts);
             return;
         }
@@ -123,7 +122,7 @@ internal sealed class StateTransfer(
     {
         if (_transfer is null && log.Contiguous >= _partial?.At) Discard();
         if (_transfer is not { IsComplete: false, IsGivenUp: false } transfer) return;
-        var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * _fetchTimeout;
+        var timeout = (transfer.AskedAfter is null ? FirstPartTimeouts : PartTimeouts) * context.FetchTimeout;
         if (log.Contiguous >= transfer.At) Abandon();
         // Without an open request, everything that has arrived waits for the disk.
         else if (transfer.Id == 0) return;
@@ -152,7 +151,7 @@ internal sealed class StateTransfer(
     private bool HasSentEntriesRecently(NodeId peer)
     {
         var sentAt = fetches.GaveAt(peer) ?? (log.Base.Applied > Uid.Zero ? _startedAt : null);
-        return context.Now - sentAt <= FirstPartTimeouts * _fetchTimeout;
+        return context.Now - sentAt <= FirstPartTimeouts * context.FetchTimeout;
     }
 
     private void Begin(NodeId sender, Uid at)
@@ -184,7 +183,7 @@ internal sealed class StateTransfer(
     // A request is repeated under the same id, so a response that takes longer than expected still counts.
     private void RequestAfter(Transfer transfer, StateCursor? after)
     {
-        (transfer.Id, transfer.AskedAfter, transfer.Wait) = (fetches.NextId(), after, _fetchTimeout);
+        (transfer.Id, transfer.AskedAfter, transfer.Wait) = (fetches.NextId(), after, context.FetchTimeout);
         SendRequest(transfer);
     }
 

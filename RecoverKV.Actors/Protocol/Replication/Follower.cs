@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Protocol.Replication;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>R3, R4, R5: a replica's handling of batches, commits and heartbeats of its accepted view. The sequencer may
@@ -5,7 +7,7 @@ namespace RecoverKV.Actors.Protocol;
 internal sealed class Follower(
     ProtocolContext context, ServiceState service, Journal journal, ReplicaLog log, Quota quota, LeadSurvey survey,
     ElectionTimer timer, Isolation isolation, ReadLease lease, IntegrityCheck integrity, Leadership leadership,
-    Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election)
+    Applier applier, Acknowledger acknowledger, GapRepair gaps, DataLossRecovery recovery, Election election, Rest rest)
 {
     // How far above its contiguous uid a replica that is catching up keeps new entries.
     private const long TailUids = 64 * 1024;
@@ -36,6 +38,8 @@ internal sealed class Follower(
     /// <summary>A heartbeat from another node.</summary>
     public void OnHeartbeat(Heartbeat message)
     {
+        // A slow disk is no reason for an election.
+        if (!log.IsViewDurable) election.SequencerHeard();
         if (service.IsLeaving || !log.IsViewDurable) return;
         recovery.CheckCommitted(message.Committed);
         CheckDigest(message.Agreed);
@@ -83,11 +87,14 @@ internal sealed class Follower(
         integrity.Request(message);
         if (message.WantsSurvey) survey.Continue();
         LearnCommitted(message.Committed);
+        rest.OnHeartbeat(message);
         return new HeartbeatAck(
             message.Epoch, message.Round, context.Options.Run, context.Now, log.Acknowledgeable,
             log.Entries.Durable.Highest, Mark: integrity.Latest(message.Epoch), Version: Header.NewestVersion)
         {
             LeadCost = survey.LeadCost,
+            UsesShortLease = lease.IsShort,
+            MayRest = rest.MayRest,
         };
     }
 

@@ -133,6 +133,12 @@ internal sealed class Leadership(
     /// <summary>R8: asks the sequencer to hand over to the given node, or to any.</summary>
     public void HandOver(NodeId? to = null) => tell(new SequencerInput.HandOver(to));
 
+    /// <summary>R18: ends the sequencer's rest.</summary>
+    public void Wake()
+    {
+        if (IsLeading) tell(new SequencerInput.Wake());
+    }
+
     /// <summary>Sends the replica's status if it has changed.</summary>
     public void ReportStatus()
     {

@@ -31,6 +31,9 @@ internal sealed class BatchPipeline(
     /// <summary>The size of the batches that are not committed yet.</summary>
     public long BytesInFlight { get; private set; }
 
+    /// <summary>How long the last commit took.</summary>
+    public TimeSpan CommitTime { get; private set; }
+
     /// <summary>The commit point.</summary>
     public Uid Committed { get; private set; } = committed;
 
@@ -79,7 +82,8 @@ internal sealed class BatchPipeline(
         while (_inFlight.TryPeek(out var oldest) && oldest.Batch.Last <= committed)
         {
             BytesInFlight -= _inFlight.Dequeue().Bytes;
-            _commitsQuickly = context.Now - oldest.SentAt < QuickCommit;
+            CommitTime = context.Now - oldest.SentAt;
+            _commitsQuickly = CommitTime < QuickCommit;
         }
 
         // This node's replica produces the responses, so it is always notified at once. The others learn the commit

@@ -68,11 +68,24 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     /// holds none.</summary>
     public TimeSpan? GrantedAt { get; private set; }
 
+    /// <summary>R5: whether none of its runs takes a lease from the heartbeats of this view.</summary>
+    public bool UsesShortLease { get; private set; } = true;
+
+    /// <inheritdoc cref="HeartbeatAck.MayRest"/>
+    public bool MayRest { get; private set; }
+
+    /// <summary>R8: since when it has lacked what a majority has, without any progress.</summary>
+    public TimeSpan? BehindSince { get; set; }
+
+    /// <summary>The sequencer has not listened for this time, which therefore is no silence.</summary>
+    public void Excuse(TimeSpan now, TimeSpan time) =>
+        (HeardAt, ProgressAt) = (Times.Min(now, HeardAt + time), Times.Min(now, ProgressAt + time));
+
     /// <summary>It has acknowledged entries.</summary>
     public void Acknowledged(TimeSpan now, Uid contiguous, Uid highest)
     {
         HeardAt = now;
-        if (contiguous > Contiguous) (ProgressAt, Resends) = (now, 0);
+        if (contiguous > Contiguous) (ProgressAt, Resends, BehindSince) = (now, 0, null);
         Contiguous = Uid.Max(Contiguous, contiguous);
         Highest = Uid.Max(Highest, highest);
     }
@@ -104,6 +117,7 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
 
         Round = Math.Max(Round, ack.Round);
         (IsCutOff, LeadCost, Lacks, Version) = (ack.CutOff, ack.LeadCost, ack.Lacks, ack.Version);
+        (UsesShortLease, MayRest) = (UsesShortLease && ack.UsesShortLease, ack.MayRest);
         return true;
     }
 
@@ -124,16 +138,16 @@ internal sealed class FollowerProgress(MemberId member, bool isInSync, TimeSpan 
     }
 
     /// <summary>R5: echoes the latest reading that arrived no later than this time. Returns whether that is its first
-    /// read lease.</summary>
-    public bool Grant(TimeSpan upTo)
+    /// one, or the first after a gap.</summary>
+    public bool Grant(TimeSpan upTo, TimeSpan gap)
     {
-        var hadNone = GrantedAt is null;
+        var before = GrantedAt ?? Times.Never;
         while (_readings.TryPeek(out var reading) && reading.ReceivedAt <= upTo)
         {
             _readings.Dequeue();
             (Echo, GrantedAt) = ((reading.Run, reading.Clock), reading.ReceivedAt);
         }
 
-        return hadNone && GrantedAt is not null;
+        return GrantedAt - before > gap;
     }
 }

@@ -42,6 +42,24 @@ internal sealed class FollowerSet
         }
     }
 
+    /// <summary>R8: a majority of the members has all entries up to this uid on disk.</summary>
+    public Uid HeldByMajority
+    {
+        get
+        {
+            var held = Uid.Zero;
+            foreach (var follower in All)
+            {
+                var holders = 0;
+                foreach (var other in All)
+                    if (other.Contiguous >= follower.Contiguous && _view.HasMember(other.Member)) holders++;
+                if (holders >= _view.Majority) held = Uid.Max(held, follower.Contiguous);
+            }
+
+            return held;
+        }
+    }
+
     /// <summary>Whether a replica has been heard that is neither in-sync nor an observer.</summary>
     public bool HasLearner => _all.Exists(follower => !follower.IsInSync && !_view.HasObserver(follower.Member.Node));
 
@@ -74,6 +92,9 @@ internal sealed class FollowerSet
         _all.Add(new FollowerProgress(member, isInSync: false, _context.Now));
         return _all[^1];
     }
+
+    /// <summary>R18: forgets the replicas outside the in-sync set that have been silent for this long.</summary>
+    public void ForgetSilent(TimeSpan limit) => _all.RemoveAll(f => !f.IsInSync && _context.Now - f.HeardAt > limit);
 
     /// <summary>A copy of each replica's contiguous uid.</summary>
     public Dictionary<MemberId, Uid> Progress() => _all.ToDictionary(f => f.Member, f => f.Contiguous);

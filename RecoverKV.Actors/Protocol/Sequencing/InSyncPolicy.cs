@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Pace;
 
 namespace RecoverKV.Actors.Protocol;
 
@@ -7,9 +8,10 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="context">The sequencer's context.</param>
 /// <param name="pace">Knows which members are slow.</param>
 /// <param name="returns">Knows which members may return.</param>
-internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, ReturnPolicy returns)
+/// <param name="holdUps">Knows which members hold up commits.</param>
+internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, ReturnPolicy returns, HoldUps holdUps)
 {
-    // A disk counts as stalled after this many times the silence limit without progress.
+    // A disk counts as stalled after this many times the silence limit without progress, unless it is always so slow.
     private const int StallFactor = 5;
 
     // The least number of windows between two handovers from one slow sequencer to the next.
@@ -38,7 +40,9 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
             if (!view.View.HasMember(node)) continue;
             var isFit = IsFit(view, follower, replica);
             if (isFit && follower != view.Followers.Own
-                && (follower.IsInSync ? pace.IsSlow(node) : returns.ExclusionOf(follower) != Exclusion.None))
+                && (follower.IsInSync
+                    ? pace.IsSlow(node) || holdUps.IsHoldingUp(view, follower)
+                    : returns.ExclusionOf(follower) != Exclusion.None))
             {
                 reserve.Add(follower);
                 continue;
@@ -48,14 +52,19 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
             changes |= isFit != follower.IsInSync;
         }
 
-        foreach (var follower in reserve.OrderBy(f => !f.IsInSync).ThenBy(f => pace.DelayOf(f.Member.Node)))
+        // Exchanging members is of no use if this node is the cause.
+        foreach (var follower in reserve.OrderBy(f => f.IsInSync && !holdUps.HasTurned && holdUps.IsHoldingUp(view, f))
+            .ThenBy(f => !f.IsInSync).ThenBy(f => pace.DelayOf(f.Member.Node)))
         {
             var isNeeded = wanted.Count < view.View.Majority && wanted.Add(follower.Member.Node);
             changes |= isNeeded != follower.IsInSync;
         }
 
-        if (!changes || !IsMajority(view, wanted.Count)) return false;
-        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay)));
+        if ((!changes && view.Fit.Wanted is null) || !IsMajority(view, wanted.Count)) return false;
+        context.TellReplica(new SequencerOutput.ChangeView(view.Epoch, [.. wanted], wanted.Max(returns.JoinDelay))
+        {
+            Lease = view.Fit.Wanted,
+        });
         return true;
     }
 
@@ -89,17 +98,23 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
     public bool TryHandOverToFaster(LedView view, ReplicaStatus replica)
     {
         var own = view.Followers.Own;
-        if (own.LeadCost == TimeSpan.Zero || !view.IsOpen || context.Now < _nextHandoverAt) return false;
+        // A survey is the better judge, but takes longer.
+        var inTurn = holdUps.AreInTurn && own.LeadCost == TimeSpan.Zero;
+        if ((own.LeadCost == TimeSpan.Zero && !inTurn) || !view.IsOpen || context.Now < _nextHandoverAt) return false;
         var successor = view.Followers.All.ToArray()
-            .Where(f => view.View.HasMember(f.Member) && pace.WouldLeadFaster(f, own) && IsFit(view, f, replica))
+            .Where(f => view.View.HasMember(f.Member) && f != own && IsFit(view, f, replica))
+            .Where(f => inTurn ? f.Round >= view.Grants.CompletedRound : pace.WouldLeadFaster(f, own))
             .OrderBy(f => !f.IsInSync).ThenBy(f => f.LeadCost).FirstOrDefault();
         if (successor is null) return false;
+        var reason = inTurn
+            ? "because its followers fall silent in turn"
+            : $"where a write would take {successor.LeadCost.TotalMilliseconds:0} ms instead of "
+                + $"{own.LeadCost.TotalMilliseconds:0} ms";
         context.Log(
             LogEvents.SlowSequencerHandover,
-            $"{context.Self} is handing the sequencer role to {successor.Member.Node}, where a write would take "
-            + $"{successor.LeadCost.TotalMilliseconds:0} ms instead of {own.LeadCost.TotalMilliseconds:0} ms");
+            $"{context.Self} is handing the sequencer role to {successor.Member.Node}, {reason}");
         context.Send(successor.Member.Node, new Handover(view.Epoch, Slow: true));
-        _handoverEndsAt = context.Now + _options.CampaignTimeout / 2;
+        _handoverEndsAt = context.Now + _options.CampaignTimeout;
         _nextHandoverAt = context.Now + _options.CampaignTimeout + _options.Window;
         return true;
     }
@@ -115,7 +130,8 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         // A node whose disk accepts nothing can neither be elected again nor vote, so it keeps its role.
         if (context.Now - view.Grants.QuorumAt > 2 * view.LeaseTime && replica.DiskTrouble is null)
             return "it cannot reach a majority";
-        if (!IsStalled(view, view.Followers.Own, replica.DiskTrouble is not null)) return null;
+        var own = view.Followers.Own;
+        if (!IsStalled(view, own, replica.DiskTrouble is not null) && !holdUps.IsHoldingUp(view, own)) return null;
 
         // Reads are served as long as it leads, so it only makes way for a majority that stored what it could not.
         var others = 0;
@@ -136,7 +152,7 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
         var inSync = view.Followers.InSync;
         if (IsMajority(view, inSync.Count(f => !IsSilent(view, f)))) return null;
         var stalled = inSync
-            .Where(f => !f.HasLeft && context.Now - f.HeardAt <= _options.SilenceLimit
+            .Where(f => !f.HasLeft && context.Now - f.HeardAt <= view.SilenceLimit
                 && IsStalled(view, f, f == view.Followers.Own && replica.DiskTrouble is not null))
             .Select(f => f.Member.Node).ToArray();
         return stalled.Length == 0 ? null : $"the disks of {string.Join(", ", stalled)} are not accepting writes";
@@ -147,17 +163,19 @@ internal sealed class InSyncPolicy(ProtocolContext context, PaceMonitor pace, Re
 
     private bool IsSilent(LedView view, FollowerProgress follower) =>
         follower != view.Followers.Own
-        && (follower.HasLeft || context.Now - follower.HeardAt > _options.SilenceLimit || IsStalled(view, follower));
+        && (follower.HasLeft || context.Now - follower.HeardAt > view.SilenceLimit || IsStalled(view, follower));
 
     // The member responds, but its disk completes no write, so nothing is committed.
     private bool IsStalled(LedView view, FollowerProgress follower, bool hasReportedTrouble = false) =>
         follower.Contiguous < view.Batches.Last
-        && context.Now - follower.ProgressAt > (hasReportedTrouble ? 1 : StallFactor) * _options.SilenceLimit;
+        && context.Now - follower.ProgressAt > (hasReportedTrouble
+            ? view.SilenceLimit
+            : Times.Max(StallFactor * view.SilenceLimit, 2 * view.Batches.CommitTime));
 
     // It lacks no more than what may be in flight. If the log no longer has those entries, it needs a state transfer
     // first; an attempt before that would fail and postpone the next one.
     private bool HasCaughtUp(LedView view, FollowerProgress follower, ReplicaStatus replica) =>
-        context.Now - follower.HeardAt <= _options.SilenceLimit / 2
+        context.Now - follower.HeardAt <= view.SilenceLimit / 2
         && context.Now - view.ActiveAt > _options.HeartbeatInterval
         && follower.Contiguous + ((long)_options.BatchRequests * _options.BatchesInFlight) >= view.Batches.Committed
         && follower.Contiguous >= replica.Truncated

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Protocol.Sequencing;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>A sequencer's state for one view. A view change replaces all of it. Not thread-safe.</summary>
@@ -15,7 +17,8 @@ internal sealed class LedView
         (View, LeaseTime, ActiveAt, OpensAt) = (lead.View, lead.LeaseTime, context.Now, opensAt);
         Followers = new FollowerSet(context, View);
         Batches = new BatchPipeline(context, View, queue, Followers, committed);
-        Grants = new ReadLeaseGrants(context, View, Followers);
+        Fit = new LeaseFit(context, LeaseTime);
+        Grants = new ReadLeaseGrants(context, View, Followers, Fit);
         Digests = new DigestComparison(context, View);
         Digests.CompareNext(lead.Slice);
     }
@@ -28,6 +31,12 @@ internal sealed class LedView
 
     /// <summary>R5: its lease time.</summary>
     public TimeSpan LeaseTime { get; }
+
+    /// <inheritdoc cref="LeaseFit"/>
+    public LeaseFit Fit { get; }
+
+    /// <summary>R8: for how long a member may be silent.</summary>
+    public TimeSpan SilenceLimit => _context.Options.SilenceLimit + Fit.Stretch;
 
     /// <summary>When it became active.</summary>
     public TimeSpan ActiveAt { get; }
@@ -76,10 +85,12 @@ internal sealed class LedView
     }
 
     /// <summary>R5: begins a heartbeat round.</summary>
-    public void SendHeartbeats(PaceMonitor pace, ReturnPolicy returns)
+    public void SendHeartbeats(PaceMonitor pace, ReturnPolicy returns, TimeSpan rest)
     {
-        var round = Grants.BeginRound();
-        pace.BeginRound(this, round);
+        var round = Grants.BeginRound(rest);
+        // R18: without writes there is no delay to measure, and a survey would only add to an overload.
+        if (Followers.Own.MayRest && !Followers.HasLearner) pace.SkipRound();
+        else pace.BeginRound(this, round);
         _committedAtRounds.Enqueue(Batches.Committed);
         if (_committedAtRounds.Count > RecentRounds) _committedAtRounds.Dequeue();
         var slice = Digests.BeginRound(round, Batches.Committed);
@@ -89,6 +100,8 @@ internal sealed class LedView
             var heartbeat = new Heartbeat(Epoch, round, Batches.Committed, run, clock, Digests.Agreed, slice)
             {
                 Version = Header.NewestVersion,
+                OffersShortLease = _context.Options.ShortLease > TimeSpan.Zero,
+                Rest = rest,
                 WantsSurvey = pace.WantsSurvey,
                 Exclusion = Followers.Latest(node) is { } follower ? returns.ExclusionOf(follower) : Exclusion.None,
             };
@@ -96,10 +109,11 @@ internal sealed class LedView
         }
     }
 
-    /// <summary>R8: when the last read lease of this view or an earlier one has expired.</summary>
+    /// <summary>R8: when the last read lease from this view's heartbeats, or an earlier view, ends.</summary>
     /// <param name="next">The next view, with the members that have promised it and so hold none.</param>
     public TimeSpan LeasesEndAt(SequencerInput.Lead next) => Followers.InSync
         .Where(follower => !follower.HasLeft && !next.Promised.Contains(follower.Member))
         .Where(follower => next.View.HasMember(follower.Member) || !_context.HasBug(InjectedBugs.RemovedLeaseIgnored))
+        .Where(follower => !follower.UsesShortLease && !_context.HasBug(InjectedBugs.LongLeaseNotAwaited))
         .Aggregate(OpensAt, (latest, follower) => Times.Max(latest, follower.GrantedAt + LeaseTime));
 }

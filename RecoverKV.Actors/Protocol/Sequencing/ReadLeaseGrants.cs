@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Protocol.Sequencing;
+
 namespace RecoverKV.Actors.Protocol;
 
 /// <summary>
@@ -8,13 +10,13 @@ namespace RecoverKV.Actors.Protocol;
 /// <param name="context">The sequencer's context.</param>
 /// <param name="view">The view.</param>
 /// <param name="followers">The replicas.</param>
-internal sealed class ReadLeaseGrants(ProtocolContext context, View view, FollowerSet followers)
+/// <param name="fit">Takes the times of the rounds.</param>
+internal sealed class ReadLeaseGrants(ProtocolContext context, View view, FollowerSet followers, LeaseFit fit)
 {
     // Without a majority no round completes, so their number is bounded.
     private const int MaxOpenRounds = 256;
 
     private readonly Dictionary<long, (TimeSpan StartedAt, HashSet<MemberId> Acknowledged)> _openRounds = [];
-    private long _round;
     private TimeSpan _nextRoundAt;
 
     /// <summary>When a round last completed, or the view began.</summary>
@@ -23,15 +25,29 @@ internal sealed class ReadLeaseGrants(ProtocolContext context, View view, Follow
     /// <summary>Whether it is time for the next round.</summary>
     public bool IsRoundDue => context.Now >= _nextRoundAt;
 
+    /// <summary>The latest round that has begun.</summary>
+    public long Round { get; private set; }
+
+    /// <summary>The latest round that a majority has acknowledged.</summary>
+    public long CompletedRound { get; private set; }
+
+    /// <summary>Whether a replica is out of service until the next round.</summary>
+    public bool IsEchoAwaited { get; private set; }
+
+    /// <inheritdoc cref="FollowerProgress.Excuse"/>
+    public void Excuse(TimeSpan time) => QuorumAt = Times.Min(context.Now, QuorumAt + time);
+
     /// <summary>Begins a round, and returns its number.</summary>
-    public long BeginRound()
+    public long BeginRound(TimeSpan rest)
     {
-        _openRounds.Add(++_round, (context.Now, []));
-        _openRounds.Remove(_round - MaxOpenRounds);
-        _nextRoundAt = context.Now + context.Options.HeartbeatInterval;
+        _openRounds.Add(++Round, (context.Now, []));
+        _openRounds.Remove(Round - MaxOpenRounds);
+        // A round must complete while it is among the open ones.
+        var interval = Times.Max(context.Options.HeartbeatInterval, 2 * fit.Stretch / MaxOpenRounds);
+        (_nextRoundAt, IsEchoAwaited) = (context.Now + Times.Max(interval, rest), false);
         // This node's replica runs on the same clock, so the sequencer takes the reading for it.
         followers.Own.AddReading(context.Now, context.Options.Run, context.Now);
-        return _round;
+        return Round;
     }
 
     /// <summary>The reading that a heartbeat to this node echoes; run 0 if there is none.</summary>
@@ -43,13 +59,9 @@ internal sealed class ReadLeaseGrants(ProtocolContext context, View view, Follow
         if (follower != followers.Own) follower.AddReading(context.Now, ack.Run, ack.Clock);
         if (!context.Votes(view, follower.Member) || !_openRounds.TryGetValue(ack.Round, out var round)) return;
         if (!round.Acknowledged.Add(follower.Member) || !IsQuorum(round.Acknowledged)) return;
-        QuorumAt = context.Now;
-        foreach (var member in followers.All)
-        {
-            // A replica's first lease should not wait for the next regular round.
-            if (member.Grant(upTo: round.StartedAt)) _nextRoundAt = context.Now;
-        }
-
+        (QuorumAt, CompletedRound) = (context.Now, ack.Round);
+        fit.RoundTook(context.Now - round.StartedAt);
+        foreach (var member in followers.All) IsEchoAwaited |= member.Grant(round.StartedAt, gap: fit.LeaseTime / 2);
         foreach (var number in _openRounds.Keys)
             if (number <= ack.Round) _openRounds.Remove(number);
     }

@@ -1,4 +1,6 @@
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Pace;
+using RecoverKV.Actors.Protocol.Sequencing;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
@@ -24,6 +26,8 @@ internal sealed class Sequencer
     private readonly PromotionPolicy _promotions;
     private readonly PaceMonitor _pace;
     private readonly ReturnPolicy _returns;
+    private readonly HoldUps _holdUps;
+    private readonly HeartbeatSchedule _heartbeats;
 
     // The latest view, and the same one unless the sequencer is suspended or has resigned.
     private LedView? _latest;
@@ -40,7 +44,9 @@ internal sealed class Sequencer
         _admission = new Admission(_context, _queue);
         _pace = new PaceMonitor(_context);
         _returns = new ReturnPolicy(_context, _pace);
-        _policy = new InSyncPolicy(_context, _pace, _returns);
+        _holdUps = new HoldUps(_context);
+        _heartbeats = new HeartbeatSchedule(_context, _pace, _returns);
+        _policy = new InSyncPolicy(_context, _pace, _returns, _holdUps);
         _promotions = new PromotionPolicy(_context, _policy, _returns);
     }
 
@@ -63,6 +69,9 @@ internal sealed class Sequencer
     public bool IsQuiet =>
         _active is { IsOpen: true } view && !view.Followers.HasLearner && !view.View.IsJoint
         && view.Batches.Committed == view.Batches.Last && _queue.Count == 0 && !_replica.IsLeaving;
+
+    /// <summary>R18: whether no tick is needed for a <see cref="ProtocolOptions.RestInterval"/>.</summary>
+    public bool IsResting => _heartbeats.IsResting && IsQuiet;
 
     /// <summary>Whether a full batch of writes waits for its uids.</summary>
     public bool HasBacklog =>
@@ -143,6 +152,9 @@ internal sealed class Sequencer
                 foreach (var request in proposal.Requests) _queue.Enqueue(request);
                 view.Batches.Send();
                 break;
+            case SequencerInput.Wake when _active is { } view:
+                _heartbeats.Wake(view);
+                break;
             case SequencerInput.HandOver handOver when _active is { } view:
                 _policy.TryHandOver(view, handOver.To);
                 break;
@@ -157,6 +169,8 @@ internal sealed class Sequencer
     {
         _context.Now = now;
         if (_active is not { } view) return;
+        _holdUps.Tick(view, _heartbeats.Elapse(view));
+        if (!IsQuiet) _heartbeats.Wake(view);
         if (_policy.ReasonToResign(view, _replica) is { } reason)
         {
             _context.Log(LogEvents.SequencerSteppingDown, $"{_context.Self} is stepping down: {reason}");
@@ -166,7 +180,7 @@ internal sealed class Sequencer
         }
 
         if ((isHeartbeatDue || view.Grants.IsRoundDue) && !_policy.ShouldKeepSilent(view))
-            view.SendHeartbeats(_pace, _returns);
+            _heartbeats.Send(view, IsQuiet);
         view.AdvanceCommitted();
         RefuseIfBlocked(view);
         view.Batches.Resend();
@@ -190,13 +204,14 @@ internal sealed class Sequencer
         (_header, _replica) = (lead.Header, lead.Status);
         ReportStatus(view);
         if (lead.SlowPredecessor is not null) _policy.NoteSlowPredecessor();
+        if (previous is not null) _holdUps.BeginView(previous, lead.View);
         _returns.BeginView(previous, lead);
         _pace.BeginView(previous?.View, lead.View);
         _context.Log(LogEvents.SequencerElected, $"{_context.Self} is the sequencer of {lead.View}");
         _admission.Inherit(lead.Inherited);
         _queue.Requeue(lead.Inherited, lead.InheritedSpace);
         view.AdvanceCommitted();
-        view.SendHeartbeats(_pace, _returns);
+        _heartbeats.Begin(view);
         view.Batches.Send();
     }
 
@@ -208,6 +223,7 @@ internal sealed class Sequencer
         {
             case Appended appended:
                 _pace.Acknowledged(view.Acknowledged(from, appended.Contiguous, appended.Highest));
+                if (view.StalledDisks is not null) RefuseIfBlocked(view);
                 break;
             case HeartbeatAck ack:
                 OnHeartbeatAck(view, from, ack);
@@ -234,6 +250,7 @@ internal sealed class Sequencer
         if ((follower.Lacks, follower.Version) != before) ReportStatus(view);
         view.Digests.Compare(from, ack.Mark);
         if (!follower.HasLeft) view.Grants.Acknowledged(follower, ack);
+        _heartbeats.Acknowledged(view, follower);
     }
 
     // Requests without a uid need not wait for stalled disks: their clients can be told that they were not accepted.

@@ -82,6 +82,9 @@ internal abstract record SequencerInput
     /// <summary>R13: requests that no client sent, such as the expiry of leases.</summary>
     public sealed record Propose(IReadOnlyList<WriteRequest> Requests) : SequencerInput;
 
+    /// <summary>R18: a node needs heartbeats.</summary>
+    public sealed record Wake : SequencerInput;
+
     /// <summary>R8: ask another member to lead: the given one, or any if this node is shutting down.</summary>
     public sealed record HandOver(NodeId? To = null) : SequencerInput;
 }

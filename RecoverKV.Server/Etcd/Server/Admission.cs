@@ -26,7 +26,11 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
             // The node is starting or busy, and the call waits for that by itself.
         }
 
-        if (backend.CutOff.IsCancellationRequested && RequiresLeader(http)) throw EtcdErrors.NoLeader;
+        if (!backend.CutOff.IsCancellationRequested || !RequiresLeader(http)) return;
+        if (!backend.WaitsForDisk) throw EtcdErrors.NoLeader;
+        // etcd's Go client retries this at once.
+        await Task.Delay(10 * Backend.RetryPause, http.RequestAborted);
+        throw EtcdErrors.Other(StatusCode.Unavailable, "the disk of this node is not responding; use another one");
     }
 
     /// <summary>As in etcd, a learner serves only its status, serializable reads and snapshots, and a removed node
@@ -74,7 +78,7 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            throw EtcdErrors.Other(StatusCode.Unavailable, "this node is shutting down; use another one");
+            throw EtcdErrors.Other(StatusCode.Unavailable, Store.NodeStore.ShuttingDown);
         }
         catch (OperationCanceledException) when (removed.IsCancellationRequested)
         {
@@ -83,7 +87,7 @@ internal sealed class Admission(Backend backend, CancellationToken stopping)
         catch (OperationCanceledException) when (cutOff.IsCancellationRequested)
         {
             // After any other text than "no leader", etcd's Go client resumes its watches at another endpoint.
-            throw http.Request.Path.Value!.EndsWith("/watch", StringComparison.OrdinalIgnoreCase)
+            throw http.Request.Path.Value!.EndsWith("/watch", StringComparison.OrdinalIgnoreCase) || backend.WaitsForDisk
                 ? EtcdErrors.Other(StatusCode.Unavailable, "this node has lost its cluster; use another one")
                 : EtcdErrors.NoLeader;
         }

@@ -96,6 +96,7 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
         var put = await kv.PutAsync(caller, new() { Key = key, Value = value, Lease = lease, PrevKv = true }, default);
         var created = put.PrevKv?.CreateRevision ?? put.Header.Revision;
         var own = new Api.LeaderKey { Name = name, Key = key, Lease = lease, Rev = created };
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation, backend.Stopping);
         try
         {
             var newest = Contenders(
@@ -108,10 +109,11 @@ internal sealed class ConcurrencyService(Backend backend, RangeReader reader, Kv
                 if (found.Items is not [var first, ..] || first.CreateRevision != created)
                     throw Failure("mutex: session is expired");
                 if (found.Items is not [_, var predecessor]) return (backend.Header(revision), own);
-                await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, cancellation);
+                await ChangeAfterAsync(caller, KeyRange.Only(predecessor.Key), revision, waiting.Token);
             }
         }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && backend.HasMoved)
+        catch (Exception e) when (e is RpcException { StatusCode: StatusCode.Unavailable } or OperationCanceledException
+            && !cancellation.IsCancellationRequested && (backend.HasMoved || backend.Stopping.IsCancellationRequested))
         {
             // The call is repeated at another replica, where the same lease keeps its place.
             if (!namesLease) await WithdrawAsync(caller, own, CancellationToken.None);

@@ -36,6 +36,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     private readonly ConcurrentDictionary<Guid, Route> _routes = [];
     private readonly Lazy<TunnelClient> _client = new(() => new TunnelClient(host));
     private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _draining = new();
     private TunnelServer? _server;
 
     private sealed class Route(string self)
@@ -85,7 +86,7 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
 
             if (await TryServeAsync(space, api, http))
             {
-                if (waiting is null || !WaitingCall.TryReset(http, waiting)) return;
+                if (waiting is null || host.Default.IsDraining || !WaitingCall.TryReset(http, waiting)) return;
                 end = Environment.TickCount64 + SearchTime;
             }
 
@@ -116,10 +117,23 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
             (_server ??= new TunnelServer(host.Default.Budget, ServeForwardedAsync, errors)).Accept(connection);
     }
 
+    /// <summary>Waits until the other nodes forward their calls elsewhere, and ends the streams.</summary>
+    public async Task DrainAsync()
+    {
+        // A node that has just chosen this one may have yet to connect.
+        var chosenUntil = host.LocatedAt + TargetAge;
+        while (_server is null && Environment.TickCount64 < chosenUntil) await Task.Delay(20);
+        if (_server is not null) await _server.QuietAsync(TimeSpan.FromMilliseconds(1.5 * TargetAge), isEmpty: false);
+        await _draining.CancelAsync();
+        foreach (var space in host.All) await space.EndStreamsAsync();
+        if (_server is not null) await _server.QuietAsync(TimeSpan.Zero, isEmpty: true);
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (_client.IsValueCreated) _client.Value.Dispose();
+        _draining.Dispose();
         if (_server is not null) await _server.DisposeAsync();
     }
 
@@ -147,6 +161,10 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         return Task.CompletedTask;
     }
 
+    private static bool IsStream(string path) => path.EndsWith("/watch", StringComparison.OrdinalIgnoreCase)
+        || path.EndsWith("keepalive", StringComparison.OrdinalIgnoreCase)
+        || path.EndsWith("/observe", StringComparison.OrdinalIgnoreCase);
+
     private Task ServeForwardedAsync(Guid space, SpaceApi api, HttpContext http) =>
         host.Find(space) is { } replica ? ServeAsync(replica, api, http)
         : RefuseAsync(http, $"{host.Self} no longer has this key space");
@@ -162,14 +180,13 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
     {
         var route = _routes.GetValueOrDefault(space.Id) ?? AddRoute(space.Id);
         var local = host.Find(space.Id) is { IsMember: true, Store.IsRunning: true } member ? member : null;
-        if ((local is null || !space.Nodes.Contains(host.Self))
+        if ((local is null || local.Store.IsArriving || !space.Nodes.Contains(host.Self))
             && await TargetOf(space, route) is { } target && target != host.Self)
         {
             if (!await TryUseAsync(
                 route, target, api, http, () => _client.Value.IsServingAsync(host.Catalogue.Find(target)!, space.Id)))
                 return false;
-            await ForwardAsync(space, route, target, api, http);
-            return true;
+            return await TryForwardAsync(space, route, target, api, http);
         }
 
         if (local is null
@@ -207,25 +224,33 @@ internal sealed class SpaceCalls(SpaceHost host, FrontErrors errors) : IAsyncDis
         return _routes.GetOrAdd(space, new Route(host.Self));
     }
 
-    private async Task ForwardAsync(SpaceRecord space, Route route, string target, SpaceApi api, HttpContext http)
+    // False if nothing was sent.
+    private async Task<bool> TryForwardAsync(
+        SpaceRecord space, Route route, string target, SpaceApi api, HttpContext http)
     {
+        var stop = IsStream(http.Request.Path.Value!) ? _draining.Token : default;
         bool isFull;
         lock (_gate) isFull = ++route.Calls > host.Settings.Memory.ForQuota(space.Quota).Calls;
         try
         {
             if (isFull) await RefuseAsync(http, $"the key space {space.Name} has too many calls for its quota");
-            else await _client.Value.ForwardAsync(host.Catalogue.Find(target)!, space.Id, api, http);
+            else await _client.Value.ForwardAsync(host.Catalogue.Find(target)!, space.Id, api, http, stop);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
         {
-            if (http.RequestAborted.IsCancellationRequested) return;
+            if (http.RequestAborted.IsCancellationRequested) return true;
             route.FoundAt = 0;
-            await RefuseAsync(http, $"the connection to {target} failed: {e.GetBaseException().Message}");
+            if (e is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }) return false;
+            await RefuseAsync(http, stop.IsCancellationRequested
+                ? NodeStore.ShuttingDown
+                : $"the connection to {target} failed: {e.GetBaseException().Message}");
         }
         finally
         {
             lock (_gate) route.Calls--;
         }
+
+        return true;
     }
 
     private Task<string?> TargetOf(SpaceRecord space, Route route)

@@ -64,8 +64,9 @@ internal sealed class SpacePorts : IAsyncDisposable
         });
         try
         {
-            await server.StartAsync(
-                HalfClose.ExceptForLocks(http => _calls.ServeAsync(space.Name, SpaceApi.Etcd, http)), server);
+            var serve = WaitingCall.ElsewhereWhenDraining(
+                _host.Default, http => _calls.ServeAsync(space.Name, SpaceApi.Etcd, http));
+            await server.StartAsync(HalfClose.ExceptForLocks(serve), server);
             _open[(space.Id, space.EtcdPort)] = server;
             _host.PortProblems.TryRemove(space.Id, out _);
         }

@@ -35,13 +35,13 @@ internal sealed class TunnelClient(SpaceHost host) : IDisposable
         KeepAlivePingTimeout = TimeSpan.FromSeconds(3),
     });
 
-    public async Task ForwardAsync(Member node, Guid space, SpaceApi api, HttpContext http)
+    public async Task ForwardAsync(Member node, Guid space, SpaceApi api, HttpContext http, CancellationToken stop)
     {
         // The other node enforces the limits.
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
             size.MaxRequestBodySize = null;
         http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stop);
         var body = new RequestBody(http.Request.Body, end.Token);
         using var request = NewRequest(
             node, space, HttpMethod.Parse(http.Request.Method), $"{http.Request.Path}{http.Request.QueryString}");
@@ -58,6 +58,11 @@ internal sealed class TunnelClient(SpaceHost host) : IDisposable
         {
             using var response = await _client.SendAsync(request, end.Token);
             await CopyAsync(response, http.Response, end.Token);
+        }
+        catch (HttpRequestException e) when (body.IsUsed && e.HttpRequestError == HttpRequestError.ConnectionError)
+        {
+            // Only a call that was never sent may be sent elsewhere.
+            throw new IOException(e.Message, e);
         }
         finally
         {
@@ -123,6 +128,8 @@ internal sealed class TunnelClient(SpaceHost host) : IDisposable
     private sealed class RequestBody(Stream source, CancellationToken end) : HttpContent
     {
         private bool _isUsed;
+
+        public bool IsUsed => _isUsed;
 
         public Task Copying { get; private set; } = Task.CompletedTask;
 

@@ -19,6 +19,8 @@ internal sealed class TunnelServer : IAsyncDisposable
     private readonly Listener _listener = new();
     private readonly KestrelServer _kestrel;
     private readonly Task _started;
+    private long _calledAt;
+    private int _calls;
 
     public TunnelServer(CallBudget budget, Func<Guid, SpaceApi, HttpContext, Task> serve, FrontErrors errors)
     {
@@ -29,10 +31,32 @@ internal sealed class TunnelServer : IAsyncDisposable
         _kestrel = new KestrelServer(Options.Create(options), _listener, NullLoggerFactory.Instance);
         _started = _kestrel.StartAsync(new HttpApplication(ServeAsync, errors), CancellationToken.None);
 
-        Task ServeAsync(HttpContext http)
+        async Task ServeAsync(HttpContext http)
         {
             var (space, api) = ForwardedCall.Apply(http);
-            return serve(space, api, http);
+            Volatile.Write(ref _calledAt, Environment.TickCount64);
+            Interlocked.Increment(ref _calls);
+            try
+            {
+                await serve(space, api, http);
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _calls);
+            }
+        }
+    }
+
+    /// <summary>Waits until no call has arrived for a time, for a few seconds at most.</summary>
+    /// <param name="time">That time, which begins now at the earliest.</param>
+    /// <param name="isEmpty">Whether all calls must have ended too.</param>
+    public async Task QuietAsync(TimeSpan time, bool isEmpty)
+    {
+        const long longest = 3000;
+        for (var begun = Environment.TickCount64; Environment.TickCount64 - begun < longest; await Task.Delay(20))
+        {
+            var quiet = Environment.TickCount64 - Math.Max(begun, Volatile.Read(ref _calledAt));
+            if (quiet >= time.TotalMilliseconds && !(isEmpty && Volatile.Read(ref _calls) > 0)) return;
         }
     }
 

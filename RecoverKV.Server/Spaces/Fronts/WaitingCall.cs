@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Spaces.Fronts;
 
@@ -10,7 +12,7 @@ internal static class WaitingCall
     /// <summary>Returns the request as a stream that can be read again; null for any other call.</summary>
     public static Stream? Keep(HttpContext http)
     {
-        if (http.Request.Path.Value is not ("/v3lockpb.Lock/Lock" or "/v3electionpb.Election/Campaign")) return null;
+        if (!Is(http)) return null;
         // In memory: the replica stops reading at its limit for a request.
         http.Request.EnableBuffering(bufferThreshold: int.MaxValue);
         return http.Request.Body;
@@ -19,12 +21,31 @@ internal static class WaitingCall
     /// <summary>If the call has failed because its replica has left, makes it ready to be served again.</summary>
     public static bool TryReset(HttpContext http, Stream request)
     {
-        var message = Uri.UnescapeDataString(http.Response.Headers.GrpcMessage.ToString());
-        if (http.Response.HasStarted || message != EtcdErrors.Stopped.Status.Detail) return false;
+        if (!WasStopped(http)) return false;
         http.Response.Clear();
         request.Position = 0;
         // Another stream object gives the request a new reader.
         http.Request.Body = new BufferedStream(request);
         return true;
     }
+
+    /// <summary>Wraps the handler of a port. A node that stops refuses the streams of these calls, which gRPC's
+    /// clients then repeat at another endpoint.</summary>
+    public static RequestDelegate ElsewhereWhenDraining(NodeStore node, RequestDelegate serve)
+    {
+        return http => Is(http) ? ServeAsync(http) : serve(http);
+
+        async Task ServeAsync(HttpContext http)
+        {
+            const int refusedStream = 7;
+            await serve(http);
+            if (node.IsDraining && WasStopped(http)) http.Features.Get<IHttpResetFeature>()?.Reset(refusedStream);
+        }
+    }
+
+    private static bool Is(HttpContext http) =>
+        http.Request.Path.Value is "/v3lockpb.Lock/Lock" or "/v3electionpb.Election/Campaign";
+
+    private static bool WasStopped(HttpContext http) => !http.Response.HasStarted
+        && Uri.UnescapeDataString(http.Response.Headers.GrpcMessage.ToString()) == EtcdErrors.Stopped.Status.Detail;
 }

@@ -1,6 +1,7 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Protocol.Elections;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
@@ -40,7 +41,7 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
 
     public RecoverKvNode Node => Store.Current!;
 
-    /// <summary>Cancelled when it is disposed.</summary>
+    /// <summary>Cancelled when its streams should end.</summary>
     public CancellationToken Stopping { get; }
 
     public SpaceRecord Record => _host.RecordOf(Id);
@@ -57,12 +58,15 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     /// <inheritdoc/>
     public ArchiveFigures? Archive => Archiver?.Figures;
 
+    /// <inheritdoc/>
+    public ICampaignLimit? Campaigns => Id == Guid.Empty ? null : _host.Campaigns;
+
     /// <summary>Whether its view has it as a member.</summary>
     public bool IsMember => Store.View is { Epoch: > 0 } view && view.Nodes.Any(node => node.Node == _host.Self);
 
     public Service Service => IsMember && Store.IsRunning
-        && Store.Progress is { IsStarting: false, HasLeft: false, CutOff.IsCancellationRequested: false }
-            ? Record.Nodes.Contains(_host.Self) ? Service.Full : Service.Leaving
+        && Store.Progress is { HasServed: true, HasLeft: false, CutOff.IsCancellationRequested: false }
+            ? Record.Nodes.Contains(_host.Self) && !_host.Default.IsDraining ? Service.Full : Service.Leaving
             : Service.None;
 
     /// <summary>Starts the replica, or starts it again after it has ended.</summary>
@@ -90,9 +94,25 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
 
     /// <summary>The current view if this replica is the sequencer and no change is in progress; otherwise
     /// null.</summary>
-    public async Task<ClusterView?> ListAsync() =>
-        await Node.Gateway.AskAsync<MembershipReply>(new MembershipRequest(0, MembershipAction.List), default)
-            is { Status: MembershipStatus.Done } reply ? reply.View : null;
+    public async Task<ClusterView?> ListAsync()
+    {
+        // A space that rests has to wake first.
+        for (var attempt = 1; ; attempt++, await Task.Delay(50))
+        {
+            var request = new MembershipRequest(0, MembershipAction.List);
+            var reply = await Node.Gateway.AskAsync<MembershipReply>(request, default);
+            if (reply?.Status == MembershipStatus.Done) return reply.View;
+            if (reply?.Status != MembershipStatus.Pending || attempt == 5) return null;
+        }
+    }
+
+    /// <summary>Asks another in-sync member to lead, if this replica does.</summary>
+    public async Task HandOverAsync()
+    {
+        if (Store.View?.Nodes.FirstOrDefault(node => node.InSync && node.Node != _host.Self) is not { } other) return;
+        var request = new MembershipRequest(0, MembershipAction.MoveSequencer) { Node = other.Node };
+        await Node.Gateway.AskAsync<MembershipReply>(request, default);
+    }
 
     /// <summary>Its status; null if it does not respond within a second.</summary>
     public async Task<NodeStatus?> StatusAsync()
@@ -117,11 +137,19 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
         return missing;
     }
 
+    public Task EndStreamsAsync() => Stopping.IsCancellationRequested ? Task.CompletedTask : _stopping.CancelAsync();
+
     /// <summary>Uploads the last writes, hands over if it is the sequencer, and writes a last checkpoint.</summary>
     public async Task LeaveAsync()
     {
         if (Store.IsRunning && Archiver is not null) await Archiver.FlushAsync();
-        if (Store.IsRunning) await Node.LeaveAsync();
+        if (!Store.IsRunning) return;
+        // The wait is bounded, because a replica without a quorum takes seconds to give up.
+        var hasPlace = await _host.Departures.WaitAsync(TimeSpan.FromSeconds(10));
+        var leaving = Node.LeaveAsync();
+        await Task.WhenAny(leaving, Task.Delay(TimeSpan.FromSeconds(0.5)));
+        if (hasPlace) _host.Departures.Release();
+        await leaving;
     }
 
     /// <inheritdoc/>

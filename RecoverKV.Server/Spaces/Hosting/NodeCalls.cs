@@ -74,6 +74,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                     ? await closing.CompleteArchiveAsync(ArchiveTime)
                     : $"its replica on {host.Self} has stopped");
             case NodeCall.Locate locate:
+                host.LocatedAt = Environment.TickCount64;
                 return new NodeResponse { Service = host.Find(locate.Space)?.Service ?? Service.None };
             case NodeCall.ListNodes list when host.Find(list.Space) is { } replica:
                 return new NodeResponse { Nodes = (await replica.ListAsync())?.AllNodes.Select(n => n.Node).ToArray() };
@@ -164,6 +165,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             {
                 Default = first,
                 IsForeign = !follows,
+                MaxReplicas = settings.Pool.MaxReplicas,
                 Orphans = await OwnThread.Run(() => FindOrphans(own, follows)),
                 DiskCapacity = SpaceDisk.CapacityOf(
                     settings, DiskQuota.SharersOf(settings.Data, settings.Quota.Sharers), first.DiskBytes,

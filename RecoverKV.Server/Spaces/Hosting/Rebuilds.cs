@@ -13,13 +13,13 @@ internal sealed class Rebuilds
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8), Poll = TimeSpan.FromMilliseconds(200);
 
     private readonly SpaceHost _host;
-    private int _awaited;
+    private int _awaited, _followed;
 
     public Rebuilds(SpaceHost host, CancellationToken stop)
     {
         _host = host;
         var runners = host.Runners.Where(IsExpected).ToList();
-        _awaited = runners.Count;
+        _awaited = _followed = runners.Count;
         foreach (var runner in runners) _ = FollowAsync(runner, stop);
     }
 
@@ -39,9 +39,12 @@ internal sealed class Rebuilds
             var isLoading = !runner.HasFailed && status is null or { Reason: Client.Contracts.NodeStatus.Starting };
             if (isLoading || await ServesElsewhereAsync(runner.Record, stop)) leaderless.Restart();
             Await(leaderless.Elapsed < Patience);
-            await Task.Delay(isAwaited ? Poll : 5 * Poll, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The polls of hundreds of replicas would take the CPU time that they are waiting for.
+            var pause = Poll * Math.Max(isAwaited ? 1 : 5, Volatile.Read(ref _followed) / 20);
+            await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        Interlocked.Decrement(ref _followed);
         if (!stop.IsCancellationRequested) Await(false);
 
         void Await(bool value)

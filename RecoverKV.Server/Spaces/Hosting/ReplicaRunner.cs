@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client.Contracts;
@@ -40,6 +41,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
     public bool HasFailed { get; private set; }
 
     public SpaceRecord Record => host.RecordOf(id);
+
+    private bool IsNodeBusy => SpaceQueue.Shared.IsLong || host.Campaigns.IsReached(Stopwatch.GetElapsedTime(0));
 
     private string Data => host.Catalogue.DirectoryOf(Record);
 
@@ -107,6 +110,8 @@ internal sealed class ReplicaRunner(SpaceHost host, Guid id, NodeLogger logger)
         HostedSpace? replica = null;
         try
         {
+            // The replicas that run already get their sequencers first.
+            for (var i = 0; i < 20 && IsNodeBusy; i++) await Task.Delay(Busy / 4, stop);
             var space = Record;
             var founders = space.Phase == SpacePhase.Founding ? space.Nodes : [];
             var settings = host.Settings.ForSpace(

@@ -73,8 +73,16 @@ internal sealed class SpaceHost : IAsyncDisposable
     /// <summary>Replicas start two at a time, so that those that run already keep their leases.</summary>
     public SemaphoreSlim Starts { get; } = new(2);
 
+    /// <summary>Bounds the replicas that leave at once, since each causes a view change.</summary>
+    public SemaphoreSlim Departures { get; } = new(2 * CampaignLimit.Places);
+
+    public CampaignLimit Campaigns { get; } = new();
+
     /// <summary>Why the port of a space is closed on this node.</summary>
     public ConcurrentDictionary<Guid, string> PortProblems { get; } = [];
+
+    /// <summary>When a node last asked whether it may pass calls to this one, in milliseconds.</summary>
+    public long LocatedAt { get; set; }
 
     public bool StopsGracefully { get; private set; }
 
@@ -89,11 +97,9 @@ internal sealed class SpaceHost : IAsyncDisposable
     {
         var catalogue = Catalogue.Current;
         if (name != SpaceName.Default || !ForwardsDefault) return catalogue.Spaces.GetValueOrDefault(name);
-        var members = Default.Current!.Network.Pool.Where(node => !node.IsSpare).Select(node => node.Node);
-        // A spare that has just started has yet to hear the pool's gossip.
-        string[] nodes = members.Where(catalogue.Nodes.ContainsKey).ToArray() is [_, ..] known
-            ? known
-            : [.. catalogue.Nodes.Keys];
+        // The pool's gossip lacks a node for some seconds after its start, so only the known spares are left out.
+        var spares = Default.Current!.Network.Pool.Where(node => node.IsSpare).Select(node => node.Node);
+        string[] nodes = [.. catalogue.Nodes.Keys.Except(spares)];
         return new SpaceRecord(Guid.Empty, name, SpacePhase.Open, Settings.Quota.Memory, nodes);
     }
 
@@ -150,6 +156,8 @@ internal sealed class SpaceHost : IAsyncDisposable
     public async Task StopAsync(bool isGraceful)
     {
         StopsGracefully = isGraceful;
+        // Many spaces take long to leave, and the process may be killed meanwhile.
+        if (isGraceful && _runners.Count > Departures.CurrentCount) await DefaultSpace.HandOverAsync();
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(_runners.Values.Select(entry => entry.Run));

@@ -209,6 +209,10 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
         return null;
     }
 
+    private string Advice => _placement.AtLimit is [_, ..] nodes
+        ? $"recoverkv.max-replicas is reached on {string.Join(", ", nodes)}; see `recoverkv pool list`"
+        : "see `recoverkv pool list`";
+
     private List<string> Resize(SpaceRecord space, int count)
     {
         List<string> nodes = [.. space.Target];
@@ -218,8 +222,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             nodes.Add(_placement.Choose(space, nodes) ?? throw new SpaceException(
                 SpaceError.NoCapacity,
                 $"{count} replicas need {count} nodes with {Needs(space)} each, but the pool "
-                + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); "
-                + "see `recoverkv pool list`"));
+                + $"has {nodes.Count} ({_placement.Candidates} nodes are up and take replicas); {Advice}"));
         }
 
         return nodes;
@@ -240,7 +243,7 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
             if (!_placement.Fits(space, to.Name))
                 throw new SpaceException(
                     SpaceError.NoCapacity,
-                    $"{to.Name} has no room for {Name}, which needs {Needs(space)}; see `recoverkv pool list`");
+                    $"{to.Name} has no room for {Name}, which needs {Needs(space)}; {Advice}");
         }
 
         return _placement.TryMove(space, from, command.To) ? [.. _placement.Changed] : throw NoNodeFor(space);
@@ -305,5 +308,6 @@ internal sealed class CatalogueEditor(PoolSurvey survey, PoolCommand command)
 
     private SpaceException NoNodeFor(SpaceRecord space) => new(
         SpaceError.NoCapacity,
-        $"no other node can take a replica of {space.Name}, which needs {Needs(space)}; add a node to the pool");
+        $"no other node can take a replica of {space.Name}, which needs {Needs(space)}; add a node to the pool"
+        + (_placement.AtLimit.Length > 0 ? $"; {Advice}" : ""));
 }

@@ -21,6 +21,7 @@ internal sealed class Placement
             node => node.Name, node => new Node(node.Name, node.Record.Zone, node.Report?.Capacity ?? 0)
             {
                 FreeDisk = node.Report?.DiskCapacity ?? long.MaxValue,
+                FreePlaces = node.Report?.MaxReplicas ?? int.MaxValue,
             });
         _candidates =
         [
@@ -40,11 +41,16 @@ internal sealed class Placement
 
         public long FreeDisk { get; set; }
 
+        public int FreePlaces { get; set; }
+
         public double ShareWith(long bytes) => (double)(Load + bytes) / Math.Max(Capacity, 1);
     }
 
     /// <summary>How many nodes take replicas.</summary>
     public int Candidates => _candidates.Length;
+
+    /// <summary>Those of them that have reached their limit of replicas.</summary>
+    public string[] AtLimit => [.. _candidates.Where(node => node.FreePlaces <= 0).Select(node => node.Name)];
 
     /// <summary>The records that the plan changes.</summary>
     public IEnumerable<SpaceRecord> Changed => _changed.Values;
@@ -114,7 +120,8 @@ internal sealed class Placement
         Crowding(_nodes[node], [.. others.Select(other => _nodes[other].Zone)]);
 
     private bool Fits(SpaceRecord space, string node, (long Memory, long Disk) cost) =>
-        FreeOn(node) >= cost.Memory && FreeDiskOn(node) >= cost.Disk || space.Hosts.Contains(node);
+        FreeOn(node) >= cost.Memory && FreeDiskOn(node) >= cost.Disk && _nodes[node].FreePlaces > 0
+        || space.Hosts.Contains(node);
 
     private void Count(SpaceRecord space, int sign)
     {
@@ -123,6 +130,7 @@ internal sealed class Placement
         {
             _nodes[node].Reserved += sign * memory;
             _nodes[node].FreeDisk -= sign * disk;
+            _nodes[node].FreePlaces -= sign;
         }
 
         foreach (var node in space.Target) _nodes[node].Load += sign * space.Cost;

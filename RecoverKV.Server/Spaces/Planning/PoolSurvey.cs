@@ -19,6 +19,9 @@ internal sealed record NodeReport(
     /// <summary>The disk space that it has for key spaces; null if that is not known.</summary>
     public long? DiskCapacity { get; init; }
 
+    /// <summary>The most replicas that it takes. Null from a node of 0.3.0.</summary>
+    public int? MaxReplicas { get; init; }
+
     public OrphanReport[] Orphans { get; init; } = [];
 
     /// <summary>Whether it still follows the catalogue of another pool.</summary>

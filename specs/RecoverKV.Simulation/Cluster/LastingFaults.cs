@@ -4,7 +4,7 @@ namespace RecoverKV.Simulation.Cluster;
 
 /// <summary>
 /// Progress with any majority: only a majority of the members is healed, and it must serve within a bound. The other
-/// nodes stay dead, cut off, half connected or flapping.
+/// nodes stay dead, cut off, half connected or flapping. In some seeds the majority is slower than any timeout.
 /// </summary>
 internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Action<SimulatedNode> heal)
 {
@@ -45,6 +45,7 @@ internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Actio
         foreach (var node in cluster.Nodes)
         {
             heal(node);
+            SlowDown(node, cluster.Scenario.LastingDelays);
             if (!_healed.Contains(node)) Break(node);
         }
     }
@@ -54,6 +55,9 @@ internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Actio
     {
         var probe = new ProgressProbe(cluster, random.Fork());
         var limit = Recovery.Deadline(cluster);
+        // The clients' load would queue up for ever in front of the probe.
+        if (cluster.Scenario.LastingDelay is var delay && delay > TimeSpan.Zero)
+            cluster.Scheduler.After(15 * delay, () => Array.ForEach(cluster.Clients, client => client.Finish()));
         while (probe.Successes < 2)
         {
             if (!HasMajority())
@@ -73,6 +77,21 @@ internal sealed class LastingFaults(SimulatedCluster cluster, Prng random, Actio
         }
 
         _hasEnded = true;
+        foreach (var node in cluster.Nodes) SlowDown(node, default);
+    }
+
+    private void SlowDown(SimulatedNode node, (TimeSpan Sync, TimeSpan RoundTrip, TimeSpan Pause) delays)
+    {
+        node.Disk.Latency = delays.Sync;
+        cluster.Network.Degrade(node.Index, delays.RoundTrip / 4, loss: 0);
+        if (delays.Pause > TimeSpan.Zero) Starve(node, delays.Pause);
+    }
+
+    private void Starve(SimulatedNode node, TimeSpan pause)
+    {
+        if (_hasEnded) return;
+        node.Pause(pause);
+        cluster.Scheduler.After(pause * random.Between(1.1, 1.4), () => Starve(node, pause));
     }
 
     // A view that changes the members needs both majorities, and so do the elections after it.

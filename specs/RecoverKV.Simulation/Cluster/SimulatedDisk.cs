@@ -71,13 +71,16 @@ internal sealed class SimulatedDisk(Scheduler scheduler, Prng random, TimeSpan m
     /// <summary>Called with the number of a fact that is durable, and all before it.</summary>
     public Action<long>? Durable { get; set; }
 
+    /// <summary>The least time that a fact takes to become durable.</summary>
+    public TimeSpan Latency { get; set; }
+
     public void Append(long number, Fact fact)
     {
         if (number != _facts.Count + _pending.Count + 1)
             throw new ViolationException("Journal numbers", $"{number} follows {_facts.Count + _pending.Count}");
         _pending.Enqueue(fact);
         var delay = maxDelay * (random.Chance(0.9) ? 0.3 * random.Unit() : random.Unit());
-        _freeAt = (_freeAt > scheduler.Now ? _freeAt : scheduler.Now) + delay;
+        _freeAt = Times.Max(_freeAt, scheduler.Now + Latency) + delay;
         var life = _life;
         scheduler.After(_freeAt - scheduler.Now, () =>
         {

@@ -134,6 +134,8 @@ internal sealed class SimulatedNode
             Agreed = Settings,
             EmbedsSequencer = false,
         };
+        if (_cluster.Scenario.HasOlderNodes && _random.Chance(0.5))
+            options = options with { ShortLease = default, DropAfter = default, RestInterval = default };
         var saved = Disk.Saved;
         Appended = Disk.ImageOf(Disk.Facts.Count);
         var state = ReplicaCore.NewState(options);

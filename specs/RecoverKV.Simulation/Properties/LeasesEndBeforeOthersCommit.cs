@@ -1,5 +1,4 @@
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Client.Contracts;
 using RecoverKV.Simulation.Cluster;
 
 namespace RecoverKV.Simulation.Properties;
@@ -22,8 +21,8 @@ internal sealed class LeasesEndBeforeOthersCommit(SimulatedCluster cluster) : Pr
         foreach (var other in Cluster.Nodes)
         {
             if (other.Core is not { } older || older.View.Epoch >= epoch) continue;
-            Hold(older.Mode(other.Clock) != NodeMode.Alive,
-                $"{node.Id} commits uid {committed} in epoch {epoch} while {other.Id} is alive in {older.View}");
+            Hold(!older.HasReadLease(other.Clock),
+                $"{node.Id} commits uid {committed} in epoch {epoch} while {other.Id} has a lease in {older.View}");
         }
     }
 }

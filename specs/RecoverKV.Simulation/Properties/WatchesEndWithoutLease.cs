@@ -10,7 +10,7 @@ internal sealed class WatchesEndWithoutLease(SimulatedCluster cluster) : Propert
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     // A view may have a longer one than the scenario.
-    private readonly TimeSpan _patience = 2 * cluster.Scenario.Options.Lease;
+    private TimeSpan _patience = 2 * cluster.Scenario.Options.Lease;
     private readonly Dictionary<SimulatedNode, (TimeSpan Alive, TimeSpan Seen)> _nodes = [];
 
     protected override string Name => "Who watches is not left behind";
@@ -22,6 +22,7 @@ internal sealed class WatchesEndWithoutLease(SimulatedCluster cluster) : Propert
         // One that stood still goes on with what has come meanwhile.
         var alive = now - last.Seen > Pause || now < last.Seen || core.Serves(now) ? now : last.Alive;
         _nodes[node] = (alive, now);
+        _patience = Times.Max(_patience, core.View.Lease);
         Hold(now - alive < _patience,
             $"{node.Id} has had no lease for {now - alive}, and {core.WatchCount} watch there");
     }

@@ -21,6 +21,18 @@ public class NodeSettingsSpec
 
     private static readonly ProtocolOptions Defaults = new() { Self = default, Nodes = [], Run = 1, Seed = 1 };
 
+    [Theory]
+    [InlineData("lease = 1s", 0, 0)]
+    [InlineData("silence-limit = 5s", 100, 0)]
+    [InlineData("tolerated-delay = 200ms", 100, 600)]
+    [InlineData("lease = 3s, read-lease = 50ms, drop-after = 70ms", 50, 70)]
+    public void The_short_times_yield_to_long_ones_that_are_set(string settings, int readLease, int dropAfter)
+    {
+        var options = Protocol(With(settings));
+        Assert.Equal(readLease, options.ShortLease.TotalMilliseconds);
+        Assert.Equal(dropAfter, options.DropAfter.TotalMilliseconds);
+    }
+
     [Fact]
     public void The_defaults_are_those_of_the_protocol()
     {
@@ -43,6 +55,8 @@ public class NodeSettingsSpec
                 MemoryQuota = options.MemoryQuota,
                 HistoryBesideQuota = 136 * 1024 * 1024,
                 SmallWriteBytes = 1024,
+                ShortLease = TimeSpan.FromMilliseconds(100),
+                DropAfter = TimeSpan.FromMilliseconds(100),
             },
             options);
         Assert.Equal(
@@ -131,6 +145,9 @@ public class NodeSettingsSpec
         { "lease", "1000ms", "2s", s => Protocol(s).Lease },
         { "heartbeat-interval", "100ms", "0.2s", s => Protocol(s).HeartbeatInterval },
         { "silence-limit", "1000ms", "1 m", s => Protocol(s).SilenceLimit },
+        { "read-lease", "auto", "off", s => Protocol(s).ShortLease },
+        { "drop-after", "auto", "300ms", s => Protocol(s).DropAfter },
+        { "max-replicas", "500", "0", s => s.Pool.MaxReplicas },
         { "tolerated-delay", "30ms", "200ms", s => Protocol(s).ToleratedDelay },
         { "election-rank-delay", "80ms", "81ms", s => Protocol(s).ElectionRankDelay },
         { "election-jitter", "80ms", "82ms", s => Protocol(s).ElectionJitter },

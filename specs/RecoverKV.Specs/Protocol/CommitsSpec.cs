@@ -64,7 +64,10 @@ public sealed class CommitsSpec
         var kit = Sequencer(inSync: [1, 2]);
         kit.Submit(Ann, R(1));
         kit.DiskCatchesUp();
-        kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 1)).Exactly(Answers(Ann, 1), To(2, new Commit(E(2), U(1))));
+        var effects = kit.Receive(2, Ack(kit, 2, round: 1, contiguous: 1));
+        effects[..2].Exactly(Answers(Ann, 1), To(2, new Commit(E(2), U(1))));
+        // The second round of a view follows at once.
+        Assert.All(effects[2..], effect => Assert.True(Sends<Heartbeat>(effect)));
     }
 
     [Fact]

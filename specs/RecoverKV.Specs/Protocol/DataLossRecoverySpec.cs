@@ -158,7 +158,7 @@ public sealed class DataLossRecoverySpec
 
         var zombie = Sequencer(inSync: [1, 2], log: 3);
         zombie.Receive(3, Appended(2, 3));
-        zombie.Receive(3, Ack(zombie, 2, round: 1, contiguous: 1)).Nothing();
+        Assert.DoesNotContain(zombie.Receive(3, Ack(zombie, 2, round: 1, contiguous: 1)), Sends<TailLost>);
     }
 
     private static CoreKit Lost(params Batch[] log) =>

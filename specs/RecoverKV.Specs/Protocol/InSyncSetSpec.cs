@@ -65,7 +65,7 @@ public sealed class InSyncSetSpec
     public void R8_a_zombie_that_has_caught_up_is_taken_in()
     {
         var kit = Sequencer(inSync: [1, 2], log: 5, options: Impatient);
-        kit.Run(150, contiguous: 5, 2);
+        kit.Run(130, contiguous: 5, 2);
         // In flight there may be one entry, so one is how far behind it may be.
         kit.Receive(3, Ack(kit, 2, round: 2, contiguous: 3));
         kit.Wait(20).Nothing();

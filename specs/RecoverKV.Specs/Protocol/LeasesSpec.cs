@@ -115,11 +115,10 @@ public sealed class LeasesSpec
 
         // Round 1 began with the view. Its acknowledgement makes a majority, but the reading came after its begin.
         kit.Later(20);
-        kit.Receive(2, AckAt(1, clock: 5000)).Nothing();
         Assert.Equal(NodeMode.Ready, kit.Mode);
         // The sequencer's own reading, which came with the begin of the round, counts from there; the next beat is
         // early.
-        kit.Tick().Exactly(To(2, Beat(2, round: 2)), To(3, Beat(2, round: 2)));
+        kit.Receive(2, AckAt(1, clock: 5000)).Exactly(To(2, Beat(2, round: 2)), To(3, Beat(2, round: 2)));
         Assert.Equal(NodeMode.Alive, kit.Mode);
         // Its own next one needs a majority behind it, too: the lease is that of 20 ms ago.
         kit.Later(879);
@@ -127,8 +126,8 @@ public sealed class LeasesSpec
         kit.Later(1);
         Assert.Equal(NodeMode.Ready, kit.Mode);
 
-        kit.Receive(2, AckAt(2, clock: 6000)).Nothing();
-        kit.Tick().Exactly(To(2, Beat(2, Ms(5000), run: 55, round: 3)), To(3, Beat(2, round: 3)));
+        kit.Receive(2, AckAt(2, clock: 6000))
+            .Exactly(To(2, Beat(2, Ms(5000), run: 55, round: 3)), To(3, Beat(2, round: 3)));
         // Without a further majority the echo stays the same.
         kit.Receive(3, AckAt(2, clock: 9000));
         kit.Later(100);

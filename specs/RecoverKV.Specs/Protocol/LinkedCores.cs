@@ -20,7 +20,9 @@ internal sealed class LinkedCores
     private long _writes;
     private bool _keepsWriting;
 
-    public LinkedCores(int members, int waiting = 0, int? toleratedDelay = null, int lease = 1000)
+    public LinkedCores(
+        int members, int waiting = 0, int? toleratedDelay = null, int lease = 1000,
+        Func<ProtocolOptions, ProtocolOptions>? change = null, InjectedBugs bug = InjectedBugs.None)
     {
         _unsynced = [.. Enumerable.Range(1, members + waiting).Select(_ => new Queue<(int, long)>())];
         _kits =
@@ -28,7 +30,7 @@ internal sealed class LinkedCores
             .. Enumerable.Range(1, members + waiting).Select(node => CoreKit.Start(node, members, [], options =>
             {
                 NodeId[] nodes = node <= members ? options.Nodes : [Node(node)];
-                return options with
+                return (change?.Invoke(options) ?? options) with
                 {
                     Nodes = nodes,
                     IsJoining = node > members,
@@ -37,11 +39,17 @@ internal sealed class LinkedCores
                     Lease = Ms(lease),
                     ToleratedDelay = toleratedDelay is { } delay ? Ms(delay) : options.ToleratedDelay,
                 };
-            })),
+            }, mutations: bug)),
         ];
         Wait(2000);
         Assert.Equal(1, Sequencer);
     }
+
+    /// <summary>How many messages the nodes have sent.</summary>
+    public long Messages => _messages;
+
+    /// <summary>How many milliseconds a call may take.</summary>
+    public int Patience { get; set; } = 5000;
 
     /// <summary>The nodes that neither send nor receive. Their clocks go on.</summary>
     public HashSet<int> CutOff { get; } = [];
@@ -78,6 +86,20 @@ internal sealed class LinkedCores
     public string Members => string.Join(' ', View.Members.Select(member => member.Node));
 
     public string Learners => string.Join(' ', View.Learners.Select(learner => learner.Node));
+
+    /// <summary>The short times that a node has by default.</summary>
+    public static ProtocolOptions OfNode(ProtocolOptions options) =>
+        options with { ShortLease = Ms(100), DropAfter = Ms(100), Seed = (ulong)options.Self.Node.Name[^1] };
+
+    /// <summary>Three such nodes, which have been taking writes for a while.</summary>
+    public static LinkedCores Writing(InjectedBugs bug = InjectedBugs.None)
+    {
+        var cluster = new LinkedCores(3, change: OfNode, bug: bug);
+        cluster.Put("k");
+        cluster.KeepWriting();
+        cluster.Wait(10_000);
+        return cluster;
+    }
 
     /// <summary>A request against the current membership.</summary>
     public MembershipRequest Request(MembershipAction action, string node = "", string? address = null) =>
@@ -142,7 +164,7 @@ internal sealed class LinkedCores
     public void Until(Func<bool> condition, int within)
     {
         for (var end = Time + within; !condition(); Wait(10))
-            Assert.True(Time < end, $"not within {within} ms; the last active view is {Views.LastOrDefault()}");
+            Assert.True(Time < end, $"not within {within} ms; the last views are {string.Join(", ", Views.TakeLast(6))}");
     }
 
     /// <summary>Time passes without a view change.</summary>
@@ -178,7 +200,7 @@ internal sealed class LinkedCores
 
     private T Await<T>() where T : Effect
     {
-        Until(() => _answers.Count > 0, within: 5000);
+        Until(() => _answers.Count > 0, Patience);
         return Assert.IsType<T>(_answers.Dequeue());
     }
 

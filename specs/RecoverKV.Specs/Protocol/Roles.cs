@@ -112,10 +112,11 @@ internal static class Roles
     /// <summary>These members acknowledge the heartbeats among the effects.</summary>
     public static void Acknowledge(this CoreKit kit, Effect[] effects, long contiguous, params int[] nodes)
     {
-        foreach (var node in nodes)
+        // The first rounds of a view follow each other at once.
+        while (effects.Length > 0)
         {
-            foreach (var beat in effects.SentTo(node).OfType<Heartbeat>())
-                kit.Receive(node, Ack(kit, beat.Epoch.Value, beat.Round, contiguous));
+            effects = [.. nodes.SelectMany(node => effects.SentTo(node).OfType<Heartbeat>()
+                .SelectMany(beat => kit.Receive(node, Ack(kit, beat.Epoch.Value, beat.Round, contiguous))))];
         }
     }
 

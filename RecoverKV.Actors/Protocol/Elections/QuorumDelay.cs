@@ -1,0 +1,101 @@
+namespace RecoverKV.Actors.Protocol.Elections;
+
+/// <summary>
+/// R1: how slow the fastest majority is. A replica pings all nodes while an election takes unusually long, and the
+/// election's time limits grow by the result. A node that does not respond adds nothing. Not thread-safe.
+/// </summary>
+internal sealed class QuorumDelay(ProtocolContext context, Journal journal, ReplicaLog log)
+{
+    private readonly Dictionary<NodeId, (ProbeReply Reply, TimeSpan At)> _replies = [];
+    private NodeId[] _pinged = [];
+    private TimeSpan _pingedAt = Times.Never;
+    private TimeSpan? _tickedAt;
+    private (TimeSpan Length, TimeSpan End) _lastPause = (TimeSpan.Zero, Times.Never);
+    private TimeSpan _recurringPause;
+
+    /// <summary>The time for a response from memory.</summary>
+    public TimeSpan RoundTrip => RoundTripUpTo(TimeSpan.MaxValue);
+
+    /// <summary>The time for a response that needs a sync.</summary>
+    public TimeSpan WithSync => OfQuorum(TimeSpan.MaxValue, withSync: true);
+
+    /// <summary>What a response with a sync is known to take: a round trip and this replica's last sync.</summary>
+    public TimeSpan Proven => RoundTrip + journal.LastSyncTime;
+
+    /// <summary>Whether this process has just been paused, so that messages may be waiting for it.</summary>
+    public bool WasPaused => context.Now - _lastPause.End < context.Options.HeartbeatInterval / 2
+        && _recurringPause == TimeSpan.Zero;
+
+    private TimeSpan OwnPause => RecursAt(context.Now, _recurringPause);
+
+    /// <summary>The same as <see cref="RoundTrip"/>, given a bound for the network's part.</summary>
+    public TimeSpan RoundTripUpTo(TimeSpan network) => OfQuorum(network, withSync: false);
+
+    /// <summary>Notices the pauses of this process. A host ticks an idle replica twice per lease time.</summary>
+    public void Tick(bool isResting)
+    {
+        if (!isResting && context.Now - _tickedAt is { } gap && gap > 0.6 * context.Options.Lease)
+        {
+            _recurringPause = RecursAt(context.Now - gap, Times.Min(gap, _lastPause.Length));
+            _lastPause = (gap, context.Now);
+        }
+
+        _tickedAt = isResting ? null : context.Now;
+    }
+
+    /// <summary>Pings the nodes, at most once in an interval.</summary>
+    /// <param name="nodes">All nodes.</param>
+    /// <param name="campaign">The epoch of this replica's campaign; zero if it has none.</param>
+    /// <param name="interval">The interval.</param>
+    public void Ping(NodeId[] nodes, Epoch campaign, TimeSpan interval)
+    {
+        if (context.Now - _pingedAt < interval) return;
+        (_pinged, _pingedAt) = (nodes, context.Now);
+        foreach (var node in nodes) context.Send(node, new Probe(campaign, 0) { Clock = context.Now });
+    }
+
+    public void OnPing(NodeId from, Probe ping)
+    {
+        if (ping.Clock == TimeSpan.Zero) return;
+        var sync = journal.SyncTimeAt(context.Now);
+        context.Send(from, new ProbeReply(Epoch.Zero, 0) { Clock = ping.Clock, Sync = sync, Pause = OwnPause });
+    }
+
+    /// <summary>Keeps the reply to the latest ping. A node of 0.3.0 returns no clock.</summary>
+    public void OnReply(NodeId from, ProbeReply reply)
+    {
+        if (reply.Clock == TimeSpan.Zero || reply.Clock > _pingedAt || !_pinged.Contains(from)) return;
+        if (!_replies.TryGetValue(from, out var last) || reply.Clock > last.Reply.Clock)
+            _replies[from] = (reply, context.Now);
+    }
+
+    // A process that runs for longer between its pauses can hold an election and serve in that time.
+    private TimeSpan RecursAt(TimeSpan now, TimeSpan pause) =>
+        now - _lastPause.End < Times.Min(pause, 3 * context.Options.Lease) ? pause : TimeSpan.Zero;
+
+    private TimeSpan OfQuorum(TimeSpan network, bool withSync)
+    {
+        // The results are used only while they are kept up to date.
+        var own = OwnPause;
+        return context.Now - _pingedAt > 2 * (context.Options.Lease + own) ? own : own + Measure(network, withSync);
+    }
+
+    private TimeSpan Measure(TimeSpan network, bool withSync)
+    {
+        var view = log.View;
+        // The first view needs all nodes.
+        if (!log.HasView) return _pinged.Max(DelayOf) ?? TimeSpan.Zero;
+        if (!view.IsJoint) return OfMajority(view.Members);
+        return Times.Max(OfMajority(view.Members), OfMajority(view.Roster!.Previous));
+
+        // A newer view than the accepted one may need any node.
+        TimeSpan OfMajority(MemberId[] members) =>
+            DelayMeter.OfMajority(members.Select(m => DelayOf(m.Node)), members.Length / 2 + 1)
+            ?? _pinged.Where(node => node != context.Self.Node).Max(DelayOf) ?? TimeSpan.Zero;
+
+        TimeSpan? DelayOf(NodeId node) => _replies.GetValueOrDefault(node) is ({ } reply, var at)
+            && context.Now - at < 2 * (context.Options.Lease + reply.Pause + OwnPause)
+                ? Times.Min(at - reply.Clock, network) + reply.Pause + (withSync ? reply.Sync : TimeSpan.Zero)
+                : null;
+    }
+}

@@ -1,0 +1,57 @@
+namespace RecoverKV.Actors.Protocol.Sequencing;
+
+/// <summary>R5, R18: sends heartbeats early while a replica waits for its echo, and rarely while the view rests. Time
+/// in which the sequencer sends none does not count as the silence of others. Not thread-safe.</summary>
+internal sealed class HeartbeatSchedule(ProtocolContext context, PaceMonitor pace, ReturnPolicy returns)
+{
+    private readonly ProtocolOptions _options = context.Options;
+    private TimeSpan _countedTo;
+    private TimeSpan _awakeUntil;
+
+    public bool IsResting { get; private set; }
+
+    /// <summary>A view has become active.</summary>
+    public void Begin(LedView view)
+    {
+        // The members outside the in-sync set get the time to be heard.
+        (_countedTo, _awakeUntil) = (context.Now, context.Now + _options.ResendInterval);
+        Send(view, isQuiet: false);
+    }
+
+    /// <summary>Returns the time since the last tick or the end of a rest.</summary>
+    public TimeSpan Elapse(LedView view)
+    {
+        var elapsed = context.Now - _countedTo;
+        _countedTo = context.Now;
+        var excused = IsResting ? elapsed : elapsed - Times.Max(2 * _options.HeartbeatInterval, _options.Window / 4);
+        if (excused <= TimeSpan.Zero || context.HasBug(InjectedBugs.OwnPauseIsSilence)) return elapsed;
+        view.Grants.Excuse(excused);
+        foreach (var follower in view.Followers.All) follower.Excuse(context.Now, excused);
+        return elapsed;
+    }
+
+    /// <summary>Begins a round. The view rests if every replica has agreed in the last one.</summary>
+    public void Send(LedView view, bool isQuiet)
+    {
+        if (view.Followers.Own.MayRest) view.Followers.ForgetSilent(2 * view.SilenceLimit);
+        var rests = isQuiet && context.Now >= _awakeUntil && view.Fit.Wanted is null;
+        foreach (var follower in view.Followers.All) rests &= follower.MayRest && follower.Round == view.Grants.Round;
+        if (IsResting) pace.SkipRound();
+        IsResting = rests;
+        view.SendHeartbeats(pace, returns, rests ? _options.RestInterval : TimeSpan.Zero);
+    }
+
+    public void Wake(LedView view)
+    {
+        if (!IsResting) return;
+        Elapse(view);
+        Begin(view);
+    }
+
+    /// <summary>A replica has acknowledged a round.</summary>
+    public void Acknowledged(LedView view, FollowerProgress follower)
+    {
+        if (!follower.MayRest) Wake(view);
+        if (!IsResting && view.Grants.IsEchoAwaited) Send(view, isQuiet: false);
+    }
+}

@@ -1,0 +1,109 @@
+using RecoverKV.Actors.Protocol;
+using static RecoverKV.Specs.Protocol.Given;
+
+namespace RecoverKV.Specs.Protocol;
+
+/// <summary>R5, R8: short read leases, and members that hold up a commit. The time is simulated.</summary>
+public sealed class FollowerFailureSpec
+{
+    [Theory]
+    [InlineData(nameof(InjectedBugs.None), 90, 150)]
+    [InlineData(nameof(InjectedBugs.HoldUpIgnored), 900, 1100)]
+    public void A_lost_follower_costs_writes_a_tenth_of_a_second(string bug, int least, int most)
+    {
+        var cluster = LinkedCores.Writing(Enum.Parse<InjectedBugs>(bug));
+        Assert.True(cluster.Finds(3, "k"));
+        cluster.CutOff.Add(3);
+        Assert.InRange(cluster.Put("l"), least, most);
+        Assert.False(cluster[3].Core.HasReadLease(cluster[3].Now));
+        Assert.True(cluster.Finds(2, "l"));
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(40)]
+    public void A_follower_holds_a_lease_while_it_serves_reads_and_no_longer(int distance)
+    {
+        var cluster = LinkedCores.Writing();
+        cluster.Delay = (_, _) => distance;
+        var waits = new List<int>();
+        for (var i = 0; i < 100; i++, cluster.Wait(20))
+        {
+            var start = cluster.Time;
+            Assert.True(cluster.Finds(2, "k"));
+            waits.Add(cluster.Time - start);
+        }
+
+        Assert.Equal(2 * distance, waits[0]);
+        Assert.Equal(0, waits.Skip(3).Sum());
+        cluster.Wait(500);
+        Assert.False(cluster[2].Core.HasReadLease(cluster[2].Now));
+    }
+
+    [Fact]
+    public void A_follower_with_long_leases_is_waited_out()
+    {
+        var cluster = new LinkedCores(3, change: o => o.Self.Node == Node(3) ? o : LinkedCores.OfNode(o));
+        cluster.KeepWriting();
+        cluster.Wait(12_000);
+        Assert.True(cluster[3].Core.HasReadLease(cluster[3].Now));
+        cluster.CutOff.Add(3);
+        Assert.InRange(cluster.Put("l"), 800, 1100);
+    }
+
+    [Fact]
+    public void A_member_with_short_pauses_causes_few_view_changes()
+    {
+        var cluster = LinkedCores.Writing();
+        cluster.IsPaused = node => node == 3 && cluster.Time % 20_000 < 300;
+        cluster.Wait(280_000);
+        Assert.InRange(cluster.Views.Count - 1, 2, 6);
+    }
+
+    [Theory]
+    [InlineData(1, "n2 n3", 2400)]
+    [InlineData(3, "n1 n2", 1300)]
+    public void A_hung_disk_is_left_behind_and_named(int hung, string others, int within)
+    {
+        var cluster = LinkedCores.Writing();
+        cluster.DiskDelay = node => node == hung ? 600_000 : 0;
+        cluster.Until(() => cluster.InSync == others, within);
+        cluster.StaysInView(20_000);
+        Assert.StartsWith("its disk has not completed a sync for 2", cluster[hung].Trouble, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(nameof(InjectedBugs.None), true)]
+    [InlineData(nameof(InjectedBugs.TurnsIgnored), false)]
+    public void A_sequencer_whose_followers_fall_silent_in_turn_hands_over(string bug, bool handsOver)
+    {
+        var cluster = LinkedCores.Writing(Enum.Parse<InjectedBugs>(bug));
+        cluster.Delay = (from, to) => (from == 1 || to == 1) && from + to - 1 == 2 + cluster.Time / 500 % 2
+            ? Math.Max(0, 300 - cluster.Time % 500)
+            : 0;
+        cluster.Wait(5000);
+        Assert.Equal(handsOver, cluster.Sequencer != 1);
+    }
+
+    [Fact]
+    public void A_sequencer_with_lossy_connections_is_out_of_the_set_within_ten_seconds() =>
+        Assert.All(Enumerable.Range(1, 10), seed =>
+        {
+            var (cluster, random, free) = (LinkedCores.Writing(), new SplitMix64((ulong)seed), new int[4, 4]);
+            // As with TCP, a lost packet is sent again after a growing time, and holds up those behind it.
+            cluster.Delay = (from, to) =>
+            {
+                if ((from != 1 && to != 1) || free[from, to] > cluster.Time)
+                    return Math.Max(0, free[from, to] - cluster.Time);
+                var wait = 0;
+                while (random.NextUnit() < 0.2) wait = 2 * wait + 200;
+                free[from, to] = cluster.Time + wait;
+                return wait;
+            };
+            cluster.Wait(10_000);
+            Assert.True(cluster.InSync == "n2 n3", string.Join('\n', cluster.Views));
+            var settled = cluster.Views.Count;
+            cluster.Wait(25_000);
+            Assert.DoesNotContain(cluster.Views.Skip(settled), view => view.InSync.Contains(Node(1)));
+        });
+}
