@@ -159,7 +159,6 @@ public static class AkkaConfig
             port = {{Number(settings.BindPort)}}
             public-hostname = "{{settings.Self.Host}}"
             public-port = {{Number(settings.Self.Port)}}
-            connection-timeout = 2s
             maximum-frame-size = {{Number(settings.FrameSize)}}b
             # What waits in the system's buffers delays what is written later, on this connection and, over a thin link,
             # on all.

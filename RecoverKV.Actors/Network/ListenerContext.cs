@@ -68,6 +68,9 @@ internal sealed class ListenerContext(NodeSettings settings, NodeCredentials? cr
     /// <summary>The peers that this node cannot connect to.</summary>
     public UnreachablePeers Unreachable { get; } = new(static () => Environment.TickCount64);
 
+    /// <summary>The extra time that connections with slow peers get.</summary>
+    public ConnectDelays Delays { get; } = new();
+
     /// <summary>The largest frame.</summary>
     public int FrameSize => settings.FrameSize;
 

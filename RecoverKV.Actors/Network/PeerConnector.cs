@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
@@ -13,11 +14,18 @@ internal sealed record PeerConnection(Socket Socket, Stream Stream, FrameReader 
 /// <remarks>A failure is a <see cref="SocketException"/>, an <see cref="OperationCanceledException"/>, an
 /// <see cref="InvalidDataException"/> or an <see cref="IOException"/>; see <see cref="IsFailure"/>.</remarks>
 /// <param name="context">The node's settings and credentials.</param>
-/// <param name="timeout">The time for a connection and its handshake.</param>
+/// <param name="timeout">The time for a connection and its handshake; see <see cref="ConnectDelays"/>.</param>
 /// <param name="reserve">Prepares a socket before it connects.</param>
 internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, Action<Socket> reserve)
 {
     private delegate Task Greeting(Stream stream, FrameReader incoming, Secured? secured, CancellationToken limit);
+
+    /// <summary>The time for an attempt of a transport. Akka's own handshake has the same setting and cannot extend it,
+    /// so its default there is the limit.</summary>
+    public static TimeSpan TimeoutOf(Config transport) =>
+        transport.GetTimeSpan("connection-timeout") is var set && set != ConnectDelays.Limit
+            ? set
+            : TimeSpan.FromSeconds(2);
 
     /// <summary>Whether the exception is one with which an attempt to connect may end.</summary>
     public static bool IsFailure(Exception e) =>
@@ -81,23 +89,26 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
         return (connection, identity!);
     }
 
-    private async Task<PeerConnection> OpenAsync(ContactPoint at, string peer, IPAddress? resolved, Greeting greet)
+    private Task<PeerConnection> OpenAsync(ContactPoint at, string peer, IPAddress? resolved, Greeting greet) =>
+        context.Delays.RunAsync(at, timeout, limit => OpenAsync(at, peer, resolved, greet, limit));
+
+    private async Task<PeerConnection> OpenAsync(
+        ContactPoint at, string peer, IPAddress? resolved, Greeting greet, CancellationToken limit)
     {
-        using var limit = new CancellationTokenSource(timeout);
         var addresses = resolved is not null
             ? [resolved]
-            : await context.Resolver.ResolveAsync(at.Host, limit.Token).ConfigureAwait(false);
-        var socket = await TcpConnector.ConnectAsync(addresses, at.Port, reserve, limit.Token).ConfigureAwait(false);
+            : await context.Resolver.ResolveAsync(at.Host, limit).ConfigureAwait(false);
+        var socket = await TcpConnector.ConnectAsync(addresses, at.Port, reserve, limit).ConfigureAwait(false);
         Stream? stream = null;
         try
         {
             Prepare(socket);
             stream = new NetworkStream(socket, ownsSocket: true);
-            var secured = await SecureAsync(stream, at.Host, peer, limit.Token).ConfigureAwait(false);
+            var secured = await SecureAsync(stream, at.Host, peer, limit).ConfigureAwait(false);
             using var shown = secured?.Certificate;
             stream = secured?.Stream ?? stream;
             var incoming = new FrameReader(HandshakeRequest.MaxLength);
-            await greet(stream, incoming, secured, limit.Token).ConfigureAwait(false);
+            await greet(stream, incoming, secured, limit).ConfigureAwait(false);
             return new PeerConnection(socket, stream, incoming);
         }
         catch

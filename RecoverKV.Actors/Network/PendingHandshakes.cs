@@ -8,7 +8,8 @@ namespace RecoverKV.Actors.Network;
 /// </summary>
 /// <param name="maxWaiting">The maximum number of waiting connections.</param>
 /// <param name="timeout">How long a connection may stay silent.</param>
-internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout)
+/// <param name="delays">Extends that time while peers are slow.</param>
+internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout, ConnectDelays? delays = null)
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<Socket> _waiting = new();
@@ -26,7 +27,7 @@ internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout)
         var stays = false;
         try
         {
-            using var limit = new CancellationTokenSource(timeout);
+            using var limit = new CancellationTokenSource(timeout + (delays?.Longest ?? TimeSpan.Zero));
             said = await talk(limit.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException

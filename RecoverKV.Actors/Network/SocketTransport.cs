@@ -69,11 +69,12 @@ internal sealed class SocketTransport : Transport
                 "SocketTransport can be used only in the actor system of a RecoverKV node");
         _longest = (int)SizeOf("maximum-frame-size");
         MaximumPayloadBytes = _longest;
-        _handshakes = new PendingHandshakes(_descriptors.Silent, Silence);
+        _handshakes = new PendingHandshakes(_descriptors.Silent, Silence, _context.Delays);
         _clients = new ClientListener(
             (ExtendedActorSystem)system, _context, _strand, line => _warnings.Add(LogEvents.ClientDisconnected, line));
         _acceptor = new ConnectionAcceptor(_context, _descriptors, _clients, _warnings, _ofPeers);
-        _connector = new PeerConnector(_context, config.GetTimeSpan("connection-timeout"), Reserve);
+        SilenceDetector.Delays.AddOrUpdate(system.EventStream, _context.Delays);
+        _connector = new PeerConnector(_context, PeerConnector.TimeoutOf(config), Reserve);
         _releases = new ReleaseCheck(_context, _connector, _ofPeers);
     }
 
@@ -136,6 +137,7 @@ internal sealed class SocketTransport : Transport
         _ends = true;
         _stopListening();
         _handshakes.Close();
+        _context.Delays.Close();
         foreach (var link in _links.Keys) link.Disassociate(Ending, _log);
         _clients.Close();
         return Task.FromResult(true);

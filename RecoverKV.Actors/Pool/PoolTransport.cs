@@ -30,7 +30,8 @@ internal sealed class PoolTransport : Transport
     {
         (System, Config, SchemeIdentifier) = (system, config, "tcp");
         _context = ListenerContext.Of(system)!;
-        _connector = new PeerConnector(_context, config.GetTimeSpan("connection-timeout"), static _ => { });
+        SilenceDetector.Delays.AddOrUpdate(system.EventStream, _context.Delays);
+        _connector = new PeerConnector(_context, PeerConnector.TimeoutOf(config), static _ => { });
         _log = Logging.GetLogger(system, this);
         _dropped = new RateLimitedLog(NodeLogger.Of(system).For(nameof(PoolTransport)));
         _local = new Address(SchemeIdentifier, system.Name, _context.Settings.Self.Host, _context.Settings.Self.Port);

@@ -64,10 +64,10 @@ internal sealed class PeerChannel(
     }
 
     /// <summary>Call it once a second. Returns false if the channel is no longer in use.</summary>
-    public bool Sweep(long now)
+    public bool Sweep(long now, long extra)
     {
         var (link, silence) = (_link, now - Volatile.Read(ref _heardAt));
-        if (silence > Silence) link?.Close();
+        if (silence > Silence + extra) link?.Close();
         else link?.Write(Ping);
         lock (_gate) return _calls.Count > 0 || now - _usedAt < Unused;
     }

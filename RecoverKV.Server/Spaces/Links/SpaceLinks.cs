@@ -24,6 +24,7 @@ internal sealed class SpaceLinks : IDisposable
     private readonly Action<Guid, PeerEnvelope> _deliver;
     private readonly Func<ReadOnlyMemory<byte>, Task<byte[]>> _serve;
     private readonly PeerConnector _connector;
+    private readonly ConnectDelays _delays;
     private readonly long _maxBytes;
     private readonly Timer _sweeps;
     private volatile bool _isDisposed;
@@ -37,6 +38,7 @@ internal sealed class SpaceLinks : IDisposable
         (_deliver, _serve, _maxBytes) = (deliver, serve, context.Settings.Memory.PeerLink);
         _connector =
             new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
+        _delays = context.Delays;
         _sweeps = new Timer(_ => Sweep(), null, 1000, 1000);
     }
 
@@ -98,15 +100,15 @@ internal sealed class SpaceLinks : IDisposable
 
     private void Sweep()
     {
-        var now = Environment.TickCount64;
+        var (now, extra) = (Environment.TickCount64, (long)_delays.Longest.TotalMilliseconds);
         foreach (var (key, channel) in _channels)
         {
-            if (!channel.Sweep(now) && _channels.TryRemove(key, out _)) channel.Close();
+            if (!channel.Sweep(now, extra) && _channels.TryRemove(key, out _)) channel.Close();
         }
 
         foreach (var (incoming, _) in _incoming)
         {
-            if (now - incoming.AnsweredAt > Silence) incoming.Link.Close();
+            if (now - incoming.AnsweredAt > Silence + extra) incoming.Link.Close();
         }
     }
 
