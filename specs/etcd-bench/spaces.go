@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ func manySpaces(c *cluster) (figures []figure, err error) {
 		return nil, nil
 	}
 	// The reservations must fit, although the spaces stay empty.
-	if err := c.restartAll(func(int) string { return "memory-limit = 23GiB" }); err != nil {
+	if err := c.restartAll(func(int) string { return "memory-limit = 23GiB, log-level = INFO" }); err != nil {
 		return nil, err
 	}
 	var script strings.Builder
@@ -55,6 +56,7 @@ func manySpaces(c *cluster) (figures []figure, err error) {
 // awaitSpaces waits until every space has a sequencer and this state.
 func (c *cluster) awaitSpaces(title, state string, begun time.Time) ([]figure, error) {
 	leader := c.leader
+	earlier, _ := os.ReadFile(c.logFile(leader))
 	calls := startTraffic(c.clients[leader])
 	defer calls.stop("")
 	settled := regexp.MustCompile(`(?im)^s\d+ +` + state + ` .*\*`)
@@ -66,8 +68,17 @@ func (c *cluster) awaitSpaces(title, state string, begun time.Time) ([]figure, e
 			return nil, fmt.Errorf("%s: %d spaces are %s after 5 minutes:\n%.1000s", title, count, state, list)
 		}
 	}
-	if !c.leads(leader) {
-		return nil, fmt.Errorf("%s: the default space has lost its sequencer", title)
+	if err := c.findLeader(); err != nil {
+		return nil, err
+	}
+	if c.leader != leader {
+		// A sequencer that hands its role to a faster node has not lost it.
+		log, _ := os.ReadFile(c.logFile(leader))
+		handover := regexp.MustCompile(`SequencerActor: \S+ is handing the sequencer role.*`).Find(log[len(earlier):])
+		if handover == nil {
+			return nil, fmt.Errorf("%s: the default space has lost its sequencer", title)
+		}
+		fmt.Fprintf(os.Stderr, "%s: %s\n", title, handover)
 	}
 	took := figure{name: title + ": seconds until all serve", value: time.Since(begun).Seconds(), lowerIsBetter: true}
 	return append(calls.stop(title+", default space"), took), nil
