@@ -5,9 +5,12 @@ namespace RecoverKV.Host;
 /// <summary>Turns SIGINT and SIGTERM into a cancelled token instead of the end of the process.</summary>
 internal sealed class InterruptSource : IDisposable
 {
+    private const long EchoMilliseconds = 500;
+
     private readonly CancellationTokenSource _source = new();
     private readonly Action? _onSecond;
     private readonly PosixSignalRegistration[] _registrations;
+    private long _firstAt;
 
     /// <summary>Starts to listen.</summary>
     /// <param name="onSecond">What a second signal does; by default it ends the process as usual.</param>
@@ -73,6 +76,7 @@ internal sealed class InterruptSource : IDisposable
 
     private void Handle(PosixSignalContext context)
     {
+        Interlocked.CompareExchange(ref _firstAt, Environment.TickCount64, 0);
         // A closing terminal can send SIGHUP twice, from the shell and from the kernel. It is never a second signal.
         if (!_source.IsCancellationRequested || context.Signal == PosixSignal.SIGHUP)
         {
@@ -83,6 +87,11 @@ internal sealed class InterruptSource : IDisposable
         {
             context.Cancel = true;
             _onSecond();
+        }
+        else
+        {
+            // A signal for a process group arrives twice if a wrapper passes it on.
+            context.Cancel = Environment.TickCount64 - _firstAt < EchoMilliseconds;
         }
     }
 }
