@@ -65,7 +65,9 @@ internal sealed class QuorumDelay(ProtocolContext context, Journal journal, Repl
     public void OnReply(NodeId from, ProbeReply reply)
     {
         if (reply.Clock == TimeSpan.Zero || reply.Clock > _pingedAt || !_pinged.Contains(from)) return;
-        if (!_replies.TryGetValue(from, out var last) || reply.Clock > last.Reply.Clock)
+        // A reply that has overtaken many others would expire before the next newer one arrives.
+        if (!_replies.TryGetValue(from, out var last) || reply.Clock > last.Reply.Clock
+            || context.Now - last.At > context.Options.Lease)
             _replies[from] = (reply, context.Now);
     }
 
