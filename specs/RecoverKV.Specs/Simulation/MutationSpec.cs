@@ -19,7 +19,7 @@ public class MutationSpec
         { nameof(InjectedBugs.PendingReadsServed), 1, "Reads see what was answered before" },
         { nameof(InjectedBugs.OrphansKept), 15, "In-sync members hold what is committed" },
         { nameof(InjectedBugs.OrphanAcknowledged), 266, "Only a damaged disk is given up" },
-        { nameof(InjectedBugs.LateSynchronization), 155, "A committed entry is never dropped" },
+        { nameof(InjectedBugs.LateSynchronization), 177, "In-sync members hold what is committed" },
         { nameof(InjectedBugs.ShrinkWithoutMajority), 1, "In-sync is a majority of the members" },
         { nameof(InjectedBugs.NoWaitForLease), 12, "Leases end before others commit" },
         { nameof(InjectedBugs.SessionsNotReplicated), 1, "Equal uids, equal states" },
