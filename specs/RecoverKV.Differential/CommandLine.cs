@@ -28,7 +28,7 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     private readonly Option<Target> _target = new("--target")
     {
         Description = "What is compared with etcd: the state machine, a node's etcd port through gRPC or JSON, or "
-            + "that of a follower with serializable reads.",
+            + "that of a follower with serializable reads, which may be starved of CPU time.",
         DefaultValueFactory = _ => Target.State,
     };
 
@@ -119,17 +119,22 @@ internal sealed class CommandLine(TextWriter output, TextWriter error)
     private static async Task<string?> RunAsync(
         Target target, ulong seed, int requests, Tally tally, CancellationToken cancellation)
     {
-        var (atPort, grpc) = (target != Target.State, target is Target.Grpc or Target.Follower);
+        var (atPort, grpc) = (target != Target.State, target is Target.Grpc or Target.Follower or Target.Starved);
         await using var etcd = new EtcdStore(await EtcdProcess.StartAsync(), grpc);
         await using IStore ours = target switch
         {
             Target.State => new StateStore(seed, tally),
-            Target.Follower => new EtcdStore(await LocalCluster.StartAsync(nodes: 3), grpc, serializable: true),
+            Target.Follower or Target.Starved => new EtcdStore(
+                await LocalCluster.StartAsync(nodes: 3, starves: target == Target.Starved), grpc, serializable: true),
             _ => new EtcdStore(await LocalCluster.StartAsync(nodes: 1), grpc),
         };
         var run = new DifferentialRun(atPort ? new ErrorsInOrder(etcd) : etcd, ours, seed, tally, atPort);
-        return await run.RunAsync(requests, cancellation) is { } difference
-            ? $"{difference}\nagain: {Report.Command(target)} --seed {seed} --operations {run.Asked}"
-            : null;
+        if (await run.RunAsync(requests, cancellation) is not { } difference) return null;
+        var text = $"{difference}\nagain: {Report.Command(target)} --seed {seed} --operations {run.Asked}";
+        // One that depends on timing may not come again.
+        var directory = Directory.CreateDirectory("TestResults").FullName;
+        var path = Path.Combine(directory, $"difference-{target}-{seed}-{DateTime.UtcNow:yyyyMMddHHmmss}.txt");
+        await File.WriteAllTextAsync(path, text, CancellationToken.None);
+        return $"{text}\nsaved to {path}";
     }
 }

@@ -44,6 +44,7 @@ internal static class Report
         Target.Grpc => " through gRPC",
         Target.Json => " through JSON",
         Target.Follower => " at a follower",
+        Target.Starved => " at a starved follower",
         _ => "",
     };
 }

@@ -14,4 +14,7 @@ internal enum Target
 
     /// <summary>The etcd port of a follower among three nodes, through gRPC and with serializable reads.</summary>
     Follower,
+
+    /// <summary>The same, at a follower that is short of CPU time.</summary>
+    Starved,
 }

@@ -15,6 +15,7 @@ internal sealed class ClosedHoles(IEtcdTransport etcd) : IEtcdTransport
     private static readonly string Behind = Convert.ToBase64String([0xFF, 0xFF, 0xFF, 0xFF]);
 
     private bool _isEnabled;
+    private string? _rootToken;
 
     public async Task<JsonObject> CallAsync(string path, JsonObject request, string? token)
     {
@@ -27,6 +28,7 @@ internal sealed class ClosedHoles(IEtcdTransport etcd) : IEtcdTransport
             _ => null,
         };
         var response = refusal ?? await etcd.CallAsync(path, request, token);
+        if (response["token"] is { } login && (string?)request["name"] == Request.Root) _rootToken = (string?)login;
         if (path is "auth/enable" or "auth/disable" && !response.ContainsKey("error"))
             _isEnabled = path == "auth/enable";
         if (path == "lease/leases" && response["leases"] is JsonArray leases)
@@ -97,7 +99,8 @@ internal sealed class ClosedHoles(IEtcdTransport etcd) : IEtcdTransport
     // Probes each key of a lease with an operation of this kind.
     private async Task<JsonObject?> LeaseAsync(JsonNode? id, string kind, string? token)
     {
-        var lease = await etcd.CallAsync("lease/timetolive", new() { ["ID"] = id?.DeepClone(), ["keys"] = true }, null);
+        var lease = await etcd.CallAsync(
+            "lease/timetolive", new() { ["ID"] = id?.DeepClone(), ["keys"] = true }, _rootToken);
         foreach (var key in Items(lease, "keys"))
             if (await ProbeAsync(Operation(kind, key), token) is { } refusal) return refusal;
         return null;

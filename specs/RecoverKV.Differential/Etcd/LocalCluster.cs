@@ -21,6 +21,7 @@ internal sealed class LocalCluster : IEtcdServer
     private readonly IPEndPoint[] _endpoints;
     private readonly Process[] _processes;
     private string? _lastError;
+    private volatile bool _isDisposed;
 
     private LocalCluster(int nodes)
     {
@@ -36,7 +37,7 @@ internal sealed class LocalCluster : IEtcdServer
 
     /// <summary>Starts one, and waits until all nodes are ready.</summary>
     /// <exception cref="IOException">A node ended instead, or took too long.</exception>
-    public static async Task<LocalCluster> StartAsync(int nodes)
+    public static async Task<LocalCluster> StartAsync(int nodes, bool starves = false)
     {
         var cluster = new LocalCluster(nodes);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
@@ -47,6 +48,7 @@ internal sealed class LocalCluster : IEtcdServer
             if (!follows.Contains(null))
             {
                 if (nodes > 1) cluster.Address = cluster._endpoints[Array.IndexOf(follows, true)];
+                if (starves) cluster.Starve(cluster._processes[Array.IndexOf(follows, true)]);
                 return cluster;
             }
 
@@ -59,6 +61,7 @@ internal sealed class LocalCluster : IEtcdServer
 
     public void Dispose()
     {
+        _isDisposed = true;
         foreach (var process in _processes)
         {
             process.Kill();
@@ -83,6 +86,19 @@ internal sealed class LocalCluster : IEtcdServer
         {
             return null;
         }
+    }
+
+    // At this priority a thread gets a tenth of a busy CPU. There is one run, and so one loop, for each CPU.
+    private void Starve(Process node)
+    {
+        var threads = node.Threads.Cast<ProcessThread>().Select(thread => $"{thread.Id}");
+        using var renice = Process.Start(
+            new ProcessStartInfo("renice", ["-n", "10", "-p", .. threads]) { RedirectStandardOutput = true })!;
+        renice.WaitForExit();
+        new Thread(() =>
+        {
+            while (!_isDisposed) Thread.SpinWait(1000);
+        }).Start();
     }
 
     private Process Start(string node, string members, int etcdPort)
