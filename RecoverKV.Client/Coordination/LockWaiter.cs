@@ -71,12 +71,14 @@ internal sealed class LockWaiter
         new(KeyRange.Only(key), ConditionTarget.CreateRevision, Comparison.Equal, token);
 
     /// <summary>The places of a name among what its prefix has. Other keys may be there, too, and names that go on
-    /// behind a slash. A place counts also while somebody has put its key without its lease.</summary>
+    /// behind a slash. A place counts also while somebody has put its key without its lease. etcd's clients write
+    /// the lease's id without leading zeros.</summary>
     internal static IEnumerable<KeyValue> Of(string name, IEnumerable<KeyValue> items)
     {
         var prefix = Prefix(name).Length;
         return items.Where(i => i.Key.Length == prefix + Digits
-            && !i.Key.Bytes.Span[prefix..].ContainsAnyExcept(Hexadecimal));
+            ? !i.Key.Bytes.Span[prefix..].ContainsAnyExcept(Hexadecimal)
+            : i.Lease > 0 && i.Key == $"{name}/{i.Lease:x}");
     }
 
     /// <summary>With what the keys of a name begin.</summary>

@@ -24,15 +24,19 @@ internal sealed class LeaseService(Backend backend)
         {
             try
             {
-                var result = await caller.WriteAsync(new GrantLease(request.ID, 1000 * seconds), cancellation);
-                var id = request.ID == 0 ? result.Uid : request.ID;
+                var id = request.ID == 0 ? NewId() : request.ID;
+                var result = await caller.WriteAsync(new GrantLease(id, 1000 * seconds), cancellation);
                 return new Api.LeaseGrantResponse { Header = backend.Header(result.Revision), ID = id, TTL = seconds };
             }
             catch (RpcException e) when (request.ID == 0 && e.StatusCode == StatusCode.FailedPrecondition)
             {
-                // Another client chose the id that this write's uid would have given. The next attempt has another.
+                // The id is in use. The next attempt has another.
             }
         }
+
+        // It has 16 hexadecimal digits, because native clients of 0.3.0 recognize only such keys of a lock. It has 15
+        // significant decimal digits, so that it survives JSON parsers that read numbers as doubles.
+        static long NewId() => 10_000 * Random.Shared.NextInt64((1L << 60) / 10_000 + 1, long.MaxValue / 10_000);
     }
 
     public async Task<Api.LeaseRevokeResponse> RevokeAsync(
