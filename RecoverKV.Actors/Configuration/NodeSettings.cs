@@ -117,6 +117,8 @@ public sealed partial record NodeSettings
     /// <summary>The bytes of the longest key and value together.</summary>
     public int LongestWrite => Protocol.MaxKeyBytes + Protocol.MaxValueBytes;
 
+    internal TimeSpan HistoryTime => Protocol.HistoryTime;
+
     /// <summary>The settings of the protocol, complete but for what each start and data folder brings.</summary>
     private ProtocolOptions Protocol { get; init; } = null!;
 

@@ -156,7 +156,7 @@ internal sealed class Backend(NodeStore own)
             ClusterId = status is null ? 0 : BinaryPrimitives.ReadUInt64BigEndian(status.Cluster.ToByteArray(true)),
             MemberId = Facts.MemberId,
             Revision = revision,
-            RaftTerm = (ulong)(status?.Epoch ?? 0),
+            RaftTerm = (ulong)Math.Max(status?.Epoch ?? 0, View?.Epoch ?? 0),
         };
     }
 

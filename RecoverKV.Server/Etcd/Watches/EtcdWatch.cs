@@ -19,6 +19,7 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
     // The changes of a revision that has not arrived completely.
     private readonly List<WatchChange> _partial = [];
     private readonly bool _withoutPuts = request.Filters.Contains(Api.WatchCreateRequest.Types.FilterType.Noput);
+    private long _lastEvent = from - 1;
 
     /// <summary>Its id in the stream.</summary>
     public long Id { get; } = id;
@@ -44,11 +45,18 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
     /// <summary>Every event up to this revision has been returned.</summary>
     public long Complete { get; private set; } = from - 1;
 
+    /// <summary>Whether it has passed a revision since its last event. Older Go clients resume at the revision of a
+    /// notification, and would otherwise get that event again.</summary>
+    public bool HasAdvanced => Complete > _lastEvent;
+
     /// <summary>How many changes it holds of a revision that has not arrived completely.</summary>
     public int PartialChanges => _partial.Count;
 
     /// <summary>Whether it has had no event since the last periodic progress notification.</summary>
     public bool IsIdle { get; set; } = true;
+
+    /// <summary>When it began or had its last event, in monotonic milliseconds.</summary>
+    public long ActiveAt { get; private set; } = Environment.TickCount64;
 
     /// <summary>The request for a native watch that continues after <see cref="Complete"/>.</summary>
     public WatchRequest Start(long nativeId)
@@ -81,7 +89,8 @@ internal sealed class EtcdWatch(long id, Api.WatchCreateRequest request, KeyRang
         _partial.RemoveRange(0, count);
         // An idle watch must not keep the array of its largest response.
         if (_partial.Count == 0) _partial.Capacity = 0;
-        IsIdle &= events.Count == 0;
+        if (events.Count > 0)
+            (IsIdle, ActiveAt, _lastEvent) = (false, Environment.TickCount64, events[^1].Kv.ModRevision);
         return events;
     }
 

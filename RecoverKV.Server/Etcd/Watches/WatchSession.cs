@@ -74,6 +74,12 @@ internal sealed class WatchSession(
                 if (message is Timer.Tick) ticks.Change(second, Timeout.InfiniteTimeSpan);
             }
         }
+        catch (Exception e) when (e is OperationCanceledException
+            or RpcException { StatusCode: StatusCode.Unavailable })
+        {
+            await NotifyQuietAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
         finally
         {
             _connection?.Close();
@@ -363,6 +369,15 @@ internal sealed class WatchSession(
                 await send(new() { Header = backend.Header(watch.Complete), WatchId = watch.Id });
             watch.IsIdle = true;
         }
+    }
+
+    // A client resumes after the last revision that it was told, which automatic compaction may have passed. It gets a
+    // notification only when the stream ends, because clients hand each one to the application.
+    private async Task NotifyQuietAsync()
+    {
+        var since = Environment.TickCount64 - backend.Settings.HistoryTime.TotalMilliseconds / 2;
+        foreach (var watch in _watches.Values.Where(watch => watch.HasAdvanced && watch.ActiveAt < since))
+            await send(new() { Header = backend.Header(watch.Complete), WatchId = watch.Id });
     }
 
     private Task SendAsync(Api.WatchResponse response)
