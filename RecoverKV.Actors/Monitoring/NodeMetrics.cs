@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
@@ -21,6 +22,7 @@ internal sealed class NodeMetrics : Setup
     private readonly long[] _authEvents = new long[AuthEvents.Length];
     private readonly Histogram<double>? _journalSyncs;
     private readonly Histogram<int>? _batchSizes;
+    private readonly ConcurrentDictionary<string, PeerMetrics> _peers = [];
     private long _elections;
     private long _sequencerChanges;
 
@@ -66,6 +68,10 @@ internal sealed class NodeMetrics : Setup
     /// <summary>The open connections of all fronts.</summary>
     public long Connections => Fronts.Sum(ConnectionsOf);
 
+    public long SequencerChanges => Volatile.Read(ref _sequencerChanges);
+
+    public DurationCounts JournalSyncs { get; } = new();
+
     /// <summary>The metrics of the node that an actor system belongs to.</summary>
     public static NodeMetrics Of(ActorSystem system) => system.Settings.Setup.Get<NodeMetrics>().GetOrElse(Unobserved);
 
@@ -80,6 +86,8 @@ internal sealed class NodeMetrics : Setup
     public RequestTotals Totals(params RequestKind[] kinds) => Fronts
         .SelectMany(front => kinds.Select(kind => Requests(front, kind)))
         .Aggregate(RequestTotals.None, (sum, requests) => requests.AddTo(sum));
+
+    public PeerMetrics Peer(string node) => _peers.GetOrAdd(node, static _ => new PeerMetrics());
 
     /// <summary>A client has connected.</summary>
     public void Connected(Front front) => Interlocked.Increment(ref _connections[(int)front]);
@@ -102,7 +110,12 @@ internal sealed class NodeMetrics : Setup
     }
 
     /// <summary>A journal transaction that began at this <see cref="Stopwatch"/> timestamp is durable.</summary>
-    public void JournalSynced(long begun) => _journalSyncs?.Record(Stopwatch.GetElapsedTime(begun).TotalSeconds);
+    public void JournalSynced(long begun)
+    {
+        var duration = Stopwatch.GetElapsedTime(begun);
+        JournalSyncs.Record(duration);
+        _journalSyncs?.Record(duration.TotalSeconds);
+    }
 
     /// <summary>The sequencer has sent a batch of this many writes.</summary>
     public void BatchSent(int requests) => _batchSizes?.Record(requests);

@@ -10,12 +10,11 @@ namespace RecoverKV.Actors.Monitoring;
 internal sealed class RequestMetrics(Front front, RequestKind kind, Histogram<double>? durations)
 {
     private static readonly RequestResult[] Results = Enum.GetValues<RequestResult>();
-    private static readonly double[] Bounds = [.. RequestTotals.Bounds];
 
     private readonly KeyValuePair<string, object?> _front = NodeMetrics.Label("front", front);
     private readonly KeyValuePair<string, object?> _kind = NodeMetrics.Label("kind", kind);
     private readonly long[] _counts = new long[Results.Length];
-    private readonly long[] _latencies = new long[Bounds.Length + 1];
+    private readonly DurationCounts _latencies = new();
 
     /// <summary>Requests have ended.</summary>
     public void Count(RequestResult result, int requests = 1) => Interlocked.Add(ref _counts[(int)result], requests);
@@ -32,11 +31,9 @@ internal sealed class RequestMetrics(Front front, RequestKind kind, Histogram<do
     {
         // A redirect says nothing about how long the request takes.
         if (result == RequestResult.Redirected) return;
-        var seconds = Stopwatch.GetElapsedTime(arrived).TotalSeconds;
-        var bucket = 0;
-        while (bucket < Bounds.Length && seconds > Bounds[bucket]) bucket++;
-        Interlocked.Increment(ref _latencies[bucket]);
-        durations?.Record(seconds, _front, _kind);
+        var duration = Stopwatch.GetElapsedTime(arrived);
+        _latencies.Record(duration);
+        durations?.Record(duration.TotalSeconds, _front, _kind);
     }
 
     /// <summary>A count for each result, so that the first failure shows as an increase. There is none while this
@@ -51,11 +48,11 @@ internal sealed class RequestMetrics(Front front, RequestKind kind, Histogram<do
     {
         var failed = CountOf(RequestResult.Rejected) + CountOf(RequestResult.Busy) + CountOf(RequestResult.Full)
             + CountOf(RequestResult.Unavailable);
-        var latencies = new long[_latencies.Length];
+        var latencies = new long[RequestTotals.Bounds.Count + 1];
         for (var i = 0; i < latencies.Length; i++)
-            latencies[i] = others.Latencies[i] + Volatile.Read(ref _latencies[i]);
+            latencies[i] = others.Latencies[i] + _latencies[i];
         return new RequestTotals(others.Count + CountOf(RequestResult.Ok) + failed, others.Failed + failed, latencies);
     }
 
-    private long CountOf(RequestResult result) => Volatile.Read(ref _counts[(int)result]);
+    public long CountOf(RequestResult result) => Volatile.Read(ref _counts[(int)result]);
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -27,11 +28,17 @@ internal sealed class AkkaLink : AssociationHandle, ILinkListener
 
     internal FrameLink Link { get; }
 
+    internal ByteCounts? Traffic { get; init; }
+
     /// <summary>The id that the other side has proven.</summary>
     internal string Peer => _filter.Peer;
 
     /// <inheritdoc/>
-    public override bool Write(ByteString payload) => Link.Write(payload.Span);
+    public override bool Write(ByteString payload)
+    {
+        Traffic?.AddSent(payload.Length);
+        return Link.Write(payload.Span);
+    }
 
     /// <inheritdoc/>
     [Obsolete("Akka calls it through the overload that takes a reason.")]
@@ -39,6 +46,7 @@ internal sealed class AkkaLink : AssociationHandle, ILinkListener
 
     void ILinkListener.Received(byte[] frame)
     {
+        Traffic?.AddReceived(frame.Length);
         if (_filter.LetsPass(frame)) _listener!.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
     }
 

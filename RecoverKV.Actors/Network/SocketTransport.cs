@@ -8,6 +8,7 @@ using Akka.Remote.Transport;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Monitoring;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -106,6 +107,7 @@ internal sealed class SocketTransport : Transport
         {
             var (socket, stream, incoming) = await _connector.ConnectAsync(member).ConfigureAwait(false);
             Log(LogEvents.PeerReachable, member, _context.Unreachable.Reached(member));
+            MetricsOf(member.Node.Name).Connected(socket);
             var main = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!);
             var lane = new PriorityConnection(
                 async () => (await _connector.ConnectAsync(member, main).ConfigureAwait(false)).Stream, _strand);
@@ -113,6 +115,7 @@ internal sealed class SocketTransport : Transport
         }
         catch (Exception e) when (PeerConnector.IsFailure(e))
         {
+            MetricsOf(member.Node.Name).Failed();
             var why = e is OperationCanceledException ? "timed out" : e.Message;
             var failure = new InvalidAssociationException($"Cannot connect to {remoteAddress}: {why}", e);
             if (!_context.Peers.IsExpected(member)) throw failure;
@@ -142,6 +145,8 @@ internal sealed class SocketTransport : Transport
         _clients.Close();
         return Task.FromResult(true);
     }
+
+    private PeerMetrics MetricsOf(string node) => NodeMetrics.Of(System).Peer(node);
 
     private void Log(LogEventType type, Member peer, string? line)
     {
@@ -199,7 +204,7 @@ internal sealed class SocketTransport : Transport
         incoming.Trust(_longest);
         var filter = new PeerFilter(node, _context.Peers, line => _ofPeers.Add(LogEvents.PeerMessageDropped, line));
         var frames = new FrameLink(socket, stream, _strand, incoming, lane, waiting: _context.Settings.Memory.PeerLink);
-        var link = new AkkaLink(frames, filter, _local!, remote, Forget);
+        var link = new AkkaLink(frames, filter, _local!, remote, Forget) { Traffic = MetricsOf(node).Traffic };
         _links.TryAdd(link, from);
         if (from is not null) _fromPeers[from] = link;
         if (_ends) link.Disassociate(Ending, _log);

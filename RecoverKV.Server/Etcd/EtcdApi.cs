@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Server.Etcd.Metrics;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Store;
 using RecoverKV.Server.Web;
@@ -20,6 +21,7 @@ internal sealed class EtcdApi
     private readonly GrpcRoutes _grpc;
     private readonly Routes _routes;
     private readonly Backend _backend;
+    private readonly EtcdMetrics _metrics;
 
     public EtcdApi(NodeStore node, MetricsExport? metrics, CancellationToken stopping)
     {
@@ -34,7 +36,13 @@ internal sealed class EtcdApi
         IsServingAsync = () => routes.IsServingAsync(CancellationToken.None);
         routes.AddTo(_routes, Methods);
         new GrpcHealth(routes.IsServingAsync, stopping).AddTo(_grpc);
-        if (metrics is not null) _routes.Get("/metrics", metrics.ScrapeAsEtcdAsync);
+        _metrics = new EtcdMetrics(node, Methods);
+        if (metrics is null) return;
+        _routes.Get("/metrics", async http =>
+        {
+            await metrics.ScrapeAsEtcdAsync(http);
+            await http.Response.WriteAsync(await _metrics.CollectAsync(), http.RequestAborted);
+        });
     }
 
     public IReadOnlyList<EtcdMethod> Methods { get; }
@@ -67,6 +75,9 @@ internal sealed class EtcdApi
     }
 
     public Task ServeAsync(HttpContext http) => GrpcRoutes.IsGrpc(http.Request)
-        ? _grpc.ServeAsync(new GrpcCall(http, _backend.Budget, _backend.MaxMessageBytes, EtcdErrors.NoMemory))
+        ? _grpc.ServeAsync(new GrpcCall(http, _backend.Budget, _backend.MaxMessageBytes, EtcdErrors.NoMemory)
+        {
+            Traffic = _metrics.Traffic,
+        })
         : _routes.ServeAsync(http);
 }

@@ -64,14 +64,11 @@ internal sealed class MetricsExport : IDisposable
     /// <summary>Serves <c>/metrics</c>.</summary>
     public Task ScrapeAsync(HttpContext http) => ScrapeAsync(http, isForTenants: false);
 
-    /// <summary>Serves <c>/metrics</c> as plain text, with the line that <c>etcdctl check datascale</c> reads. It
-    /// cannot parse the empty list of labels that the exporter would write.</summary>
-    public async Task ScrapeAsEtcdAsync(HttpContext http)
+    /// <summary>Serves <c>/metrics</c> as plain text, so that etcd's series can follow.</summary>
+    public Task ScrapeAsEtcdAsync(HttpContext http)
     {
-        const string name = "process_resident_memory_bytes";
         http.Request.Headers.Accept = http.Request.Headers.AcceptEncoding = default;
-        await ScrapeAsync(http, isForTenants: true);
-        await http.Response.WriteAsync($"# TYPE {name} gauge\n{name} {Environment.WorkingSet}\n", http.RequestAborted);
+        return ScrapeAsync(http, isForTenants: true);
     }
 
     /// <inheritdoc/>

@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
+using System.IO.Compression;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using RecoverKV.Actors.Monitoring;
 
 namespace RecoverKV.Server.Web;
 
@@ -28,8 +30,13 @@ internal sealed class GrpcCall(
     // Kestrel's buffer, the parsed message, the encoded write, and what is sent to the sequencer.
     private const int CopiesOfRequest = 4;
 
+    private const long MaxGzipRatio = 1032;
+
     private bool _hasResponded;
     private int _buffered;
+
+    /// <summary>Counts the bytes of the messages.</summary>
+    public ByteCounts? Traffic { get; init; }
 
     /// <summary>The time that the client has given the call; null if it is unlimited, or longer than a day.</summary>
     public TimeSpan? Timeout
@@ -99,15 +106,14 @@ internal sealed class GrpcCall(
         var reader = new SequenceReader<byte>(buffer);
         if (reader.TryRead(out var flags) && reader.TryReadBigEndian(out int length))
         {
-            // A few compressed bytes could expand into many.
-            if (flags != 0) throw Error(StatusCode.Unimplemented, "compressed requests are not supported");
-            if ((uint)length > maxBytes)
-                throw Error(
-                    StatusCode.ResourceExhausted,
-                    $"grpc: received message larger than max ({(uint)length} vs. {maxBytes})");
+            if (flags != 0 && (flags != 1 || Http.Request.Headers.GrpcEncoding != "gzip"))
+                throw Error(StatusCode.Unimplemented, "requests may be compressed only with gzip");
+            CheckSize(length);
             if (reader.Remaining >= length)
             {
-                var request = Parse<T>(buffer.Slice(PrefixBytes, length));
+                Traffic?.AddReceived(length);
+                var message = buffer.Slice(PrefixBytes, length);
+                var request = Parse<T>(flags == 0 ? message : new(Decompress(message.ToArray())));
                 buffer = buffer.Slice(PrefixBytes + length);
                 return request;
             }
@@ -121,8 +127,8 @@ internal sealed class GrpcCall(
     protected override long MemoryFor(ReadOnlySequence<byte> buffer)
     {
         var reader = new SequenceReader<byte>(buffer);
-        return reader.TryRead(out _) && reader.TryReadBigEndian(out int length) && (uint)length <= maxBytes
-            ? (long)CopiesOfRequest * length
+        return reader.TryRead(out var flags) && reader.TryReadBigEndian(out int length) && (uint)length <= maxBytes
+            ? CopiesOfRequest * (flags == 0 ? length : Math.Min(maxBytes, MaxGzipRatio * length))
             : 0;
     }
 
@@ -152,17 +158,46 @@ internal sealed class GrpcCall(
     private static string PercentEncoded(string text) => string.Concat(Encoding.UTF8.GetBytes(text)
         .Select(b => b is >= 0x20 and < 0x7f and not (byte)'%' ? $"{(char)b}" : $"%{b:X2}"));
 
+    private void CheckSize(int length)
+    {
+        if ((uint)length <= maxBytes) return;
+        throw Error(
+            StatusCode.ResourceExhausted, $"grpc: received message larger than max ({(uint)length} vs. {maxBytes})");
+    }
+
+    // gzip ends with the length of its contents, so no more than that is ever expanded.
+    private byte[] Decompress(byte[] packed)
+    {
+        try
+        {
+            if (packed.Length < sizeof(int)) throw new EndOfStreamException();
+            var length = BinaryPrimitives.ReadInt32LittleEndian(packed.AsSpan(^sizeof(int)));
+            CheckSize(length);
+            if (length > MaxGzipRatio * packed.Length) throw new EndOfStreamException();
+            ShrinkRequestTo((long)CopiesOfRequest * length);
+            var message = new byte[length];
+            using var gzip = new GZipStream(new MemoryStream(packed), CompressionMode.Decompress);
+            gzip.ReadExactly(message);
+            return gzip.ReadByte() < 0 ? message : throw new InvalidDataException();
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException)
+        {
+            throw Error(StatusCode.Internal, "the request is not valid gzip");
+        }
+    }
+
     private void Begin()
     {
         if (_hasResponded) return;
         (Http.Response.ContentType, _hasResponded) = (ContentType, true);
-        if (Http.Request.Headers.GrpcEncoding.Count > 0) Http.Response.Headers.GrpcAcceptEncoding = "identity";
+        if (Http.Request.Headers.GrpcEncoding.Count > 0) Http.Response.Headers.GrpcAcceptEncoding = "identity,gzip";
     }
 
     private Task WriteAsync(IMessage response, bool flush)
     {
         Begin();
         var size = PrefixBytes + response.CalculateSize();
+        Traffic?.AddSent(size - PrefixBytes);
         if (size > CallBudget.Small) return SendLargeAsync(response, size, PiecesOf(response, size - PrefixBytes));
         var body = Http.Response.BodyWriter;
         Encode(response, body.GetSpan(size)[..size]);

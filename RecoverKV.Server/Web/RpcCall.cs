@@ -152,6 +152,9 @@ internal abstract class RpcCall(HttpContext http, CallBudget budget, Func<IMessa
     /// yet.</summary>
     protected abstract long MemoryFor(ReadOnlySequence<byte> buffer);
 
+    /// <summary>The request takes less memory than was reserved for it.</summary>
+    protected void ShrinkRequestTo(long bytes) => _request.ShrinkTo(bytes);
+
     /// <summary>Sends a response that is not small, as fast as the client reads it.</summary>
     /// <param name="response">The response.</param>
     /// <param name="size">Its size in the binary format.</param>

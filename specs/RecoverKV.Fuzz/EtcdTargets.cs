@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
@@ -28,6 +29,7 @@ internal static class EtcdTargets
     {
         yield return Make("gRPC frames", Several(request => Frame(request.ToByteArray())), ReadGrpc);
         yield return Make("gRPC message", random => valid(random).ToByteArray(), bytes => ReadGrpc(Frame(bytes)));
+        yield return Make("gzip", random => Gzip(valid(random)), bytes => ReadGrpc([1, .. Frame(bytes)[1..]]));
         var json = Make("JSON", Several(request => Encoding.UTF8.GetBytes($"{request}\n")), ReadJson);
         yield return json with { Words = SpaceTargets.JsonWords };
 
@@ -47,7 +49,7 @@ internal static class EtcdTargets
     private static void Read<T>(byte[] body, Func<HttpContext, RpcCall> begin) where T : class, IMessage<T>, new()
     {
         using var stream = new PiecewiseStream(body);
-        var http = new DefaultHttpContext { Request = { Body = stream } };
+        var http = new DefaultHttpContext { Request = { Body = stream, Headers = { GrpcEncoding = "gzip" } } };
         var status = begin(http).RunAsync(async call =>
         {
             await foreach (var request in call.ReadAllAsync<T>(default)) request.CalculateSize();
@@ -56,6 +58,13 @@ internal static class EtcdTargets
         Budget.EndCall();
         if (Budget.Requests.Taken != 0) throw new InvalidDataException("The call has kept its reserved memory.");
         if (status.StatusCode != StatusCode.OK) throw new RpcException(status);
+    }
+
+    private static byte[] Gzip(IMessage message)
+    {
+        using var packed = new MemoryStream();
+        using (var gzip = new GZipStream(packed, CompressionLevel.Fastest)) message.WriteTo(gzip);
+        return packed.ToArray();
     }
 
     private static byte[] Frame(byte[] message)

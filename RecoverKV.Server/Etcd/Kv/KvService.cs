@@ -29,6 +29,24 @@ internal sealed class KvService(Backend backend, RangeReader reader)
         return Responses.Range(backend.Header(current), past);
     }
 
+    /// <summary>A range in parts of one revision. Only the last has the header, <c>more</c> and the count.</summary>
+    public async Task RangeStreamAsync(
+        Caller caller, Api.RangeRequest request, Func<Api.RangeResponse, Task> send, CancellationToken cancellation)
+    {
+        var query = Requests.Query(request);
+        if (query is not { SortBy: SortTarget.Key, Descending: false })
+            throw EtcdErrors.Other(StatusCode.Unimplemented, "RangeStream does not support custom sort orders");
+        if (query is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 })
+            throw EtcdErrors.Other(StatusCode.Unimplemented, "RangeStream does not support revision filters");
+        var consistency = request.Serializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
+        var current = await caller.RevisionAsync(query.Range, consistency, cancellation);
+        if (query.Revision > current) throw EtcdErrors.Future;
+        var last = await reader.StreamAsync(
+            caller, query.Revision == 0 ? query with { Revision = current } : query,
+            items => send(new() { Kvs = { items.Select(Responses.KeyValue) } }), cancellation);
+        await send(Responses.Range(backend.Header(current), last));
+    }
+
     public async Task<Api.PutResponse> PutAsync(Caller caller, Api.PutRequest request, CancellationToken cancellation)
     {
         var put = Requests.Put(request);

@@ -9,7 +9,7 @@ namespace RecoverKV.Server.Etcd;
 /// requests in between. Thread-safe.</summary>
 internal sealed class RangeReader(Backend backend)
 {
-    private const int PageItems = 4096;
+    private const int PageItems = 4096, StreamedItems = 256;
 
     private readonly CountCache _counts = new();
 
@@ -80,6 +80,30 @@ internal sealed class RangeReader(Backend backend)
             : await CountAtAsync(caller, query.Range, revision, cancellation);
         if (request.Reverse) items.Reverse();
         return (Finish(query, items, count), revision);
+    }
+
+    /// <summary>Passes on each page of a query in key order, at a revision that this node has, before it reads the
+    /// next. The last page is in the outcome instead.</summary>
+    public async Task<OperationOutcome> StreamAsync(
+        Caller caller, RangeQuery query, Func<KeyValue[], Task> send, CancellationToken cancellation)
+    {
+        if (query.CountOnly) return (await ReadAsync(caller, query, ReadConsistency.Stale, cancellation)).Outcome;
+        var (request, limit) = (Request(query, ReadConsistency.Stale), query.Limit > 0 ? query.Limit : long.MaxValue);
+        for (long read = 0; ;)
+        {
+            var most = (int)Math.Min(limit - read, StreamedItems);
+            var page = await caller.ScanAsync(request with { MaxItems = most }, cancellation);
+            KeyValue[] items = [.. page.Items.Select(ItemOf)];
+            (read, request) = (read + items.Length, Next(request, page));
+            if (request.Cursor.IsEmpty) return new OperationOutcome(items, read);
+            if (read == limit)
+            {
+                var count = await CountAtAsync(caller, query.Range, query.Revision, cancellation);
+                return new OperationOutcome(items, count, count > read);
+            }
+
+            if (items.Length > 0) await send(items);
+        }
     }
 
     /// <summary>The keys of a range at a revision that this node has, in key order and page by page.</summary>

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Google.Protobuf;
+using Grpc.Core;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Server.Etcd.Metrics;
 using RecoverKV.Server.Web;
 
 namespace RecoverKV.Server.Etcd;
@@ -14,7 +16,9 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
 {
     private static readonly string NoSpace = EtcdErrors.NoSpace.Status.Detail;
 
-    private readonly RequestKind _kind = KindOf(Name);
+    public RequestKind Kind { get; } = KindOf(Name);
+
+    public CallCounts Calls { get; } = new();
 
     private bool IsStream { get; init; }
 
@@ -33,6 +37,19 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
             await call.RespondAsync(await serve(caller, request, aborted));
         });
 
+    /// <summary>A gRPC method with one request and a response in parts. A node that stops lets it finish.</summary>
+    public static EtcdMethod InParts<TRequest>(
+        string name, AccessRule rule, Admission admission,
+        Func<Caller, TRequest, RpcCall, CancellationToken, Task> serve)
+        where TRequest : class, IMessage<TRequest>, new() => new(name, [], rule, async call =>
+        {
+            await admission.CheckAsync(call.Http);
+            var aborted = call.Http.RequestAborted;
+            var request = await call.ReadOneAsync<TRequest>();
+            admission.CheckStanding(call.Http, request);
+            await serve(await admission.AuthorizeAsync(call.Http, name, rule, aborted), request, call, aborted);
+        });
+
     /// <summary>A method with a stream of responses.</summary>
     public static EtcdMethod Stream<TRequest>(
         string name, string[] paths, AccessRule rule, Admission admission,
@@ -49,15 +66,18 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
     /// <summary>Serves a call to its end.</summary>
     public async Task RunAsync(RpcCall call, Backend backend)
     {
-        var requests = backend.Metrics.Requests(Front.Etcd, _kind);
+        var requests = backend.Metrics.Requests(Front.Etcd, Kind);
         var (arrived, result, isCounted) = (Stopwatch.GetTimestamp(), RequestResult.Canceled, false);
+        var code = StatusCode.Cancelled;
+        Calls.Begin();
         try
         {
             var status = await call.RunAsync(IsStream ? CountAndServeAsync : Serve);
-            result = GrpcResults.Of(status.StatusCode, status.Detail == NoSpace);
+            result = GrpcResults.Of(code = status.StatusCode, status.Detail == NoSpace);
         }
         finally
         {
+            Calls.End(code, arrived);
             if (!isCounted) requests.Record(result, arrived);
         }
 
@@ -73,6 +93,7 @@ internal sealed record EtcdMethod(string Name, string[] Paths, AccessRule Rule, 
     private static RequestKind KindOf(string name) => name[(name.IndexOf('.', StringComparison.Ordinal) + 1)..] switch
     {
         "KV/Range" => RequestKind.Read,
+        "KV/RangeStream" => RequestKind.Scan,
         "KV/Put" or "KV/DeleteRange" or "KV/Txn" or "KV/Compact" or "Lease/LeaseGrant" or "Lease/LeaseRevoke" =>
             RequestKind.Write,
         "Watch/Watch" => RequestKind.Watch,

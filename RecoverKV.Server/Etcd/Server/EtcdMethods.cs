@@ -39,6 +39,9 @@ internal sealed class EtcdMethods
     {
         const string service = $"{Core}.KV";
         Add<Api.RangeRequest, Api.RangeResponse>($"{service}/Range", ["kv/range"], Requests, kv.RangeAsync);
+        _all.Add(EtcdMethod.InParts<Api.RangeRequest>(
+            $"{service}/RangeStream", Requests, _admission, (caller, request, call, end) => kv.RangeStreamAsync(
+                caller, request, part => call.SendAsync(new Api.RangeStreamResponse { RangeResponse = part }), end)));
         Add<Api.PutRequest, Api.PutResponse>($"{service}/Put", ["kv/put"], Requests, kv.PutAsync);
         Add<Api.DeleteRangeRequest, Api.DeleteRangeResponse>(
             $"{service}/DeleteRange", ["kv/deleterange"], Requests, kv.DeleteAsync);

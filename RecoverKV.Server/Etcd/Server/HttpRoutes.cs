@@ -17,6 +17,8 @@ internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance
         "", ["*"], AccessRule.Open,
         _ => throw EtcdErrors.Other(StatusCode.Unimplemented, "this method is not implemented"));
 
+    private sealed record Check(string Name, Func<CancellationToken, Task<string?>> FailureAsync);
+
     /// <summary>Adds the routes.</summary>
     public void AddTo(Routes routes, IEnumerable<EtcdMethod> methods)
     {
@@ -33,8 +35,13 @@ internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance
             ["storage"] = maintenance.ClusterVersion,
         }.ToJsonString()));
         routes.Get("/health", HealthAsync);
-        routes.Get("/livez", http => ProbeAsync(http, ReadConsistency.Stale));
-        routes.Get("/readyz", http => ProbeAsync(http, ReadConsistency.Linearizable));
+        Check local = new("serializable_read", end => FailureAsync(ReadConsistency.Stale, end));
+        AddProbes(routes, "/livez", local);
+        // A replica that finds its data damaged stops serving it.
+        AddProbes(
+            routes, "/readyz", local with { Name = "data_corruption" }, local,
+            new("linearizable_read", end => FailureAsync(ReadConsistency.Linearizable, end)),
+            new("non_learner", _ => Task.FromResult(backend.AwaitsPromotion ? "this node is a learner" : null)));
     }
 
     /// <summary>Whether the node serves linearizable reads.</summary>
@@ -56,11 +63,21 @@ internal sealed class HttpRoutes(Backend backend, MaintenanceService maintenance
         await JsonCall.WriteAsync(http, health.ToJsonString());
     }
 
-    private async Task ProbeAsync(HttpContext http, ReadConsistency consistency)
+    private static void AddProbes(Routes routes, string path, params Check[] checks)
     {
-        var failure = await FailureAsync(consistency, http.RequestAborted);
+        routes.Get(path, http => ProbeAsync(http, checks.ExceptBy(http.Request.Query["exclude"], check => check.Name)));
+        foreach (var check in checks) routes.Get($"{path}/{check.Name}", http => ProbeAsync(http, [check]));
+    }
+
+    private static async Task ProbeAsync(HttpContext http, IEnumerable<Check> checks)
+    {
+        var results = await Task.WhenAll(
+            checks.Select(async check => (check.Name, Failure: await check.FailureAsync(http.RequestAborted))));
+        var failure = Array.Find(results, result => result.Failure is not null).Failure;
+        var lines = (http.Request.Query.ContainsKey("verbose") ? results : [])
+            .Select(one => one.Failure is null ? $"[+]{one.Name} ok" : $"[-]{one.Name} failed: {one.Failure}");
         (http.Response.StatusCode, http.Response.ContentType) = (failure is null ? 200 : 503, "text/plain");
-        await http.Response.WriteAsync($"{failure ?? "ok"}\n", http.RequestAborted);
+        await http.Response.WriteAsync($"{string.Join('\n', lines.Append(failure ?? "ok"))}\n", http.RequestAborted);
     }
 
     // Why a read fails; null if it succeeds.

@@ -3,7 +3,6 @@ using System.IO.Hashing;
 using Grpc.Core;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.State;
-using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
@@ -23,17 +22,18 @@ internal sealed class MaintenanceService(Backend backend)
         Caller caller, Api.StatusRequest _, CancellationToken cancellation)
     {
         var status = await backend.StatusAsync(cancellation);
-        var size = new[] { CheckpointFile.Name, JournalFile.Name }
-            .Select(name => new FileInfo(Path.Combine(backend.Settings.Data, name)))
-            .Sum(file => file.Exists ? file.Length : 0);
+        var (size, quota) = status.Figures is { } figures
+            ? (figures.MemoryBytes, figures.MemoryQuota)
+            : (0, backend.Settings.Quota.Memory);
         var response = new Api.StatusResponse
         {
             Header = backend.Header(status.Revision),
             Version = _etcd.Version.ToString(),
             StorageVersion = ClusterVersion,
-            DbSize = size,
-            DbSizeInUse = size,
-            DbSizeQuota = backend.Settings.Quota.Memory,
+            // Tools divide by it, and the JSON gateway leaves out a zero.
+            DbSize = Math.Max(1, size),
+            DbSizeInUse = Math.Max(1, size),
+            DbSizeQuota = quota,
             Leader = status.Sequencer is { } leader ? backend.MemberIdOf(leader) : 0,
             IsLearner = backend.IsLearner,
             RaftIndex = (ulong)status.CommittedUid,

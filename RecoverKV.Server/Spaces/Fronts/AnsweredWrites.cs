@@ -15,6 +15,7 @@ internal sealed class AnsweredWrites(string self)
     /// <summary>Whether a call to etcd's API can be a serializable read, over gRPC or JSON.</summary>
     public static bool AreNeededBy(HttpRequest request) => request.Path.Value.AsSpan().TrimEnd('/') is var path
         && (path.EndsWith("/range", StringComparison.OrdinalIgnoreCase)
+            || path.EndsWith("/RangeStream", StringComparison.Ordinal)
             || path.EndsWith("/txn", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether the replica on a node has them.</summary>

@@ -114,7 +114,7 @@ public sealed class EtcdKvSpec(SharedEtcdNode shared) : IClassFixture<SharedEtcd
             StatusCode.FailedPrecondition, "etcdserver: authentication is not enabled",
             _etcd.CallAsync<AuthenticateResponse>("etcdserverpb.Auth/Authenticate", new AuthenticateRequest()));
         var unknown = await Assert.ThrowsAsync<RpcException>(
-            () => _etcd.CallAsync<RangeResponse>("etcdserverpb.KV/RangeStream", new RangeRequest()));
+            () => _etcd.CallAsync<RangeResponse>("etcdserverpb.Maintenance/Downgrade", new RangeRequest()));
         Assert.Equal(StatusCode.Unimplemented, unknown.StatusCode);
         using var json = await _etcd.Http.PostAsync("/v3/maintenance/downgrade", null);
         Assert.Equal(HttpStatusCode.NotImplemented, json.StatusCode);

@@ -91,13 +91,13 @@ public sealed class EtcdPortSpec(SharedEtcdNode shared) : IClassFixture<SharedEt
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Headers = { { "grpc-encoding", "gzip" } },
+            Headers = { { "grpc-encoding", "snappy" } },
             Content = new ByteArrayContent([1, 0, 0, 0, 0]),
         };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/grpc");
         using var response = await shared.Node.Client.Http.SendAsync(request);
         Assert.Equal(["12"], response.Headers.GetValues("grpc-status"));
-        Assert.Equal(["identity"], response.Headers.GetValues("grpc-accept-encoding"));
+        Assert.Equal(["identity,gzip"], response.Headers.GetValues("grpc-accept-encoding"));
     }
 
     [Fact]

@@ -17,6 +17,12 @@ public sealed class MonitoredCluster : IAsyncLifetime
     /// <summary>Further settings of all nodes.</summary>
     internal string Settings { get; init; } = "";
 
+    /// <summary>Whether the nodes serve a space's etcd port and the two after it.</summary>
+    internal bool HasSpacePorts { get; init; }
+
+    /// <summary>Runs for each node before its first start.</summary>
+    internal Action<MonitoredNode>? Prepare { get; init; }
+
     internal MonitoredNode[] Nodes { get; private set; } = [];
 
     internal HttpPort[] Http { get; private set; } = [];
@@ -36,13 +42,14 @@ public sealed class MonitoredCluster : IAsyncLifetime
             members = [{{members}}]
             lease = 3s, silence-limit = 10s, campaign-timeout = 5s, resend-interval = 1s, tolerated-delay = 1s
             http { enabled = on, port = {{_ports[3 + i]}} }
-            etcd { enabled = on, port = {{EtcdPorts[i]}} }
+            etcd { enabled = on, port = {{EtcdPorts[i]}}, space-port-offset = {{(HasSpacePorts ? i : 0)}} }
             actors { enabled = on, port = {{ActorPorts[i]}} }
             grpc { enabled = on, port = {{GrpcPorts[i]}} }
             {{Certificates?.Settings(name)}}
             {{Settings}}
             """))];
         Http = [.. _ports[3..6].Select(p => new HttpPort(p, Certificates?.Own.Authority, Certificates?["client"]))];
+        foreach (var node in Nodes) Prepare?.Invoke(node);
         foreach (var node in Nodes) node.Start();
         await UntilReadyAsync();
     }

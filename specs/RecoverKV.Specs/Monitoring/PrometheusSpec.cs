@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Net;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using RecoverKV.Specs.Network;
@@ -56,7 +54,10 @@ public sealed partial class PrometheusSpec
         try
         {
             await cluster.InitializeAsync();
-            await using var prometheus = new Prometheus(cluster, certificates);
+            var ports = Array.ConvertAll(cluster.Http, http => http.Number);
+            // Four of the shipped rules fire sooner.
+            await using var prometheus =
+                new Prometheus(ports, certificates, AvailabilityDelay().Replace(Rules, "${1}2s"));
             await UseAsync(cluster);
             foreach (var scrape in await cluster.ScrapeAsync()) await PromtoolAsync(["check", "metrics"], scrape.Text);
             foreach (var query in DashboardQueries().Concat(MetricName().Matches(Rules).Select(name => name.Value)))
@@ -78,7 +79,7 @@ public sealed partial class PrometheusSpec
 
             // Service discovery has no target for a pod without an address.
             Assert.Equal(0, await prometheus.CountAsync("""ALERTS{alertname=~".*(NodeMissing|NoTargets)"}"""));
-            prometheus.Discover(cluster.Http.Take(2));
+            prometheus.Discover(ports[..2]);
             await prometheus.UntilAsync("""ALERTS{alertname="RecoverKVNodeMissing", alertstate="firing"}""");
             prometheus.Discover([]);
             await prometheus.UntilAsync("""ALERTS{alertname="RecoverKVNoTargets", alertstate="firing"}""");
@@ -132,67 +133,4 @@ public sealed partial class PrometheusSpec
     [GeneratedRegex(
         @"(alert: RecoverKV(?:NodeDown|NodeMissing|NoTargets|NoQuorum)\n.*?for: )\w+", RegexOptions.Singleline)]
     private static partial Regex AvailabilityDelay();
-
-    /// <summary>A Prometheus that scrapes a cluster over TLS every second. Its rules are the shipped ones, except that
-    /// four of them fire sooner.</summary>
-    private sealed class Prometheus : IAsyncDisposable
-    {
-        private readonly TemporaryFolder _folder = new();
-        private readonly HttpPort _api = new(Ports.Next());
-        private readonly Process _process;
-
-        public Prometheus(MonitoredCluster cluster, TestCertificates certificates)
-        {
-            Discover(cluster.Http);
-            File.WriteAllText(_folder.File("alerts.yaml"), AvailabilityDelay().Replace(Rules, "${1}2s"));
-            File.WriteAllText(_folder.File("prometheus.yaml"), $$"""
-                global: { scrape_interval: 1s, evaluation_interval: 1s }
-                rule_files: [alerts.yaml]
-                scrape_configs:
-                  - job_name: recoverkv
-                    scheme: https
-                    tls_config:
-                      ca_file: {{certificates.Own.Authority}}
-                      cert_file: {{certificates.Own.Certificate("client")}}
-                      key_file: {{certificates.Own.Key("client")}}
-                    file_sd_configs: [{ files: [targets.yaml], refresh_interval: 1s }]
-                """);
-            _process = Process.Start(
-                "prometheus",
-                [
-                    $"--config.file={_folder.File("prometheus.yaml")}", $"--storage.tsdb.path={_folder.File("data")}",
-                    $"--web.listen-address=127.0.0.1:{_api.Number}", "--log.level=error",
-                ]);
-        }
-
-        /// <summary>Replaces the targets.</summary>
-        public void Discover(IEnumerable<HttpPort> ports)
-        {
-            var targets = string.Join(", ", ports.Select(port => $"'127.0.0.1:{port.Number}'"));
-            File.WriteAllText(_folder.File("targets.new"), $"- targets: [{targets}]");
-            File.Move(_folder.File("targets.new"), _folder.File("targets.yaml"), overwrite: true);
-        }
-
-        /// <summary>How many series a query finds; 0 while Prometheus is starting.</summary>
-        public async Task<int> CountAsync(string query)
-        {
-            var (status, body) = await _api.GetAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}");
-            if (status == HttpStatusCode.ServiceUnavailable) return 0;
-            Assert.True(status == HttpStatusCode.OK, $"{query}: {body}");
-            return JsonNode.Parse(body)!["data"]!["result"]!.AsArray().Count;
-        }
-
-        /// <summary>Waits until a query finds a series.</summary>
-        public async Task UntilAsync(string query) =>
-            await Poll.UntilAsync(async () => (query, Found: await CountAsync(query)), result => result.Found > 0);
-
-        public async ValueTask DisposeAsync()
-        {
-            _process.Kill();
-            await _process.WaitForExitAsync();
-            _process.Dispose();
-            _api.Dispose();
-            _folder.Dispose();
-        }
-    }
 }

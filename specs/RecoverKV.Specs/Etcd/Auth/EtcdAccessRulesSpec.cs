@@ -51,6 +51,7 @@ public sealed class EtcdAccessRulesSpec(SecuredEtcdNode secured) : IClassFixture
         foreach (var descriptor in Schema)
         {
             var method = Served.Single(served => served.Name == NameOf(descriptor));
+            if (!isGrpc && descriptor.Name == "RangeStream") continue;
             var request = RequestOf(descriptor.InputType, lease);
             var isOpen = method.Rule == AccessRule.Open;
             await ExpectAsync(null, isOpen ? null : NoUser);

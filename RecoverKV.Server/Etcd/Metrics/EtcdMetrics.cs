@@ -1,0 +1,91 @@
+using Grpc.Core;
+using RecoverKV.Actors.Monitoring;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Store;
+
+namespace RecoverKV.Server.Etcd.Metrics;
+
+/// <summary>A replica's measurements, under the names that etcd's dashboards and alerts query. Thread-safe.</summary>
+/// <param name="node">The replica.</param>
+/// <param name="methods">The methods of its port.</param>
+internal sealed class EtcdMetrics(NodeStore node, IReadOnlyList<EtcdMethod> methods)
+{
+    /// <summary>The gRPC messages of clients.</summary>
+    public ByteCounts Traffic { get; } = new();
+
+    public async Task<string> CollectAsync()
+    {
+        var text = new MetricsText();
+        text.Gauge("process_resident_memory_bytes", Environment.WorkingSet);
+        text.Counter("process_cpu_seconds_total", Environment.CpuUsage.TotalTime.TotalSeconds);
+        AddCalls(text);
+        // A spare is no member, and does not lack a leader.
+        if (node.IsOutside && node.Settings.Pool.IsSpare) return text.ToString();
+        AddReplica(text, node.IsRunning ? await node.Gateway.StatusAsync() : null);
+        if (node.View is { } view) AddPeers(text, view);
+        return text.ToString();
+    }
+
+    private static string LabelsOf(EtcdMethod method)
+    {
+        var name = method.Name.Split('/');
+        var type = name[1] switch
+        {
+            "Watch" or "LeaseKeepAlive" => "bidi_stream",
+            "RangeStream" or "Snapshot" or "Observe" => "server_stream",
+            _ => "unary",
+        };
+        return $"grpc_method=\"{name[1]}\",grpc_service=\"{name[0]}\",grpc_type=\"{type}\"";
+    }
+
+    // A method that is in use has every code, so that its first failure shows as an increase.
+    private static IEnumerable<(string, long)> Handled(EtcdMethod method) =>
+        (method.Calls.Started > 0 ? Enum.GetValues<StatusCode>() : [StatusCode.OK]).Select(code => (
+            $"grpc_code=\"{(code == StatusCode.Cancelled ? "Canceled" : code)}\",{LabelsOf(method)}",
+            method.Calls.Handled(code)));
+
+    private void AddCalls(MetricsText text)
+    {
+        text.Counters("grpc_server_started_total", methods.Select(method => (LabelsOf(method), method.Calls.Started)));
+        text.Counters("grpc_server_handled_total", methods.SelectMany(Handled));
+        // Waiting for a lock is not slowness.
+        var timed = methods.Where(method => method is { Calls.Started: > 0, Kind: not RequestKind.Lock });
+        text.Histograms("grpc_server_handling_seconds", timed.Select(one => (LabelsOf(one), one.Calls.Durations)));
+        text.Counter("etcd_network_client_grpc_received_bytes_total", Traffic.Received);
+        text.Counter("etcd_network_client_grpc_sent_bytes_total", Traffic.Sent);
+    }
+
+    private void AddReplica(MetricsText text, NodeStatus? status)
+    {
+        var writes = Enum.GetValues<Front>().Select(front => node.Metrics.Requests(front, RequestKind.Write));
+        text.Gauge("etcd_server_has_leader", status?.Sequencer is not null);
+        text.Gauge("etcd_server_is_leader", status is { IsSequencer: true });
+        text.Counter("etcd_server_leader_changes_seen_total", node.Metrics.SequencerChanges);
+        text.Counter("etcd_server_proposals_failed_total", writes.Sum(one => one.CountOf(RequestResult.Unavailable)));
+        text.Gauge(
+            "etcd_server_proposals_pending",
+            methods.Where(method => method.Kind == RequestKind.Write).Sum(method => method.Calls.InFlight));
+        text.Histograms("etcd_disk_wal_fsync_duration_seconds", ("", node.Metrics.JournalSyncs));
+        if (status?.Figures is not { } figures) return;
+        text.Gauge("etcd_server_proposals_committed_total", status.CommittedUid);
+        text.Gauge("etcd_server_proposals_applied_total", status.AppliedUid);
+        text.Gauge("etcd_server_quota_backend_bytes", figures.MemoryQuota);
+        text.Gauge("etcd_mvcc_db_total_size_in_bytes", figures.MemoryBytes);
+        text.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes", figures.MemoryBytes);
+        text.Gauge("etcd_debugging_mvcc_keys_total", status.Keys);
+        text.Gauge("etcd_debugging_mvcc_current_revision", status.Revision);
+        text.Gauge("etcd_debugging_mvcc_watcher_total", figures.Watches);
+    }
+
+    private void AddPeers(MetricsText text, ClusterView view)
+    {
+        text.Counters("etcd_network_peer_sent_bytes_total", Each("To", peer => peer.Traffic.Sent));
+        text.Counters("etcd_network_peer_received_bytes_total", Each("From", peer => peer.Traffic.Received));
+        text.Counters("etcd_network_peer_sent_failures_total", Each("To", peer => peer.Failures));
+        text.Histograms("etcd_network_peer_round_trip_time_seconds", Each("To", peer => peer.SampleRoundTrip()));
+
+        IEnumerable<(string, T)> Each<T>(string label, Func<PeerMetrics, T> read) => view.AllNodes
+            .Where(peer => peer.Node != node.Settings.Self.Node.Name)
+            .Select(peer => ($"{label}=\"{Backend.MemberId(peer):x}\"", read(node.Metrics.Peer(peer.Node))));
+    }
+}
