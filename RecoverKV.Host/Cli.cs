@@ -49,6 +49,7 @@ internal static class Cli
         root.Add(ArchiveCommands.Create(terminal));
         root.Add(RescueCommand.Create(terminal));
         root.Add(ImportCommand.Create(terminal));
+        root.Add(ExportCommand.Create(context));
         root.Add(BenchCommand.Create(terminal));
         root.Add(ShellCommand.Create(context));
         root.Add(NodeCommand.Create(terminal));

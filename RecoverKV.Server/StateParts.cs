@@ -18,16 +18,22 @@ internal static class StateParts
 
     /// <summary>The <see cref="PartsAsync">parts</see> of a backup, each with the description of the whole.</summary>
     /// <exception cref="NotDoneException">The parts or the membership cannot be read.</exception>
+    public static IAsyncEnumerable<(BackupInfo Info, StateChunk Chunk)> ReadAsync(
+        RecoverKvClient client, string? node, CancellationToken cancellation) =>
+        ReadAsync(client, node, ReadConsistency.Linearizable, cancellation);
+
+    /// <summary>The same. A stale backup has what the named node has applied, and needs no quorum.</summary>
     public static async IAsyncEnumerable<(BackupInfo Info, StateChunk Chunk)> ReadAsync(
-        RecoverKvClient client, string? node, [EnumeratorCancellation] CancellationToken cancellation)
+        RecoverKvClient client, string? node, ReadConsistency consistency,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         BackupInfo? info = null;
-        await foreach (var (part, chunk) in PartsAsync(client, node, cancellation))
+        await foreach (var (part, chunk) in PartsAsync(client, node, consistency, cancellation))
         {
             // The view is read after the checkpoint was made, so its limits admit every key and value in it.
             info ??= new BackupInfo(
                 part.Cluster, new Uid(part.At), chunk.Totals, part.FrameSize,
-                RestoredNodes.Record(await client.ReadViewAsync(ReadConsistency.Linearizable, cancellation)));
+                RestoredNodes.Record(await client.ReadViewAsync(consistency, cancellation)));
             yield return (info, chunk);
         }
     }
@@ -36,14 +42,16 @@ internal static class StateParts
     /// <param name="client">The store.</param>
     /// <param name="node">The node whose checkpoint it is to be; null for one that is ALIVE, best one that does not
     /// lead.</param>
+    /// <param name="consistency">Whether the checkpoint must have every committed write.</param>
     /// <param name="cancellation">Ends it.</param>
     /// <exception cref="NotDoneException">No node can give it, or it does not answer, or has made another checkpoint
     /// meanwhile.
     /// </exception>
     public static async IAsyncEnumerable<(BackupPart Part, StateChunk Chunk)> PartsAsync(
-        RecoverKvClient client, string? node, [EnumeratorCancellation] CancellationToken cancellation)
+        RecoverKvClient client, string? node, ReadConsistency consistency,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (from, first) = await BeginAsync(client, node, cancellation);
+        var (from, first) = await BeginAsync(client, node, consistency == ReadConsistency.Stale, cancellation);
         for (var part = first; ;)
         {
             var chunk = StateCodec.DecodeChunk(part.Part);
@@ -65,10 +73,10 @@ internal static class StateParts
 
     // Whatever was answered by now the sequencer has committed; the checkpoint must have it, too.
     private static async Task<(string Node, BackupPart First)> BeginAsync(
-        RecoverKvClient client, string? node, CancellationToken cancellation)
+        RecoverKvClient client, string? node, bool isStale, CancellationToken cancellation)
     {
-        var nodes = (await client.LedStatusAsync(cancellation)).Nodes;
-        var sequencer = nodes.FirstOrDefault(n => n.IsSequencer) ?? throw new NotDoneException(
+        var nodes = isStale ? [] : (await client.LedStatusAsync(cancellation)).Nodes;
+        var needed = isStale ? 0 : nodes.FirstOrDefault(n => n.IsSequencer)?.AppliedUid ?? throw new NotDoneException(
             "The cluster has no sequencer (leader); check `recoverkv status` and try again.");
         string[] givers = node is not null ? [node]
             : [.. nodes.Where(n => n.Mode == NodeMode.Alive).OrderBy(n => n.IsSequencer).Select(n => n.Node)];
@@ -81,7 +89,7 @@ internal static class StateParts
                 {
                     await client.CheckpointAsync(giver, cancellation);
                     var part = await AskAsync(client, giver, -1, default, cancellation);
-                    if (part.At >= sequencer.AppliedUid) return (giver, part);
+                    if (part.At >= needed) return (giver, part);
                     // It gives this one to nobody.
                     await Task.Delay(CatchUp, cancellation);
                 }
@@ -108,7 +116,7 @@ internal static class StateParts
     public static async IAsyncEnumerable<ScanItem> ItemsAsync(
         RecoverKvClient client, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var (_, chunk) in PartsAsync(client, null, cancellation))
+        await foreach (var (_, chunk) in PartsAsync(client, null, ReadConsistency.Linearizable, cancellation))
         {
             foreach (var record in chunk.Part.Keys) yield return ItemOf(record);
         }

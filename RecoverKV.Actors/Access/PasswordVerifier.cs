@@ -58,7 +58,7 @@ internal sealed class PasswordVerifier(Func<long> clock)
             if (_attempts.IsRepeated(origin.Source, guess)) return LoginStatus.Refused;
             if (user is not null && IsRemembered(user, quick)) return LoginStatus.Done;
             var matches = await Task.Factory.StartNew(
-                () => PasswordHash.Matches(hash.Span, password), CancellationToken.None,
+                () => Matches(hash.Span, password), CancellationToken.None,
                 TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
             if (matches && user is not null)
             {
@@ -77,6 +77,9 @@ internal sealed class PasswordVerifier(Func<long> clock)
 
     /// <summary>The seconds until this name may be tried again from there; 0 if it may now.</summary>
     public long Wait(string name, Origin origin) => _attempts.Wait(origin.Source, name);
+
+    private static bool Matches(ReadOnlySpan<byte> hash, string password) =>
+        BcryptHash.IsValid(hash) ? BcryptHash.Matches(hash, password) : PasswordHash.Matches(hash, password);
 
     private bool IsRemembered(UserEntry user, byte[] quick) =>
         _verified.TryGetValue(user.Name, out var known) && CryptographicOperations.FixedTimeEquals(known, quick);

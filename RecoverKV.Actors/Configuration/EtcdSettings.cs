@@ -30,6 +30,9 @@ internal sealed record EtcdSettings
     /// <summary>The version of etcd that the node reports.</summary>
     public required Version Version { get; init; }
 
+    /// <summary>Whether etcd's tools can read a snapshot.</summary>
+    public bool HasEtcdSnapshots { get; init; }
+
     /// <summary>The host name NAME.DOMAIN selects a key space; empty if host names select none.</summary>
     public string SpaceDomain { get; init; } = "";
 
@@ -61,6 +64,8 @@ internal sealed record EtcdSettings
                 read, "etcd", "The etcd API", nodeHasTls, enabled && !Hosts.IsLoopback(host) ? host : null),
             IsOptional = read.Choice("etcd.port-in-use", SettingsReader.FailWarn),
             Version = ReadVersion(read),
+            HasEtcdSnapshots = read.Choice(
+                "etcd.snapshot-format", new Dictionary<string, bool> { ["etcd"] = true, ["recoverkv"] = false }),
             SpaceDomain = read.Host("etcd.space-domain", orEmpty: true).TrimEnd('.').ToLowerInvariant(),
             SpacePortOffset = read.Int("etcd.space-port-offset", 0, 99),
         };

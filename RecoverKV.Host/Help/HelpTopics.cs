@@ -26,7 +26,7 @@ internal static class HelpTopics
         new("Run a cluster", "up", "init", "node", "certs"),
         new("Read and write keys", "put", "get", "delete", "scan", "cas", "incr", "txn", "shell"),
         new("Coordinate", "watch", "lease", "lock", "elect"),
-        new("Import and export", "load", "dump", "import"),
+        new("Import and export", "load", "dump", "import", "export"),
         new("Operate and recover", "status", "checkpoint", "compact", "backup", "verify", "archive", "restore", "rescue"),
         new("Change a running cluster", "member", "sequencer", "limits"),
         new("Serve many tenants", "space", "pool"),
@@ -625,6 +625,7 @@ internal static class HelpTopics
             The new cluster continues above etcd's revision. Stop etcd's writers first: later writes are not copied.
 
             Roles and users are copied without passwords. Set those with `user passwd`, then run `auth enable`.
+            `restore` reads a snapshot of etcd, which has the passwords.
 
             Start the new cluster with `up --data DIR`, or copy each node's directory to its machine. Existing data is
             never overwritten. To read a file into a running cluster, use `load`.
@@ -638,6 +639,17 @@ internal static class HelpTopics
             "recoverkv import --etcd 10.0.0.1:2379",
             "recoverkv import --etcd 10.0.0.1:2379 imported --nodes a,b,c",
             "recoverkv import --etcd etcd1 --cacert ca.crt --cert me.crt --key me.key"),
+        "export" => new(
+            """
+            `etcdutl snapshot restore` makes an etcd of the file, with the same keys, revisions, key history, leases,
+            users and roles. Whatever cannot carry over is listed as a warning. Stop the writers first: later writes
+            are not in the file.
+
+            etcd cannot check passwords that were set in RecoverKV, but authentication stays enabled. Use
+            --root-password-file, and then set the other passwords with `etcdctl user passwd`.
+            """,
+            "recoverkv export --etcd-snapshot etcd.db",
+            "recoverkv export --etcd-snapshot etcd.db --from monday.rkv"),
         "rescue" => new(
             """
             Use this when a majority of the nodes have lost their data. Stop all nodes and pass every data directory

@@ -17,7 +17,7 @@ namespace RecoverKV.Host.Importing;
 internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions options, AccessState access)
 {
     /// <summary>The leases.</summary>
-    public ImportedLeases Leases { get; } = new(source, revision);
+    public ImportedLeases Leases { get; } = new(revision);
 
     /// <summary>The number of keys that are written so far.</summary>
     public long Keys { get; private set; }
@@ -28,10 +28,10 @@ internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions
     {
         var (at, digest) = (new Uid(revision), 0UL);
         using var file = CheckpointFile.Open(path);
-        await Leases.AddAsync(await source.LeaseIdsAsync(cancellation), cancellation);
+        await Leases.AddAsync(source, await source.LeaseIdsAsync(cancellation), cancellation);
         await foreach (var page in source.PagesAsync(revision, cancellation))
         {
-            await Leases.AddAsync(page.Select(item => item.Lease), cancellation);
+            await Leases.AddAsync(source, page.Select(item => item.Lease), cancellation);
             var part = new StatePart();
             part.Keys.AddRange(page.Select(Record));
             foreach (var record in part.Keys) digest += KeySpace.DigestOf(record);
@@ -47,19 +47,20 @@ internal sealed class EtcdCopy(EtcdSource source, long revision, ProtocolOptions
         return Backup.Finish(file, new BackupInfo(Guid.Empty, at, totals, options.FrameSize));
     }
 
+    /// <summary>Why no cluster can hold a key; null if one can.</summary>
+    public static string? Objection(Client.Key key) => ReservedKeys.Holds(key)
+        ? $"the key {Excerpt.Of(key.Bytes.Span)} has a prefix that RecoverKV reserves; rename or delete it"
+        : key.Length <= SizeLimits.Default.Key ? null
+        : $"the key {Excerpt.Of(key.Bytes.Span)} has {key.Length} bytes, and no setting allows more than "
+            + $"{SizeLimits.Default.Key}; rename or delete it";
+
     private static ImportException TooLarge(KeyValue item, string part, int length, int limit) => new(
         $"the {(part == "key" ? "key" : "value of")} {Excerpt.Of(item.Key.Span)} has {length} bytes, and the limit is "
         + $"{limit}; raise it with --set recoverkv.limits.{part}=SIZE, here and on the new nodes");
 
     private KeyRecord Record(KeyValue item)
     {
-        if (ReservedKeys.Holds(new Client.Key(item.Key.Memory)))
-            throw new ImportException(
-                $"the key {Excerpt.Of(item.Key.Span)} has a prefix that RecoverKV reserves; rename or delete it");
-        if (item.Key.Length > SizeLimits.Default.Key)
-            throw new ImportException(
-                $"the key {Excerpt.Of(item.Key.Span)} has {item.Key.Length} bytes, and no setting allows more than "
-                + $"{SizeLimits.Default.Key}; rename or delete it");
+        if (Objection(new Client.Key(item.Key.Memory)) is { } objection) throw new ImportException(objection);
         if (item.Key.Length > options.MaxKeyBytes) throw TooLarge(item, "key", item.Key.Length, options.MaxKeyBytes);
         if (item.Value.Length > options.MaxValueBytes)
             throw TooLarge(item, "value", item.Value.Length, options.MaxValueBytes);

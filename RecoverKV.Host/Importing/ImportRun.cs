@@ -32,7 +32,9 @@ internal sealed class ImportRun(
     /// <summary>The name of the temporary backup in the target directory.</summary>
     public const string Partial = "import.partial";
 
-    private const int MaxLeaseWarnings = 10;
+    /// <summary>The difference from etcd that a migration is most likely to overlook.</summary>
+    public const string CompactionNote = "note: RecoverKV compacts its key history after 5 minutes; to leave that to "
+        + "the clients, as etcd does, set recoverkv.history.keep-time = unlimited, and check history.keep-bytes";
 
     private readonly EtcdSource _source = new(etcd);
 
@@ -116,8 +118,8 @@ internal sealed class ImportRun(
     {
         var (revision, count) = await _source.HeadAsync(cancellation);
         Report($"copying {count} keys at revision {revision} from {etcd.Name}");
-        var users = new ImportedUsers(etcd);
-        await users.ReadAsync(cancellation);
+        var users = new ImportedUsers();
+        await users.ReadAsync(etcd, cancellation);
         var copy = new EtcdCopy(_source, revision, options, users.State);
         var info = await LoadProgress.ShowAsync(
             terminal, count, () => copy.Keys, () => copy.Keys, () => copy.WriteAsync(backup, cancellation));
@@ -136,22 +138,9 @@ internal sealed class ImportRun(
         var step = bump + (changed ? latest - revision + 2 : 1);
         if (changed)
             Report($"warning: etcd went on to revision {latest}; its changes after revision {revision} are not copied");
-        foreach (var warning in users.Warnings) Report($"warning: {warning}");
-        WarnAbout(copy.Leases);
+        foreach (var warning in users.Warnings.Concat(copy.Leases.Warnings())) Report($"warning: {warning}");
+        Report(CompactionNote);
         return new Imported(info, Guid.Empty, revision + step, changed, users.State);
-    }
-
-    private void WarnAbout(ImportedLeases leases)
-    {
-        if (leases.Gone.Count > 0)
-            Report(
-                $"warning: {leases.Gone.Count} of the leases expired or were revoked during the copy; they expire "
-                + $"{ImportedLeases.GoneSeconds} s after the new cluster starts");
-        var renumbered = leases.All.Where(lease => lease.Key != lease.Value.Id).ToList();
-        foreach (var (id, lease) in renumbered.Take(MaxLeaseWarnings))
-            Report($"warning: RecoverKV cannot use the lease id {id}; that lease has the id {lease.Id} now");
-        if (renumbered.Count > MaxLeaseWarnings)
-            Report($"warning: {renumbered.Count - MaxLeaseWarnings} more leases have a new id");
     }
 
     private void Report(string line) => terminal.Error.WriteLine(Failures.Prefix + line);

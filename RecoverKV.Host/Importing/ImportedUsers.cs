@@ -1,19 +1,21 @@
+using System.Text;
+using System.Text.Unicode;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Host.Records;
 using RecoverKV.Server.Etcd;
+using RecoverKV.Server.Etcd.Snapshots;
 using Api = RecoverKV.Server.Etcd.Api;
 
 namespace RecoverKV.Host.Importing;
 
 /// <summary>
-/// etcd's roles and users, as the state of a new cluster. etcd does not reveal passwords, so the users have none, and
-/// authentication is disabled. What cannot be copied exactly is left out with a warning, so that nobody gains a right.
-/// Not thread-safe.
+/// etcd's roles and users, as the state of a new cluster. What cannot be copied exactly is left out with a warning, so
+/// that nobody gains a right. Not thread-safe.
 /// </summary>
-internal sealed class ImportedUsers(EtcdConnection etcd)
+internal sealed class ImportedUsers
 {
     private readonly List<string> _warnings = [];
     private AccessState _state = AccessState.Empty;
@@ -27,18 +29,23 @@ internal sealed class ImportedUsers(EtcdConnection etcd)
     /// <summary>What is left out, and why.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
-    /// <summary>Reads them. etcd keeps no history of them, so they are read as they are now.</summary>
+    /// <summary>Reads them from a running etcd, as they are now. It does not reveal passwords, so the users have none,
+    /// and authentication is disabled.</summary>
     /// <exception cref="ImportException">etcd cannot be read.</exception>
-    public async Task ReadAsync(CancellationToken cancellation)
+    public async Task ReadAsync(EtcdConnection etcd, CancellationToken cancellation)
     {
         try
         {
             var roles = await etcd.CallAsync<Api.AuthRoleListResponse>(
                 "Auth/RoleList", new Api.AuthRoleListRequest(), cancellation);
-            foreach (var role in roles.Roles) await ReadRoleAsync(role, cancellation);
+            foreach (var role in roles.Roles)
+                AddRole(role, (await etcd.CallAsync<Api.AuthRoleGetResponse>(
+                    "Auth/RoleGet", new Api.AuthRoleGetRequest { Role = role }, cancellation)).Perm);
             var users = await etcd.CallAsync<Api.AuthUserListResponse>(
                 "Auth/UserList", new Api.AuthUserListRequest(), cancellation);
-            foreach (var user in users.Users) await ReadUserAsync(user, cancellation);
+            foreach (var user in users.Users)
+                AddUser(user, default, (await etcd.CallAsync<Api.AuthUserGetResponse>(
+                    "Auth/UserGet", new Api.AuthUserGetRequest { Name = user }, cancellation)).Roles);
         }
         catch (ImportException e) when (e.IsDenied || e.IsUnimplemented)
         {
@@ -50,14 +57,38 @@ internal sealed class ImportedUsers(EtcdConnection etcd)
         }
     }
 
+    /// <summary>Reads them from etcd's database, with their passwords and whether authentication is enabled.</summary>
+    /// <exception cref="FormatException">The database is damaged.</exception>
+    public void Read(BoltReader database)
+    {
+        foreach (var item in database.Items(EtcdLayout.Roles))
+            AddRole(NameOf(item.Key.Span), Api.StoredRole.Parser.ParseFrom(item.Value.Span).Permissions);
+        foreach (var item in database.Items(EtcdLayout.Users))
+        {
+            var (name, user) = (NameOf(item.Key.Span), Api.StoredUser.Parser.ParseFrom(item.Value.Span));
+            var stored = user.Options is { NoPassword: true } ? default : user.Password.Span;
+            var hash = EtcdPasswords.Import(stored);
+            if (hash is [] && !stored.IsEmpty)
+                _warnings.Add($"the password of {Quote(name)} is not copied: it is not bcrypt with a cost of 4 to 16");
+            AddUser(name, hash, user.Roles.Select(role => NameOf(role.Span)));
+        }
+
+        var isEnabled = database.Items(EtcdLayout.Auth)
+            .Any(item => item.Key.Span.SequenceEqual(EtcdLayout.AuthEnabled) && item.Value.Span is not [0]);
+        if (isEnabled && !Apply("authentication", new(AccessAction.Enable)))
+            throw new FormatException("it has authentication enabled, but no user root with the role root");
+    }
+
+    // Names that are not UTF-8 could otherwise become equal. The control character gets them refused.
+    private static string NameOf(ReadOnlySpan<byte> bytes) =>
+        Encoding.UTF8.GetString(bytes) + (Utf8.IsValid(bytes) ? "" : "\0");
+
     private static string Quote(string name) => $"\"{Excerpt.Escape(name, Principal.MaxNameBytes)}\"";
 
-    private async Task ReadRoleAsync(string name, CancellationToken cancellation)
+    private void AddRole(string name, IEnumerable<Api.Permission> permissions)
     {
-        var role = await etcd.CallAsync<Api.AuthRoleGetResponse>(
-            "Auth/RoleGet", new Api.AuthRoleGetRequest { Role = name }, cancellation);
         if (!Add($"the role {Quote(name)}", name, new(AccessAction.AddRole) { Role = name })) return;
-        foreach (var given in role.Perm)
+        foreach (var given in permissions)
         {
             var what = $"the permission of the role {Quote(name)} on {Excerpt.Of(given.Key.Span)}";
             if (!Enum.IsDefined(given.PermType) || Permissions.Range(given.Key, given.RangeEnd) is not { } range)
@@ -74,12 +105,10 @@ internal sealed class ImportedUsers(EtcdConnection etcd)
         }
     }
 
-    private async Task ReadUserAsync(string name, CancellationToken cancellation)
+    private void AddUser(string name, ReadOnlyMemory<byte> hash, IEnumerable<string> roles)
     {
-        var user = await etcd.CallAsync<Api.AuthUserGetResponse>(
-            "Auth/UserGet", new Api.AuthUserGetRequest { Name = name }, cancellation);
-        if (!Add($"the user {Quote(name)}", name, new(AccessAction.AddUser) { User = name })) return;
-        foreach (var role in user.Roles)
+        if (!Add($"the user {Quote(name)}", name, new(AccessAction.AddUser) { User = name, Hash = hash })) return;
+        foreach (var role in roles)
             Apply(
                 $"the role {Quote(role)} of the user {Quote(name)}",
                 new(AccessAction.GrantRole) { User = name, Role = role });

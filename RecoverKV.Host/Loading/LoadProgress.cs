@@ -52,9 +52,10 @@ internal sealed class LoadProgress(TextWriter error, bool visible)
         var rate = count / Math.Max(elapsed.TotalSeconds, 0.001);
         var text = string.Create(CultureInfo.InvariantCulture, $"{count:N0} keys, {rate:N0}/s");
         if (share is not (> 0 and var done)) return $"{text}, {Clock(elapsed.TotalSeconds)}";
-        var bar = new string('#', (int)(done * BarWidth)).PadRight(BarWidth, '-');
-        return $"[{bar}] {(int)(done * 100)}% {text}, {Clock(elapsed.TotalSeconds * (1 - done) / done)} left";
+        return $"{Bar(done)} {(int)(done * 100)}% {text}, {Clock(elapsed.TotalSeconds * (1 - done) / done)} left";
     }
+
+    public static string Bar(double share) => $"[{new string('#', (int)(share * BarWidth)).PadRight(BarWidth, '-')}]";
 
     private static string Clock(double seconds) => $"{(long)seconds / 60}:{(long)seconds % 60:00}";
 

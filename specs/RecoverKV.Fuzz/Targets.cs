@@ -45,6 +45,7 @@ public static class Targets
         .. ArchiveTargets.All,
         .. SpaceTargets.All,
         .. EtcdTargets.All,
+        SnapshotTarget.Database,
         Settings(),
     ];
 

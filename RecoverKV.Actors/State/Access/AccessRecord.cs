@@ -19,6 +19,9 @@ internal readonly record struct AccessRecord(long Id, ReadOnlyMemory<byte> Bytes
     /// <summary>The record's checksum, which is also its contribution to the state's digest.</summary>
     public ulong Digest => XxHash3.HashToUInt64(Bytes.Span, Id);
 
+    /// <summary>Whether it is a user whose password comes from etcd.</summary>
+    public bool HasBcryptHash => BcryptHash.IsValid(new WireMessage(Bytes).Bytes(3).Span);
+
     /// <summary>Encodes an entry.</summary>
     public static AccessRecord Of(AccessEntry entry)
     {
@@ -55,7 +58,7 @@ internal readonly record struct AccessRecord(long Id, ReadOnlyMemory<byte> Bytes
         return m.Int(1) switch
         {
             Switch => new AccessSwitch(IsEnabled: m.Bool(7), Revision: m.Int(8)),
-            User when hash.IsEmpty || PasswordHash.IsValid(hash.Span) =>
+            User when hash.IsEmpty || PasswordHash.IsValid(hash.Span) || BcryptHash.IsValid(hash.Span) =>
                 new UserEntry(Id, Name: m.String(2), hash, Login: m.Int(4), Roles: m.Strings(5)),
             Role => new RoleEntry(Id, m.String(2), m.Messages(6, AccessCodec.DecodePermission)),
             _ => throw new FormatException($"record {Id} of the users and roles is malformed"),

@@ -106,8 +106,8 @@ internal static class Backup
             if (new FileInfo(path).Length == 0) throw new FormatException("it is empty");
             if (IsEtcdDatabase(path))
                 throw new BadBackupException(
-                    $"{path} is a snapshot of etcd, not a RecoverKV backup; run etcd on it, and copy that with "
-                    + "`recoverkv import --etcd ENDPOINT`");
+                    $"{path} is a snapshot of etcd, not a RecoverKV backup; use `recoverkv restore` or "
+                    + "`recoverkv space restore`");
             using var connection = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
             if (JournalFile.Scalar(connection, "PRAGMA application_id") is not (long)CheckpointFile.ApplicationId)
                 throw new BadBackupException($"{path} is not a RecoverKV backup");
@@ -136,12 +136,21 @@ internal static class Backup
         }
     }
 
-    // The magic number of bbolt, after the header of the first page.
-    private static bool IsEtcdDatabase(string path)
+    /// <summary>Whether the file has the magic number of bbolt, after the header of its first page.</summary>
+    /// <exception cref="BadBackupException">Another process has locked the file, as a running etcd does.</exception>
+    public static bool IsEtcdDatabase(string path)
     {
-        using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
-        Span<byte> magic = stackalloc byte[4];
-        return RandomAccess.Read(file, magic, 16) == magic.Length && magic is [0xED, 0xDA, 0x0C, 0xED];
+        if (new FileInfo(path) is not { Exists: true, Length: > 0 }) return false;
+        try
+        {
+            using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
+            Span<byte> magic = stackalloc byte[4];
+            return RandomAccess.Read(file, magic, 16) == magic.Length && magic is [0xED, 0xDA, 0x0C, 0xED];
+        }
+        catch (IOException e) when (DurableFiles.IsHeld(e))
+        {
+            throw new BadBackupException($"{path} is in use; if etcd runs on it, stop etcd or save a snapshot", e);
+        }
     }
 
     /// <summary>

@@ -29,8 +29,8 @@ internal sealed class CheckpointFile : IDisposable
     // The file name suffix during creation.
     private const string New = ".new";
 
-    /// <summary>The newest format. See <see cref="CheckpointSchema.Access"/> for when it is written.</summary>
-    public const int Format = 5;
+    /// <summary>The newest format. <see cref="CheckpointSchema"/> says when each is written.</summary>
+    public const int Format = 6;
 
     /// <summary>The first format that stores many keys in a row.</summary>
     public const int FirstWithBlocks = 3;
@@ -385,6 +385,8 @@ internal sealed class CheckpointFile : IDisposable
 
     private void Put(AccessRecord record)
     {
+        if (record.HasBcryptHash)
+            JournalFile.Execute(_connection, $"PRAGMA user_version = {CheckpointSchema.FirstWithBcrypt}");
         _access ??= Prepare("INSERT OR REPLACE INTO access VALUES (?, ?, ?)");
         raw.sqlite3_bind_int64(_access, 1, record.Id);
         CheckpointRows.BindBytes(_access, 2, record.Bytes.Span);

@@ -11,6 +11,10 @@ internal static class CheckpointSchema
     /// <summary>The first format with <see cref="Access"/>.</summary>
     public const int FirstWithAccess = 5;
 
+    /// <summary>The format of a file that has had a user with a bcrypt hash. Its tables are those of format 5.
+    /// </summary>
+    public const int FirstWithBcrypt = 6;
+
     /// <summary>What format 2 adds: client leases and key history.</summary>
     public const string Second = """
         ALTER TABLE checkpoint ADD COLUMN leases INTEGER NOT NULL DEFAULT 0;

@@ -11,6 +11,14 @@ internal static class PrivateFile
     /// </summary>
     public static FileStream Create(string path) => new(path, Options(FileMode.CreateNew));
 
+    /// <summary>Creates an empty private file for reads and writes at any position.</summary>
+    public static FileStream CreateUnbuffered(string path)
+    {
+        var options = Options(FileMode.CreateNew);
+        (options.Access, options.Share, options.BufferSize) = (FileAccess.ReadWrite, FileShare.Delete, 0);
+        return new FileStream(path, options);
+    }
+
     private static FileStreamOptions Options(FileMode mode)
     {
         var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write };

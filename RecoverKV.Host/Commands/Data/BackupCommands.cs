@@ -64,19 +64,20 @@ internal static class BackupCommands
 
     public static Command CreateVerify(Terminal terminal)
     {
-        var file = FileArgument("The backup file, - for standard input, or a directory from `pool backup`.");
+        var file = FileArgument(
+            "The backup file or snapshot of etcd, - for standard input, or a directory from `pool backup`.");
         var command = new Command(
             "verify", "Check the integrity of a backup file") { file, JsonOutput.NewOption() };
         command.SetAction(async (parsed, cancellation) =>
         {
             var name = parsed.GetRequiredValue(file);
             if (new PoolBackup(name) is { Exists: true } pool) return pool.VerifyAll(terminal, parsed);
-            await BackupStreams.ReadAsync(terminal, name, path =>
+            await BackupStreams.ReadAsync(terminal, name, null, (path, given) =>
             {
                 var info = Backup.Verify(path);
                 JsonOutput.Print(
                     terminal, parsed, $"{(name == "-" ? "standard input" : name)}: {Describe(info)}",
-                    json => WriteFile(json, name, new FileInfo(path).Length, info));
+                    json => WriteFile(json, name, given.Length, info));
             }, cancellation);
             return ExitCode.Done;
         });
@@ -170,8 +171,8 @@ internal static class BackupCommands
     /// <summary>A backup in one line.</summary>
     public static string Describe(BackupInfo info) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{info.Totals.Keys} keys of store {info.Cluster:D} at uid {info.At}, "
-        + $"revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}")
+        $"{info.Totals.Keys} keys of {(info.Cluster == Guid.Empty ? "etcd" : $"store {info.Cluster:D}")} "
+        + $"at uid {info.At}, revision {info.Totals.Revision}, digest {info.Totals.Digest:x16}")
         // The first record is the auth switch.
         + (info.Totals.Access > 1 ? ", with users and roles" : "")
         + (info.Roster is null ? "" : $", of the members {string.Join(',', RecordedNodes(info, observers: false))}");

@@ -1,4 +1,5 @@
 using RecoverKV.Actors.Storage;
+using RecoverKV.Host.Importing;
 
 namespace RecoverKV.Host.Commands;
 
@@ -38,39 +39,51 @@ internal static class BackupStreams
         }
     }
 
-    /// <summary>Runs an action on the path of the backup that FILE names, which may be standard input.</summary>
+    /// <summary>Runs an action on the backup that FILE names, which may be standard input, or in etcd's format.
+    /// </summary>
+    /// <param name="terminal">Has the input, and gets the progress and the warnings.</param>
+    /// <param name="name">FILE.</param>
+    /// <param name="parent">Where a temporary copy of a file goes; null for $TMPDIR.</param>
+    /// <param name="use">Gets the path of the backup, and the file that it was given as.</param>
+    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="UsageException">Standard input is a terminal.</exception>
     /// <exception cref="CommandFailedException">The backup cannot be read, or the action failed.</exception>
     public static async Task ReadAsync(
-        Terminal terminal, string name, Action<string> use, CancellationToken cancellation)
+        Terminal terminal, string name, string? parent, Action<string, FileInfo> use, CancellationToken cancellation)
     {
-        if (name is not ("-" or "/dev/stdin"))
+        var isPiped = name is "-" or "/dev/stdin";
+        if (!isPiped && !BackupCommands.Run(() => Backup.IsEtcdDatabase(name)))
         {
-            BackupCommands.Run(() => use(name));
+            BackupCommands.Run(() => use(name, new FileInfo(name)));
             return;
         }
 
-        if (terminal.InputIsTerminal)
+        if (isPiped && terminal.InputIsTerminal)
             throw new UsageException("standard input is a terminal; pipe a backup into the command, or name a file");
         await InterruptSource.RunAsync("the backup was not read", async ended =>
         {
-            var directory = CreateDirectory();
-            var path = Path.Combine(directory.FullName, FileName);
+            using var directory = new ScratchDirectory(isPiped ? null : parent);
+            var (given, converted) = (isPiped ? directory.File("input") : name, directory.File(FileName));
             try
             {
-                await SaveAsync(terminal.Input, path, ended);
-                BackupCommands.Run(() => use(path));
+                if (isPiped) await SaveAsync(terminal.Input, given, ended);
+                BackupCommands.Run(() => use(AsBackup(terminal, given, converted, ended), new FileInfo(given)));
                 return ExitCode.Done;
             }
             catch (CommandFailedException e)
             {
-                throw new CommandFailedException(e.Message.Replace(path, "standard input", StringComparison.Ordinal));
-            }
-            finally
-            {
-                directory.Delete(recursive: true);
+                throw new CommandFailedException(e.Message.Replace(converted, given, StringComparison.Ordinal)
+                    .Replace(given, isPiped ? "standard input" : name, StringComparison.Ordinal));
             }
         }, cancellation);
+    }
+
+    private static string AsBackup(Terminal terminal, string given, string converted, CancellationToken cancellation)
+    {
+        if (!Backup.IsEtcdDatabase(given)) return given;
+        using var progress = new StepProgress(terminal);
+        SnapshotCopy.Convert(given, converted, progress.Until(cancellation)).ForEach(progress.Report);
+        return converted;
     }
 
     private static async Task SaveAsync(Stream input, string path, CancellationToken cancellation)
@@ -96,7 +109,7 @@ internal static class BackupStreams
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CommandFailedException(
-                $"a streamed backup needs a temporary file, but {Path.GetTempPath()} cannot be written; set TMPDIR");
+                $"the backup needs a temporary file, but {Path.GetTempPath()} cannot be written; set TMPDIR");
         }
     }
 }

@@ -14,7 +14,8 @@ internal sealed class RestoreCommand
 
     private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("FILE")
     {
-        Description = "The backup file, - for standard input, or an archive: s3://BUCKET/PREFIX or a directory.",
+        Description = "The backup file or snapshot of etcd, - for standard input, or an archive: "
+            + "s3://BUCKET/PREFIX or a directory.",
     });
 
     private readonly Argument<string> _directory = Arguments.NeverEmpty(new Argument<string>("DIR")
@@ -75,7 +76,7 @@ internal sealed class RestoreCommand
         if (IsArchive(source))
             return await InterruptSource.RunAsync(Failed, ended => FromArchiveAsync(plan, bump, ended), cancellation);
         if (directory is null) throw new UsageException("restore: expected DIR after the backup file (see --help)");
-        await BackupStreams.ReadAsync(_terminal, source, path => FromFile(plan, path), cancellation);
+        await BackupStreams.ReadAsync(_terminal, source, plan.Target, (path, _) => FromFile(plan, path), cancellation);
         return ExitCode.Done;
     }
 

@@ -27,11 +27,11 @@ internal sealed class SpaceRestore(
     private async Task<(string, long)> FromFileAsync(string temporary, CancellationToken cancellation)
     {
         var (backup, added) = (source, bump.Given);
-        await BackupStreams.ReadAsync(terminal, source, path =>
+        await BackupStreams.ReadAsync(terminal, source, null, (path, _) =>
         {
             var info = Backup.Verify(path);
             if (Replaced is not null) added = bump.Above(AheadOf(info));
-            // The copy of standard input would be deleted on return.
+            // A temporary copy would be deleted on return.
             if (path != source) File.Move(path, backup = temporary);
         }, cancellation);
         return (backup, added);

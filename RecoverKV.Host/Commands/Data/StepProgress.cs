@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using RecoverKV.Host.Loading;
 using RecoverKV.Server;
+using RecoverKV.Server.Etcd.Snapshots;
 
 namespace RecoverKV.Host.Commands;
 
@@ -23,9 +24,16 @@ internal sealed class StepProgress(Terminal terminal) : IDisposable
         _sinceShown.Restart();
         _step = step;
         var text = share > 0 ? $"{step}: {(int)(100 * share)}%" : step;
-        if (terminal.ErrorIsTerminal) _line.Draw(text);
+        if (terminal.ErrorIsTerminal) _line.Draw(share > 0 ? $"{LoadProgress.Bar(share)} {text}" : text);
         else Report(text);
     }
+
+    /// <summary>Shows the steps of work that ends when this is cancelled.</summary>
+    public StepReport Until(CancellationToken cancellation) => (step, share) =>
+    {
+        cancellation.ThrowIfCancellationRequested();
+        Show(step, share);
+    };
 
     /// <summary>Prints a line that stays.</summary>
     public void Report(string message)

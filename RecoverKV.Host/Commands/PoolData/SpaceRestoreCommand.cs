@@ -11,7 +11,8 @@ internal sealed class SpaceRestoreCommand
 
     private readonly Argument<string> _source = Arguments.NeverEmpty(new Argument<string>("SOURCE")
     {
-        Description = "A backup file, - for standard input, a directory from `pool backup`, or an archive.",
+        Description = "A backup file or snapshot of etcd, - for standard input, "
+            + "a directory from `pool backup`, or an archive.",
     });
 
     private readonly Option<bool> _replace = Arguments.Flag(

@@ -5,12 +5,14 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Etcd.Snapshots;
 
 namespace RecoverKV.Server.Etcd;
 
 /// <summary>
-/// etcd's <c>Maintenance.Snapshot</c>: a backup of this node, followed by a <see cref="SnapshotTrailer"/>. The backup
-/// is written to the data directory first, so that a slow client does not delay checkpoints. Thread-safe.
+/// etcd's <c>Maintenance.Snapshot</c>: a <see cref="SnapshotFile"/> with a backup of this node. It is written to the
+/// data directory first, so that a slow client does not delay checkpoints. Thread-safe.
 /// </summary>
 /// <param name="backend">The cluster.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
@@ -18,6 +20,9 @@ internal sealed class SnapshotService(Backend backend)
 {
     // Not a small message, so a client that stops reading is cut off and the next snapshot gets its turn.
     private const int BlobBytes = 64 * 1024;
+
+    // A conversion holds an index of the keys, so the key spaces take turns.
+    private static readonly Lock Converting = new();
 
     private readonly string _path = Path.Combine(backend.Settings.Data, CheckpointFile.Name + CheckpointFile.Outgoing);
 
@@ -55,7 +60,9 @@ internal sealed class SnapshotService(Backend backend)
         try
         {
             var info = await caller.CallAsync(client => SaveAsync(client, cancellation), cancellation);
-            await SendAsync(backend.Header(info.Totals.Revision), send, cancellation);
+            await using var database = backend.Settings.Etcd.HasEtcdSnapshots ? CreateUnnamed() : Stream.Null;
+            if (database != Stream.Null) await OwnThread.Run(() => Convert(info, database, cancellation));
+            await SendAsync(database, backend.Header(info.Totals.Revision), send, cancellation);
         }
         finally
         {
@@ -65,11 +72,11 @@ internal sealed class SnapshotService(Backend backend)
 
     private async Task<BackupInfo> SaveAsync(RecoverKvClient client, CancellationToken cancellation)
     {
+        var (self, consistency) = (backend.Settings.Self.Node.Name, await ConsistencyAsync(cancellation));
         CheckpointFile? file = null;
         try
         {
-            await foreach (var (part, chunk) in
-                StateParts.ReadAsync(client, backend.Settings.Self.Node.Name, cancellation))
+            await foreach (var (part, chunk) in StateParts.ReadAsync(client, self, consistency, cancellation))
             {
                 // The node has written its checkpoint when the first part arrives.
                 file ??= await OwnThread.Run(Create, cancellation);
@@ -89,33 +96,74 @@ internal sealed class SnapshotService(Backend backend)
         }
     }
 
+    private void Convert(BackupInfo info, Stream database, CancellationToken cancellation)
+    {
+        var export = new EtcdExport(info.Totals, (_, _) => cancellation.ThrowIfCancellationRequested());
+        lock (Converting) export.Write(_path, database);
+    }
+
+    // Without a quorum, the snapshot has what this node has applied, as in etcd.
+    private async Task<ReadConsistency> ConsistencyAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await backend.Itself.RevisionAsync(ReadConsistency.Linearizable, cancellation);
+            return ReadConsistency.Linearizable;
+        }
+        catch (RpcException) when (backend.View is { Epoch: > 0 })
+        {
+            var hasSequencer = (await backend.StatusAsync(cancellation)).Sequencer is not null;
+            return hasSequencer ? ReadConsistency.Linearizable : ReadConsistency.Stale;
+        }
+    }
+
+    // It counts against no quota, and a crash leaves nothing.
+    private FileStream CreateUnnamed()
+    {
+        var path = $"{_path}.etcd";
+        File.Delete(path);
+        var file = PrivateFile.CreateUnbuffered(path);
+        File.Delete(path);
+        return file;
+    }
+
     private CheckpointFile Create()
     {
         CheckpointFile.Delete(_path);
         var settings = backend.Settings;
-        var files = DirectoryContents.AllFiles(settings.Data);
-        var left = Math.Min(
-            new DriveInfo(settings.Data).AvailableFreeSpace,
-            (settings.Quota.Disk ?? long.MaxValue) - files.Sum(f => f.Exists ? f.Length : 0));
-        // The copy must leave space for the node's next checkpoint.
-        var needed = 2 * new FileInfo(Path.Combine(settings.Data, CheckpointFile.Name)).Length;
-        return left >= needed ? CheckpointFile.Open(_path)
-            : throw Failed(
+        var used = DirectoryContents.AllFiles(settings.Data).Sum(f => f.Exists ? f.Length : 0);
+        var checkpoint = new FileInfo(Path.Combine(settings.Data, CheckpointFile.Name)).Length;
+        // The copies must leave space for the node's next checkpoint. etcd's format takes up to twice the space.
+        Require(2 * checkpoint, (settings.Quota.Disk ?? long.MaxValue) - used);
+        Require((settings.Etcd.HasEtcdSnapshots ? 4 : 2) * checkpoint, new DriveInfo(settings.Data).AvailableFreeSpace);
+        return CheckpointFile.Open(_path);
+
+        static void Require(long needed, long left)
+        {
+            if (left >= needed) return;
+            throw Failed(
                 StatusCode.ResourceExhausted,
                 $"it needs {needed >> 20} MiB in the node's data directory, and {Math.Max(0, left) >> 20} MiB are "
                 + "left; `recoverkv backup` needs no space there");
+        }
     }
 
     private async Task SendAsync(
-        Api.ResponseHeader header, Func<Api.SnapshotResponse, Task> send, CancellationToken cancellation)
+        Stream database, Api.ResponseHeader header, Func<Api.SnapshotResponse, Task> send,
+        CancellationToken cancellation)
     {
         await using var file = new FileStream(_path, FileMode.Open, FileAccess.Read, FileShare.Read);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         // As in etcd, the hash is a message of its own, and does not count as remaining.
-        var remaining = file.Length + SnapshotTrailer.Length - SHA256.HashSizeInBytes;
+        var remaining = database.Length + file.Length + SnapshotTrailer.Length - SHA256.HashSizeInBytes;
         var buffer = new byte[BlobBytes];
-        while (await file.ReadAsync(buffer, cancellation) is > 0 and var read)
-            await SendHashedAsync(buffer.AsMemory(0, read));
+        database.Position = 0;
+        foreach (var part in (Stream[])[database, file])
+        {
+            while (await part.ReadAsync(buffer, cancellation) is > 0 and var read)
+                await SendHashedAsync(buffer.AsMemory(0, read));
+        }
+
         await SendHashedAsync(SnapshotTrailer.Padding());
         await SendBlobAsync(hash.GetHashAndReset());
 

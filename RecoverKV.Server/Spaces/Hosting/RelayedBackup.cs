@@ -41,7 +41,7 @@ internal static class RelayedBackup
         }
     }
 
-    /// <summary>As <see cref="StateParts.ReadAsync"/>, but through a client of the default space.</summary>
+    /// <summary>As <see cref="StateParts"/>, but through a client of the default space.</summary>
     public static async IAsyncEnumerable<(BackupInfo Info, StateChunk Chunk)> ReadAsync(
         RecoverKvClient client, string space, string node, [EnumeratorCancellation] CancellationToken cancellation)
     {

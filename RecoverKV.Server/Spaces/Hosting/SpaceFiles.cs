@@ -1,8 +1,11 @@
+using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Etcd.Snapshots;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
@@ -51,15 +54,17 @@ internal static class SpaceFiles
     }
 
     /// <summary>Makes the received backup the data of a new cluster, with this node as its only member.</summary>
-    public static void Restore(string data, NodeSettings settings, long bump)
+    public static void Restore(string data, NodeSettings settings, long bump, IEnumerable<PoolMember> pool)
     {
         if (Directory.Exists(data)) return;
         var (scratch, path) = (ScratchOf(data), Path.Combine(ScratchOf(data), BackupName));
         try
         {
+            if (Backup.IsEtcdDatabase(path)) ExtractBackup(path);
             var info = File.Exists(path) ? Backup.Verify(path) : throw new BadBackupException("the backup is empty");
             if (info.FrameSize > settings.FrameSize)
                 throw new BadBackupException($"the backup needs a recoverkv.frame-size of {info.FrameSize} bytes");
+            CheckReadable(path, pool);
             Backup.Restore(path, info, scratch, [$"{settings.Self}"], bump);
         }
         catch (BadBackupException e)
@@ -68,6 +73,23 @@ internal static class SpaceFiles
         }
 
         PutInPlace(data, settings);
+    }
+
+    private static void ExtractBackup(string path)
+    {
+        var extracted = $"{path}.extracted";
+        File.Delete(extracted);
+        if (SnapshotFile.Read(path, static (_, _) => { }, snapshot => snapshot.TryExtractBackup(extracted)))
+            File.Move(extracted, path, overwrite: true);
+    }
+
+    private static void CheckReadable(string path, IEnumerable<PoolMember> pool)
+    {
+        using var backup = CheckpointReader.OpenForReading(path, SqliteOpenMode.ReadOnly);
+        if (CheckpointFile.FormatOf(backup) >= CheckpointSchema.FirstWithBcrypt
+            && pool.FirstOrDefault(node => node.Version.StartsWith("0.3.", StringComparison.Ordinal)) is { } old)
+            throw new BadBackupException(
+                $"{old.Node} runs {old.Version}, which cannot check etcd's passwords; upgrade it");
     }
 
     /// <summary>Reads a stopped replica, including what it has quarantined. Null if nothing is usable.</summary>

@@ -30,7 +30,8 @@ internal sealed class SpaceFounding(SpaceHost host, NodeCall.Prepare call)
             await OwnThread.Run(
                 () => SpaceFiles.RescueFrom(host.Catalogue.DirectoryOf(old), view, data, host.Settings, call.Bump));
         else if (Space.Phase == SpacePhase.Restoring)
-            await OwnThread.Run(() => SpaceFiles.Restore(data, host.Settings, call.Bump));
+            await OwnThread.Run(
+                () => SpaceFiles.Restore(data, host.Settings, call.Bump, host.Default.Current!.Network.Pool));
         while (host.Find(Space.Id)?.Service != Service.Full) await Task.Delay(Poll, limit.Token);
         var replica = host.Find(Space.Id)!;
         if ((await replica.ReportAsync()).UsedBytes is var used && used > Math.Max(Space.Quota, Space.Overuse))

@@ -135,7 +135,8 @@ public sealed class AdministrationSpec
         };
 
         var read = new List<long>();
-        await foreach (var (part, _) in StateParts.PartsAsync(client, null, default)) read.Add(part.At);
+        await foreach (var (part, _) in StateParts.PartsAsync(client, null, ReadConsistency.Linearizable, default))
+            read.Add(part.At);
 
         Assert.Equal((5, 2), (Assert.Single(read), parts));
     }

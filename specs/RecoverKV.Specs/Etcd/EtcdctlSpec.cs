@@ -78,7 +78,7 @@ public sealed class EtcdctlSpec
     [
         ("etcdctl member list", "^([0-9a-f]+, started, node\\d, http://.*, http://.*, false\n){3}$"),
         ("etcdctl endpoint health --cluster", "^(.* is healthy.*\n){3}$"),
-        ("etcdctl endpoint status | grep -c ', 3.6.0, .*B, true, '", "^1\n$"),
+        ("etcdctl endpoint status | grep -c ', 3.7.0, .*B, true, '", "^1\n$"),
         ("etcdctl endpoint hashkv --cluster --rev 4", @"^\S+, (\d+)\n\S+, \1\n\S+, \1\n$"),
         ("etcdctl alarm list; etcdctl alarm disarm", "^$"),
         ("etcdctl defrag --cluster", "^(Finished defragmenting .*\n){3}$"),

@@ -220,7 +220,7 @@ public sealed class BackupSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("PRAGMA user_version = 6", "an incompatible version")]
+    [InlineData("PRAGMA user_version = 7", "an incompatible version")]
     [InlineData("PRAGMA application_id = 1", "is not a RecoverKV backup")]
     [InlineData("DELETE FROM blocks WHERE start > x''", " of 300 keys")]
     [InlineData("UPDATE blocks SET records = CAST(replace(records, 'k3', 'kx') AS BLOB)", "damaged")]

@@ -199,7 +199,7 @@ public sealed class CheckpointFileSpec : CheckpointFileFixture
     [InlineData("UPDATE checkpoint SET cluster = zeroblob(16)")]
     [InlineData("UPDATE checkpoint SET log = zeroblob(30)")]
     [InlineData("DROP TABLE sessions")]
-    [InlineData("PRAGMA user_version = 6")]
+    [InlineData("PRAGMA user_version = 7")]
     public void A_row_that_is_not_as_it_was_written_is_found(string change)
     {
         for (var i = 0; i < 5; i++) Do(Put($"k{i}", "v"));

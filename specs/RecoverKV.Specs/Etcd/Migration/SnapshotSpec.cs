@@ -3,6 +3,7 @@ using System.Text.Json;
 using Grpc.Core;
 using RecoverKV.Server.Etcd.Api;
 using RecoverKV.Specs.Host;
+using RecoverKV.Specs.Monitoring;
 using static RecoverKV.Specs.Etcd.EtcdClient;
 
 namespace RecoverKV.Specs.Etcd.Migration;
@@ -33,7 +34,11 @@ public sealed class SnapshotSpec : IDisposable
         await SourceEtcd.EtcdctlAsync(old.Url, "snapshot", "save", Saved);
 
         Assert.Empty(Temporary);
-        Assert.Equal(0, (await CommandRun.OfAsync(["verify", Saved])).Code);
+        // The store's id, the uid and the digest exist only in the backup.
+        var backup = await CommandRun.OfAsync(["backup", _folder.File("b"), "--contact", old.Settings.Self.Endpoint]);
+        var described = (await CommandRun.OfAsync(["verify", Saved])).Output[Saved.Length..].TrimEnd();
+        Assert.Contains(described.Split("at uid")[0], backup.Output, StringComparison.Ordinal);
+        Assert.Contains(described.Split(", revision")[1], backup.Output, StringComparison.Ordinal);
         Assert.Equal(0, (await CommandRun.OfAsync(["restore", Saved, Restored, "--nodes", "a"])).Code);
         await using var restored = await DirectoryNode.StartAsync(Restored);
         var expected = await DirectoryNode.AllAsync(old.Client);
@@ -42,16 +47,19 @@ public sealed class SnapshotSpec : IDisposable
         Assert.Equal(expected.Header.Revision, found.Header.Revision);
     }
 
-    [Fact]
-    public async Task The_json_stream_has_etcds_shape_and_any_damage_to_it_is_refused()
+    [Theory]
+    [InlineData("etcd")]
+    [InlineData("recoverkv")]
+    public async Task The_json_stream_has_etcds_shape_and_any_damage_to_it_is_refused(string format)
     {
-        await using var node = await StartAsync(megabytes: 1);
+        await using var node = await StartAsync(megabytes: 1, $"etcd.snapshot-format = {format}");
         using var response = await node.Client.Http.PostAsync("/v3/maintenance/snapshot", null);
         var results = (await response.Content.ReadAsStringAsync()).TrimEnd().Split('\n')
             .Select(line => JsonElement.Parse(line).GetProperty("result")).ToList();
         var blobs = results.Select(result => result.GetProperty("blob").GetBytesFromBase64()).ToList();
         byte[] whole = [.. blobs.SelectMany(blob => blob)];
 
+        Assert.Equal(format == "recoverkv", whole.AsSpan().StartsWith("SQLite"u8));
         Assert.Equal(32, whole.Length % 512);
         Assert.Equal(SHA256.HashData(whole.AsSpan(..^32)), blobs[^1]);
         Assert.Equal($"{whole.Length - 32 - blobs[0].Length}", results[0].GetProperty("remaining_bytes").GetString());
@@ -68,12 +76,32 @@ public sealed class SnapshotSpec : IDisposable
         }
     }
 
-    [ProgramFact("etcd", SourceEtcd.Remedy)]
-    public async Task A_snapshot_of_etcd_is_refused_with_a_hint()
+    [ProgramFact("etcdctl", SourceEtcd.Remedy)]
+    public async Task The_last_of_three_nodes_gives_a_snapshot_of_each_key_space()
     {
-        using var etcd = await SourceEtcd.StartAsync();
-        await SourceEtcd.EtcdctlAsync(etcd.Url, "snapshot", "save", Saved);
-        await AssertRefusedAsync(await File.ReadAllBytesAsync(Saved), "snapshot of etcd.*recoverkv import --etcd");
+        var port = Ports.Next(10);
+        var cluster = new MonitoredCluster { HasSpacePorts = true };
+        try
+        {
+            await cluster.InitializeAsync();
+            await using var client = await cluster.ConnectAsync();
+            await client.CreateSpaceAsync("shop", new() { QuotaBytes = 16 << 20, EtcdPort = port });
+            string[] urls = [$"127.0.0.1:{cluster.EtcdPorts[0]}", $"127.0.0.1:{port}"];
+            foreach (var url in urls) await SourceEtcd.EtcdctlAsync(url, "--command-timeout=30s", "put", "url", url);
+            foreach (var node in cluster.Nodes[1..]) await node.KillAsync();
+            await cluster.Http[0].ScrapeUntilAsync(scrape => scrape["has_sequencer"] == 0);
+
+            foreach (var url in urls)
+            {
+                await SourceEtcd.EtcdctlAsync(url, "snapshot", "save", Saved);
+                using var etcd = await SourceEtcd.RestoreAsync(Saved, isNewer: false);
+                Assert.Equal(B(url), Assert.Single((await DirectoryNode.AllAsync(etcd.Client)).Kvs).Value);
+            }
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
     }
 
     [Fact]
@@ -124,9 +152,9 @@ public sealed class SnapshotSpec : IDisposable
         Assert.Contains("in the node's data directory", failure.Status.Detail, StringComparison.Ordinal);
     }
 
-    private async Task<DirectoryNode> StartAsync(int megabytes)
+    private async Task<DirectoryNode> StartAsync(int megabytes, string settings = "")
     {
-        var node = await DirectoryNode.StartAsync(_folder.File("old"));
+        var node = await DirectoryNode.StartAsync(_folder.File("old"), settings);
         await node.Client.PutAsync("small");
         for (var i = 0; i < megabytes; i++) await node.Client.PutAsync($"large/{i}", new string('v', 1_000_000));
         return node;

@@ -1,0 +1,143 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using System.Text;
+using RecoverKV.Actors.State;
+using RecoverKV.Actors.Storage;
+using RecoverKV.Client;
+using RecoverKV.Host.Commands.PoolData;
+using RecoverKV.Server.Etcd.Snapshots;
+
+namespace RecoverKV.Host.Commands;
+
+/// <summary><c>export --etcd-snapshot FILE [--from SOURCE] [--root-password-file FILE]</c></summary>
+internal sealed class ExportCommand
+{
+    private readonly Option<string?> _file =
+        ArchiveOptions.Text("--etcd-snapshot", "FILE", "The snapshot to create, which must not exist.");
+
+    private readonly Option<string?> _from = ArchiveOptions.Text(
+        "--from", "SOURCE",
+        "Read a backup file, a directory from `pool backup` or an archive, instead of a running cluster.");
+
+    private readonly Option<string?> _rootPassword = ArchiveOptions.Text(
+        "--root-password-file", "FILE", "In the snapshot, give the user root the password in this file.");
+
+    private readonly Terminal _terminal;
+    private readonly Command _command;
+    private readonly ArchivePoint _point;
+
+    private ExportCommand(CommandContext context)
+    {
+        _terminal = context.Terminal;
+        _command = context.NewCommand("export", "Write a key space as a snapshot of etcd", FromCluster, timeout: 30);
+        foreach (var option in (Option[])[_file, _from, _rootPassword, JsonOutput.NewOption()]) _command.Add(option);
+        (_point, var connect) = (new ArchivePoint(_command), (AsynchronousCommandLineAction)_command.Action!);
+        _command.SetAction((parsed, cancellation) => parsed.GetValue(_from) is { } source
+            ? RunAsync(PlanOf(parsed), (path, end) => FromSourceAsync(parsed, source, path, end), cancellation)
+            : connect.InvokeAsync(parsed, cancellation));
+    }
+
+    // Gets the path for a temporary backup, and returns the backup that is to be exported.
+    private delegate Task<(string Path, BackupInfo Info)> Source(string temporary, CancellationToken cancellation);
+
+    private sealed record Plan(ParseResult Parsed, string Target, string? RootPassword);
+
+    public static Command Create(CommandContext context) => new ExportCommand(context)._command;
+
+    private Plan PlanOf(ParseResult parsed)
+    {
+        if (parsed.GetValue(_file) is not ({ Length: > 0 } and not "-" and var name))
+            throw new UsageException("export: expected --etcd-snapshot FILE; for keys and values as text, use `dump`");
+        var target = Path.GetFullPath(name);
+        if (Path.Exists(target)) throw new UsageException($"{target} already exists; choose another name or remove it");
+        var password = parsed.GetValue(_rootPassword) is { } file
+            ? NewPasswordArguments.Clean(PasswordInput.FromFile(file, _terminal.Input))
+            : null;
+        return Encoding.UTF8.GetByteCount(password ?? "") <= BcryptHash.MaxPasswordBytes
+            ? new Plan(parsed, target, password)
+            : throw new UsageException($"a password for etcd must not exceed {BcryptHash.MaxPasswordBytes} bytes");
+    }
+
+    private StoreCall FromCluster(ParseResult parsed)
+    {
+        _point.RefuseAll(parsed, "--from");
+        var plan = PlanOf(parsed);
+        return (client, cancellation) => RunAsync(
+            plan, async (path, end) => (path, await BackupCommands.CreateAsync(_terminal, client, null, path, end)),
+            cancellation);
+    }
+
+    private async Task<(string, BackupInfo)> FromSourceAsync(
+        ParseResult parsed, string source, string temporary, CancellationToken cancellation)
+    {
+        if (new PoolBackup(source) is { Exists: true } pool)
+            source = pool.FileOf(SpaceOption.Read(parsed) ?? SpaceName.Default);
+        else if (RestoreCommand.IsArchive(source))
+            return (temporary, await FromArchiveAsync(parsed, source, temporary, cancellation));
+        else if (parsed.GetResult(SpaceOption.Name) is not null)
+            throw new UsageException($"--space does not apply, because {source} has only one key space");
+
+        _point.RefuseAll(parsed, $"an archive, but {source} is a file");
+        (string Path, BackupInfo Info) found = default;
+        await BackupStreams.ReadAsync(_terminal, source, Path.GetDirectoryName(temporary), (path, _) =>
+        {
+            found = (path, Backup.Verify(path));
+            if (path != source) File.Move(path, found.Path = temporary);
+        }, cancellation);
+        return found;
+    }
+
+    private async Task<BackupInfo> FromArchiveAsync(
+        ParseResult parsed, string url, string temporary, CancellationToken cancellation)
+    {
+        using var progress = new StepProgress(_terminal);
+        var (replay, _, _) = await _point.ReadAsync(parsed, url, progress, null, cancellation);
+        BackupCommands.Run(() => replay.Save(temporary, withHistory: true, cancellation));
+        return replay.Info;
+    }
+
+    private Task<int> RunAsync(Plan plan, Source read, CancellationToken cancellation) =>
+        InterruptSource.RunAsync("the export failed", async ended =>
+        {
+            using var scratch = new ScratchDirectory(Path.GetDirectoryName(plan.Target));
+            var (backup, info) = await read(scratch.File("backup.rkv"), ended);
+            var export = BackupCommands.Run(() => Write(plan, backup, info, scratch.File("snapshot.db"), ended));
+            Print(plan, info.Totals, export);
+            return ExitCode.Done;
+        }, cancellation);
+
+    private EtcdExport Write(Plan plan, string backup, BackupInfo info, string partial, CancellationToken cancellation)
+    {
+        using var progress = new StepProgress(_terminal);
+        var export = new EtcdExport(info.Totals, progress.Until(cancellation)) { RootPassword = plan.RootPassword };
+        using (var file = PrivateFile.CreateUnbuffered(partial))
+        {
+            export.Write(backup, file);
+            SnapshotFile.AppendHash(file, progress.Until(cancellation));
+            FileSync.Flush(file);
+        }
+
+        File.Move(partial, plan.Target, overwrite: false);
+        DurableFiles.FlushDirectory(Path.GetDirectoryName(plan.Target)!);
+        foreach (var warning in export.Warnings) progress.Report($"warning: {warning}");
+        return export;
+    }
+
+    private void Print(Plan plan, StateTotals totals, EtcdExport export)
+    {
+        var bytes = new FileInfo(plan.Target).Length;
+        JsonOutput.Print(
+            _terminal, plan.Parsed,
+            $"{plan.Target}: {export.Keys} keys and {totals.Leases} leases at revision {totals.Revision}, "
+            + $"{bytes} bytes",
+            json =>
+            {
+                json.WriteString("file", plan.Target);
+                json.WriteNumber("bytes", bytes);
+                json.WriteNumber("keys", export.Keys);
+                json.WriteNumber("leases", totals.Leases);
+                json.WriteNumber("revision", totals.Revision);
+                json.WriteStrings("warnings", export.Warnings);
+            });
+    }
+}
