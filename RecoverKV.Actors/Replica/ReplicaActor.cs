@@ -251,7 +251,8 @@ internal sealed partial class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Tick(TimeSpan now)
     {
         if (_host.Space.MemoryQuota is { } quota) _core.SetMemoryQuota(quota);
-        _ticks.Tick(now, _checkpoints.IsSettled);
+        // A full replica gets no writes, but needs its ticks to free space and to notice that it has.
+        _ticks.Tick(now, _checkpoints.IsSettled && !_core.IsDiskFull);
         _archive?.Tick(now);
         _checkpoints.Tick(now);
         _room.Tick(now, _ticks.IsIdle);
