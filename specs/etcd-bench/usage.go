@@ -64,7 +64,8 @@ func (c *cluster) syncs() (mean float64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		mean += sum(syncsLine, metrics) / members
+		// RecoverKV has the count under both names.
+		mean += sum(syncsLine, syncsLine.Find(metrics)) / members
 	}
 	return mean, nil
 }
