@@ -16,6 +16,7 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -154,6 +155,7 @@ public sealed class RecoverKvNode : IAsyncDisposable
         DataFolder? folder = null;
         try
         {
+            SqliteLibrary.Check();
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             if (folder.Cluster != Guid.Empty && !folder.IsSuccessor) settings = settings.WithExistingData();
             var context = new ListenerContext(settings, credentials) { Resolver = resolver, Spaces = host?.Spaces };

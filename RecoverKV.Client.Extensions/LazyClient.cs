@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Extensions;
 
@@ -11,6 +12,7 @@ namespace RecoverKV.Client.Extensions;
 internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, IDisposable
 {
     private readonly ClientSource _source;
+    private readonly EventLoopTime _time = new(new EventLoop());
     private readonly string _endpoints;
     private int _disposed;
 
@@ -50,12 +52,14 @@ internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, I
 
         static async Task<T> LaterAsync(
             LazyClient lazy, Func<RecoverKvClient, Task<T>> call, CancellationToken cancellation) =>
-            await call(await lazy.WaitAsync(forever: false, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+            await call(await lazy.WaitAsync(forever: false, cancellation).ResumeOnWorker()).ResumeOnWorker();
     }
 
-    private async Task CallAsync(Func<RecoverKvClient, Task> call, CancellationToken cancellation) =>
-        await call(Connected ?? await WaitAsync(forever: false, cancellation).ConfigureAwait(false))
-            .ConfigureAwait(false);
+    private Task CallAsync(Func<RecoverKvClient, Task> call, CancellationToken cancellation) =>
+        Connected is { } client ? call(client) : CallLaterAsync(call, cancellation);
+
+    private async Task CallLaterAsync(Func<RecoverKvClient, Task> call, CancellationToken cancellation) =>
+        await call(await WaitAsync(forever: false, cancellation).ResumeOnWorker()).ResumeOnWorker();
 
     private IAsyncEnumerable<T> Enumerate<T>(
         Func<RecoverKvClient, IAsyncEnumerable<T>> call, bool waitsForever, CancellationToken cancellation) =>
@@ -73,8 +77,8 @@ internal sealed partial class LazyClient : IRecoverKvClient, IAsyncDisposable, I
     {
         try
         {
-            return await _source.Current.WaitAsync(forever ? Timeout.InfiniteTimeSpan : _source.Deadline, cancellation)
-                .ConfigureAwait(false);
+            var timeout = forever ? Timeout.InfiniteTimeSpan : _source.Deadline;
+            return await _source.Current.WaitAsync(timeout, _time, cancellation).ResumeOnWorker();
         }
         catch (TimeoutException)
         {

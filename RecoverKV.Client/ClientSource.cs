@@ -1,3 +1,5 @@
+using RecoverKV.Client.Threading;
+
 namespace RecoverKV.Client;
 
 /// <summary>
@@ -82,14 +84,14 @@ internal sealed class ClientSource : IAsyncDisposable
     }
 
     private static async Task CloseAsync(Task<RecoverKvClient> connected) =>
-        await (await connected.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+        await (await connected.ConfigureAwait(false)).DisposeAsync().AsTask().ResumeOnWorker();
 
     private async Task<RecoverKvClient> ReplaceAsync(Task<RecoverKvClient> previous)
     {
         _options.Listener?.ClusterReplaced();
         var contactPoints = (await previous.ConfigureAwait(false)).NextContactPoints(_contactPoints!);
-        await CloseAsync(previous).ConfigureAwait(false);
-        return await ConnectAsync(contactPoints).ConfigureAwait(false);
+        await CloseAsync(previous).ResumeOnWorker();
+        return await ConnectAsync(contactPoints).ResumeOnWorker();
     }
 
     private void Failed(string reason)
@@ -105,7 +107,7 @@ internal sealed class ClientSource : IAsyncDisposable
         {
             try
             {
-                var client = await RecoverKvClient.ConnectAsync(contactPoints, _options, end).ConfigureAwait(false);
+                var client = await RecoverKvClient.ConnectAsync(contactPoints, _options, end).ResumeOnWorker();
                 if (client.LoginFailure is { } failure) _options.Listener?.ConnectFailed(failure);
                 else _options.Listener?.Connected();
                 return client;

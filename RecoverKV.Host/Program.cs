@@ -1,8 +1,10 @@
+using RecoverKV.Actors.Threading;
 using RecoverKV.Host;
 using RecoverKV.Server.Archive.Stores;
 
 AppDomain.CurrentDomain.UnhandledException += UnhandledExceptionHandler.Handle;
 SdkProfiles.IsOnlyUser = true;
+NodeThreads.UseThreadPool();
 // .NET aborts when it finds no file for the threads that watch over the pool: it has them before files can be used up.
 ThreadPool.UnsafeQueueUserWorkItem(_ => { }, null);
 try

@@ -5,6 +5,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Output;
+using RecoverKV.Actors.Storage.Disk;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
 
@@ -90,6 +91,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(settings);
         cancellation.ThrowIfCancellationRequested();
+        // The key spaces open their files before the node does.
+        SqliteLibrary.Check();
         var server = new RecoverKvServer(settings, processLog);
         using (cancellation.Register(server.BeginStop))
             await Task.WhenAny(server._started.Task, server.Completion).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -218,7 +219,7 @@ internal sealed class ClientConnection : MinimalActorRef, IConnection, ILinkList
                 return;
             }
 
-            await Task.Delay(LookAgain).ConfigureAwait(false);
+            await Task.Delay(LookAgain, NodeThreads.Time).ConfigureAwait(false);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Connection;
 
 namespace RecoverKV.Actors.Network;
@@ -39,9 +40,10 @@ internal sealed class ConnectDelays
     public async Task<PeerConnection> RunAsync(
         ContactPoint at, TimeSpan timeout, Func<CancellationToken, Task<PeerConnection>> connect)
     {
-        var (limit, start) = (new CancellationTokenSource(Limit), new Start(timeout + Of(at)));
+        var (limit, start) = (new CancellationTokenSource(Limit, NodeThreads.Time), new Start(timeout + Of(at)));
         var attempt = connect(limit.Token);
-        await ((Task)attempt).WaitAsync(start.Allowed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)attempt).WaitAsync(start.Allowed, NodeThreads.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!attempt.IsCompleted)
         {
             _ = MeasureAsync(at, attempt, limit, start);

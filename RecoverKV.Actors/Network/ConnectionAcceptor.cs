@@ -32,14 +32,12 @@ internal sealed class ConnectionAcceptor(
     internal async Task<AcceptedConnection?> HandshakeAsync(
         Socket socket, FrameReader incoming, CancellationToken limit)
     {
-        // Whoever comes next is not to wait for the work of a handshake.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        var stream = NodeSockets.StreamOf(socket);
         Secured? secured = null;
         AcceptedConnection? accepted = null;
         try
         {
-            if (await SpeaksTlsAsync(socket, limit).ConfigureAwait(false))
+            if (await SpeaksTlsAsync(socket, stream, limit).ConfigureAwait(false))
             {
                 secured = await SecureAsync(socket, stream, limit).ConfigureAwait(false);
                 if (secured is null) return null;
@@ -95,10 +93,12 @@ internal sealed class ConnectionAcceptor(
         + "handshakes");
 
     /// <summary>Whether TLS begins: none of our first frames has a length that begins as its records do.</summary>
-    private static async Task<bool> SpeaksTlsAsync(Socket socket, CancellationToken limit)
+    private static async Task<bool> SpeaksTlsAsync(Socket socket, Stream stream, CancellationToken limit)
     {
         const byte handshake = 0x16;
         var first = new byte[1];
+        // An empty read waits for data without the thread pool.
+        if (stream is not NetworkStream) _ = await stream.ReadAsync(Memory<byte>.Empty, limit).ConfigureAwait(false);
         var length = await socket.ReceiveAsync(first, SocketFlags.Peek, limit).ConfigureAwait(false);
         return length == 1 && first[0] == handshake;
     }

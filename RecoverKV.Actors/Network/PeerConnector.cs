@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
 
@@ -55,7 +56,9 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
     /// <summary>Finds out which node is at an address, which need not be the address that the node announces.</summary>
     public async Task<NodeIdentity> ProbeAsync(ContactPoint at)
     {
-        var (connection, identity) = await IdentifyAsync(at, Role.Probe).ConfigureAwait(false);
+        var identifying = IdentifyAsync(at, Role.Probe);
+        await NodeThreads.ContinueOnPoolAfter(identifying);
+        var (connection, identity) = await identifying.ConfigureAwait(false);
         await connection.Stream.DisposeAsync().ConfigureAwait(false);
         connection.Incoming.Dispose();
         return identity;
@@ -90,20 +93,19 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
     }
 
     private Task<PeerConnection> OpenAsync(ContactPoint at, string peer, IPAddress? resolved, Greeting greet) =>
-        context.Delays.RunAsync(at, timeout, limit => OpenAsync(at, peer, resolved, greet, limit));
+        context.Delays.RunAsync(
+            at, timeout, limit => NodeThreads.StartAsync(() => OpenAsync(at, peer, resolved, greet, limit)));
 
     private async Task<PeerConnection> OpenAsync(
         ContactPoint at, string peer, IPAddress? resolved, Greeting greet, CancellationToken limit)
     {
         var addresses = resolved is not null
             ? [resolved]
-            : await context.Resolver.ResolveAsync(at.Host, limit).ConfigureAwait(false);
-        var socket = await TcpConnector.ConnectAsync(addresses, at.Port, reserve, limit).ConfigureAwait(false);
-        Stream? stream = null;
+            : await context.Resolver.ResolveAsync(at.Host, NodeThreads.Loop, limit).ConfigureAwait(false);
+        var (socket, stream) = await NodeSockets.ConnectAsync(addresses, at.Port, reserve, limit).ConfigureAwait(false);
         try
         {
             Prepare(socket);
-            stream = new NetworkStream(socket, ownsSocket: true);
             var secured = await SecureAsync(stream, at.Host, peer, limit).ConfigureAwait(false);
             using var shown = secured?.Certificate;
             stream = secured?.Stream ?? stream;
@@ -113,8 +115,7 @@ internal sealed class PeerConnector(ListenerContext context, TimeSpan timeout, A
         }
         catch
         {
-            if (stream is not null) await stream.DisposeAsync().ConfigureAwait(false);
-            socket.Dispose();
+            await stream.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using RecoverKV.Actors.Threading;
 
 namespace RecoverKV.Actors.Network;
 
@@ -27,7 +28,7 @@ internal sealed class PendingHandshakes(int maxWaiting, TimeSpan timeout, Connec
         var stays = false;
         try
         {
-            using var limit = new CancellationTokenSource(timeout + (delays?.Longest ?? TimeSpan.Zero));
+            using var limit = new CancellationTokenSource(timeout + (delays?.Longest ?? default), NodeThreads.Time);
             said = await talk(limit.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException

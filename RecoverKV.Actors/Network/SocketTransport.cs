@@ -9,6 +9,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -87,13 +88,14 @@ internal sealed class SocketTransport : Transport
     {
         var host = Config.GetString("hostname") is { Length: > 0 } name ? name : IPAddress.Any.ToString();
         var servers = Bind(await AddressesAsync(host).ConfigureAwait(false), Config.GetInt("port"));
-        _stopListening = () => servers.ForEach(server => server.Dispose());
+        var listeners = servers.ConvertAll(server => new NodeSockets.Listener(server));
+        _stopListening = () => listeners.ForEach(listener => listener.Dispose());
         var bound = ((IPEndPoint)servers[0].LocalEndPoint!).Port;
         var known = Config.GetString("public-hostname") is { Length: > 0 } other ? other : host;
         _local = new Address(
             SchemeIdentifier, System.Name, Hosts.Normalize(known, bare: true) ?? known,
             Config.GetInt("public-port") is > 0 and var port ? port : bound);
-        foreach (var server in servers) _ = AcceptAsync(server);
+        foreach (var listener in listeners) _ = AcceptAsync(listener);
         return (_local, _listener);
     }
 
@@ -223,7 +225,7 @@ internal sealed class SocketTransport : Transport
         if (SizeOf("receive-buffer-size") is > 0 and var incoming) socket.ReceiveBufferSize = (int)incoming;
     }
 
-    private async Task AcceptAsync(Socket server)
+    private async Task AcceptAsync(NodeSockets.Listener server)
     {
         var listener = await _listener.Task.ConfigureAwait(false);
         while (true)
@@ -242,7 +244,7 @@ internal sealed class SocketTransport : Transport
             {
                 // Such as no file descriptors left: those who wait are accepted later.
                 _warnings.Add(LogEvents.AcceptFailed, $"Cannot accept connections: {e.Message}");
-                await Task.Delay(AcceptAgain).ConfigureAwait(false);
+                await Task.Delay(AcceptAgain, NodeThreads.Time).ConfigureAwait(false);
             }
         }
     }
@@ -258,7 +260,10 @@ internal sealed class SocketTransport : Transport
         }
 
         var incoming = _clients.NewReader();
-        var accepted = await _handshakes.ListenAsync(socket, GreetAsync, _acceptor.WarnAtLimit).ConfigureAwait(false);
+        // The loop that accepts connections does not do the work of a handshake itself.
+        var accepted = await _handshakes
+            .ListenAsync(socket, limit => NodeThreads.StartAsync(() => GreetAsync(limit)), _acceptor.WarnAtLimit)
+            .ConfigureAwait(false);
         if (accepted is null) return;
         try
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RecoverKV.Actors.Threading;
 
 namespace RecoverKV.Actors.Network;
 
@@ -22,12 +23,12 @@ internal sealed class SpaceQueue : IThreadPoolWorkItem
     public void Add(IThreadPoolWorkItem strand)
     {
         _waiting.Enqueue(strand);
-        if (Interlocked.Increment(ref _count) <= Places) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (Interlocked.Increment(ref _count) <= Places) NodeThreads.Run(this);
     }
 
     void IThreadPoolWorkItem.Execute()
     {
         if (_waiting.TryDequeue(out var strand)) strand.Execute();
-        if (Interlocked.Decrement(ref _count) >= Places) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (Interlocked.Decrement(ref _count) >= Places) NodeThreads.Run(this);
     }
 }

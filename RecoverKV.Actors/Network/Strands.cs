@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Network;
@@ -11,7 +12,7 @@ internal static class Strands
 {
     private static readonly ConditionalWeakTable<ActorSystem, Strand> OfSystems = [];
 
-    internal static Strand Of(ActorSystem system) => OfSystems.GetValue(system, _ => new Strand());
+    internal static Strand Of(ActorSystem system) => OfSystems.GetValue(system, _ => NodeThreads.NewStrand());
 
     /// <summary>Sends a message once the work that waits on the strand has run. A message that an actor sent to itself
     /// directly would be handled before the sockets are read.</summary>

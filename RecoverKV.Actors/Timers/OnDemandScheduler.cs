@@ -15,16 +15,15 @@ namespace RecoverKV.Actors.Timers;
 /// </summary>
 /// <remarks>Repeated tasks run at multiples of their interval on one clock, so those with related intervals share a
 /// wake-up. The second run may therefore come early. Runs that were missed are not made up for.</remarks>
-internal sealed class OnDemandScheduler : SchedulerBase, IDisposable
+internal sealed class OnDemandScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
+    // The thread ends after this time without a task, because the scheduler of the key spaces is never stopped.
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
+
     private readonly object _gate = new();
     private readonly PriorityQueue<Entry, (TimeSpan Due, long Order)> _entries = new();
     private long _lastOrder;
-    private bool _isStopped;
-
-    /// <summary>Called by Akka.</summary>
-    public OnDemandScheduler(Config config, ILoggingAdapter log) : base(config, log) =>
-        new Thread(Run) { IsBackground = true, Name = "scheduler" }.UnsafeStart();
+    private bool _isStopped, _hasThread;
 
     private sealed record Entry(Action Run, TimeSpan? Interval, ICancelable? Cancelable, bool IsMessage);
 
@@ -96,6 +95,8 @@ internal sealed class OnDemandScheduler : SchedulerBase, IDisposable
         lock (_gate)
         {
             if (_isStopped) throw new SchedulerException("the scheduler has stopped");
+            if (!_hasThread) new Thread(Run) { IsBackground = true, Name = "scheduler" }.UnsafeStart();
+            _hasThread = true;
             _entries.Enqueue(entry, (due, ++_lastOrder));
             if (ReferenceEquals(_entries.Peek(), entry)) Monitor.Pulse(_gate);
         }
@@ -106,15 +107,16 @@ internal sealed class OnDemandScheduler : SchedulerBase, IDisposable
         while (TakeDue() is { } entry) Execute(entry);
     }
 
-    // Null when the scheduler has stopped.
+    // Null when the thread should end.
     private Entry? TakeDue()
     {
         lock (_gate)
         {
-            while (!_isStopped)
+            while (!_isStopped && _hasThread)
             {
                 var now = Clock;
-                if (!_entries.TryPeek(out var entry, out var order)) Monitor.Wait(_gate);
+                if (!_entries.TryPeek(out var entry, out var order))
+                    _hasThread = Monitor.Wait(_gate, IdleTime) || _entries.Count > 0;
                 else if (entry.Cancelable?.IsCancellationRequested is true) _entries.Dequeue();
                 else if (order.Due > now)
                     Monitor.Wait(_gate, (int)Math.Min(int.MaxValue, Math.Ceiling((order.Due - now).TotalMilliseconds)));

@@ -51,7 +51,7 @@ internal static class Dialer
     private static void Flush(IThreadPoolWorkItem flush, EventLoop loop)
     {
         if (EventLoop.Current == loop) loop.Post(flush.Execute);
-        else ClientCall.Start(flush.Execute);
+        else flush.Execute();
     }
 
     private static async Task<LoginReply> AskAsync(

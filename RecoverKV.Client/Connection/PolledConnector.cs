@@ -17,21 +17,31 @@ internal static class PolledConnector
         ContactPoint node, EventLoop loop, CancellationToken cancellation)
     {
         var addresses = await NameResolver.System.ResolveAsync(node.Host, loop, cancellation).ConfigureAwait(false);
-        return await TcpConnector.RaceAsync(
-            addresses, (address, end) => ConnectAsync(address, node.Port, loop, end), loop.DelayAsync, cancellation)
-            .ConfigureAwait(false);
+        return await ConnectAsync(addresses, node.Port, Configure, loop, cancellation).ConfigureAwait(false);
     }
 
-    private static async Task<PolledStream> ConnectAsync(
-        IPAddress address, int port, EventLoop loop, CancellationToken cancellation)
+    /// <summary>Connects to the first of these addresses that accepts.</summary>
+    internal static Task<PolledStream> ConnectAsync(
+        IPAddress[] addresses, int port, Action<Socket> configure, EventLoop loop, CancellationToken cancellation) =>
+        TcpConnector.RaceAsync(
+            addresses, (address, end) => AttemptAsync(address, port, configure, loop, end), loop.DelayAsync,
+            cancellation);
+
+    private static void Configure(Socket socket)
+    {
+        (socket.SendBufferSize, socket.ReceiveBufferSize, socket.NoDelay) = (Buffer, Buffer, true);
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+    }
+
+    private static async Task<PolledStream> AttemptAsync(
+        IPAddress address, int port, Action<Socket> configure, EventLoop loop, CancellationToken cancellation)
     {
         var endpoint = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         var stream = new PolledStream(socket, loop);
         try
         {
-            (socket.SendBufferSize, socket.ReceiveBufferSize, socket.NoDelay) = (Buffer, Buffer, true);
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            configure(socket);
             await stream.ConnectAsync(endpoint, cancellation).ConfigureAwait(false);
             return stream;
         }

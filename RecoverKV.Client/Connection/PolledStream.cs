@@ -17,7 +17,7 @@ internal sealed class PolledStream : SequentialStream
     // False if the last read emptied the socket's buffer, so that the next one would fail without a wait.
     private bool _mayHaveData;
 
-    /// <param name="socket">A socket that is not connected yet. The stream owns it.</param>
+    /// <param name="socket">The socket, which the stream owns.</param>
     /// <param name="loop">The loop that waits for it.</param>
     internal PolledStream(Socket socket, EventLoop loop)
     {
@@ -49,6 +49,23 @@ internal sealed class PolledStream : SequentialStream
         }
 
         if (error != SocketError.Success) throw new SocketException((int)error);
+    }
+
+    /// <summary>Waits for a connection to a socket that listens.</summary>
+    internal async Task<Socket> AcceptAsync()
+    {
+        while (true)
+        {
+            await WaitAsync(SelectMode.SelectRead, CancellationToken.None).ConfigureAwait(false);
+            try
+            {
+                return Socket.Accept();
+            }
+            catch (SocketException e) when (e.SocketErrorCode == SocketError.WouldBlock || _isClosed)
+            {
+                // The other side has given up, or the next wait reports the close.
+            }
+        }
     }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Network;
 
@@ -84,8 +85,8 @@ internal sealed class FrameLink
         Stuck,
     }
 
-    /// <param name="socket">A connected socket. The link takes ownership of it.</param>
-    /// <param name="stream">The stream over that socket.</param>
+    /// <param name="socket">A connected socket.</param>
+    /// <param name="stream">The stream that owns the socket. The link disposes it.</param>
     /// <param name="strand">The executor on which frames are delivered and sent.</param>
     /// <param name="incoming">The frame reader, which may already hold received bytes.</param>
     /// <param name="lane">The connection for small frames while the send buffer is full.</param>
@@ -229,7 +230,6 @@ internal sealed class FrameLink
         }
 
         _stream.Dispose();
-        _socket.Dispose();
         // Release the buffers now, because the closed link may stay referenced for a while.
         lock (_gate) _outgoing.Clear();
         Return(long.MaxValue);
@@ -388,6 +388,8 @@ internal sealed class FrameLink
 
     private sealed class Flush(FrameLink link) : IThreadPoolWorkItem
     {
-        public void Execute() => _ = link.SendAsync();
+        private readonly Func<Task> _send = link.SendAsync;
+
+        public void Execute() => _ = ClientCall.Start(_send);
     }
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Network;
 
@@ -69,7 +70,7 @@ internal sealed class PriorityConnection(Func<Task<Stream>> connect, Strand stra
     }
 
     /// <summary>Called by the strand.</summary>
-    public void Execute() => _ = SendAsync();
+    public void Execute() => _ = ClientCall.Start(SendAsync);
 
     private async Task ConnectAsync()
     {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using RecoverKV.Client.Threading;
 
 namespace RecoverKV.Client.Network;
 
@@ -26,6 +27,9 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     /// its turn after a time slice.</summary>
     internal bool IsTimeSliced { get; set; }
 
+    /// <summary>A loop whose thread it never borrows, because other strands depend on that.</summary>
+    internal EventLoop? Spared { get; init; }
+
     /// <summary>Runs the strand in place of the thread pool.</summary>
     internal Action<IThreadPoolWorkItem>? Scheduler { get; set; } = schedule;
 
@@ -47,7 +51,7 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
     {
         _queue.Enqueue(run);
         if (!Take()) return;
-        if (!IsTimeSliced) Work(isWanted);
+        if (!IsTimeSliced && (Spared is null || Spared != EventLoop.Current)) Work(isWanted);
         else Schedule();
     }
 
@@ -98,6 +102,7 @@ internal sealed class Strand(Action<IThreadPoolWorkItem>? schedule = null) : ITh
             strand.ExecuteHere(this);
         }
 
-        public void Execute() => _next();
+        // The method may go on to wait for a socket on an event loop.
+        public void Execute() => ClientCall.Start(_next);
     }
 }

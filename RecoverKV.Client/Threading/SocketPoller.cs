@@ -70,8 +70,10 @@ internal sealed class SocketPoller : IDisposable
         }
         catch (Exception e) when (e is ObjectDisposedException or SocketException)
         {
-            // Another thread has closed a socket, and has posted its removal.
+            // Another thread has closed a socket, which its work finds out.
             Clear();
+            _readable.AddRange(_readers.Keys.Where(socket => socket.SafeHandle.IsClosed));
+            _writable.AddRange(_writers.Keys.Where(socket => socket.SafeHandle.IsClosed));
         }
     }
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RecoverKV.Client.Threading;
 
 /// <summary>
@@ -36,6 +38,13 @@ internal static class WorkerThreads
         return task;
     }
 
+    /// <summary>Awaits a task, and continues on one of these threads. A caller may then block on the awaiting method
+    /// while the thread pool is exhausted.</summary>
+    internal static Awaiter<T> ResumeOnWorker<T>(this Task<T> task) => new(task);
+
+    /// <inheritdoc cref="ResumeOnWorker{T}"/>
+    internal static Awaiter<object?> ResumeOnWorker(this Task task) => new(task);
+
     private static void WakeOrStartThread()
     {
         if (s_available > 0)
@@ -67,6 +76,21 @@ internal static class WorkerThreads
             if (s_queue.TryDequeue(out var work) && s_queue.Count > 0) WakeOrStartThread();
             return work;
         }
+    }
+
+    internal readonly struct Awaiter<T>(Task task) : INotifyCompletion
+    {
+        public bool IsCompleted => task.IsCompleted;
+
+        public Awaiter<T> GetAwaiter() => this;
+
+        public T GetResult()
+        {
+            task.GetAwaiter().GetResult();
+            return task is Task<T> valued ? valued.GetAwaiter().GetResult() : default!;
+        }
+
+        public void OnCompleted(Action continuation) => task.OnCompleted(() => Run(continuation));
     }
 
     // On a thread with a context of a derived type, .NET sends the continuations of an await to the thread pool.

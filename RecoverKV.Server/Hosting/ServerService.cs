@@ -5,14 +5,15 @@ namespace RecoverKV.Server.Hosting;
 
 /// <summary>A server as a hosted service. It starts in the host's first phase and stops in its last, so the other
 /// services can use it whatever the order of their registration.</summary>
-internal sealed class ServerService(NodeSettings settings, IHostApplicationLifetime application)
+internal sealed class ServerService(
+    NodeSettings settings, IHostApplicationLifetime application, RecoverKvServer? running = null)
     : IHostedLifecycleService, IAsyncDisposable
 {
-    private RecoverKvServer? _server;
+    private RecoverKvServer? _server = running;
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
-        _server = await RecoverKvServer.StartAsync(settings, cancellationToken).ConfigureAwait(false);
+        _server ??= await RecoverKvServer.StartAsync(settings, cancellationToken).ConfigureAwait(false);
         _ = _server.Completion.ContinueWith(_ => application.StopApplication(), TaskScheduler.Default);
     }
 

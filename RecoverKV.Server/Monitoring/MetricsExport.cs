@@ -1,93 +1,67 @@
 using System.Diagnostics.Metrics;
+using System.IO.Compression;
 using System.Text;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
-using OpenTelemetry;
-using OpenTelemetry.Exporter;
-using OpenTelemetry.Metrics;
-using OpenTelemetry.Resources;
-using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Monitoring;
 
-/// <summary>Exports a node's metrics and those of the .NET runtime through OpenTelemetry: to Prometheus on the HTTP
-/// port and on etcd's, and to an OTLP collector. A node that does neither never loads the library.</summary>
+/// <summary>Exports a node's metrics and those of the .NET runtime: to Prometheus on the HTTP port and on etcd's, and
+/// to an OTLP collector.</summary>
 internal sealed class MetricsExport : IDisposable
 {
     /// <summary>The name of a node's meter.</summary>
     public const string MeterName = "RecoverKV.Node";
 
-    // Bounds the last export, which a node that stops waits for.
-    private const int ShutdownMilliseconds = 1000;
-
-    // The library allocates each metric's table at once, by default for 2,000 series.
-    private const int MaxFixedSeries = 256;
+    /// <summary>The name of the meter of .NET.</summary>
+    public const string RuntimeMeterName = "System.Runtime";
 
     private readonly NodeStore _node;
     private readonly NodeGauges _gauges;
     private readonly SpaceGauges? _spaces;
-    private readonly MeterProvider _provider;
-    private RequestDelegate? _scrape;
+    private readonly PrometheusPage _page;
+    private readonly OtlpExport? _otlp;
 
     public MetricsExport(NodeStore node, Meter meter, KeySpaces? spaces = null)
     {
         var settings = node.Settings;
         (_node, _gauges) = (node, new NodeGauges(node, meter));
         if (spaces is not null) _spaces = new SpaceGauges(spaces, meter);
-        var builder = Sdk.CreateMeterProviderBuilder()
-            .SetResourceBuilder(ResourceBuilder.CreateEmpty()
-                .AddService("recoverkv", serviceInstanceId: settings.Self.Node.Name)
-                .AddEnvironmentVariableDetector())
-            .AddMeter(MeterName, "System.Runtime")
-            // Prometheus reserves this suffix for histograms, and the runtime's sizes of that name are of little use.
-            .AddView(instrument =>
-                instrument.Name.EndsWith(".count", StringComparison.Ordinal) || IsOfOtherNode(instrument.Meter)
-                    ? MetricStreamConfiguration.Drop
-                    : HasOpenLabels(instrument.Name) ? null : new() { CardinalityLimit = MaxFixedSeries });
-        if (settings.Http.Enabled || settings.Etcd.Enabled)
-        {
-            builder.AddPrometheusExporter(prometheus =>
-                (prometheus.ScrapeResponseCacheDurationMilliseconds, prometheus.ScopeInfoEnabled) = (0, false));
-        }
+        if (settings.Otlp.Endpoint is not null) _otlp = new OtlpExport(settings, IsExported, RefreshAsync);
+        _page = new PrometheusPage(settings.Self.Node.Name, IsExported);
 
-        if (settings.Otlp.Endpoint is not null) builder.AddReader(new OtlpReader(settings.Otlp, RefreshAsync));
-        _provider = builder.Build();
-
-        // The meters of all nodes in this process have the same name.
-        bool IsOfOtherNode(Meter other) => other.Name == MeterName && other != meter;
+        // The meters of all nodes in this process have the same name. Prometheus reserves the suffix for histograms,
+        // and the runtime's sizes of that name are of little use.
+        bool IsExported(Instrument instrument) => instrument.Meter == meter || instrument.Meter.Name == RuntimeMeterName
+            && !instrument.Name.EndsWith(".count", StringComparison.Ordinal);
     }
 
     /// <summary>Serves <c>/metrics</c>.</summary>
-    public Task ScrapeAsync(HttpContext http) => ScrapeAsync(http, isForTenants: false);
+    public Task ScrapeAsync(HttpContext http) => ScrapeAsync(http, isEtcdPort: false);
 
-    /// <summary>Serves <c>/metrics</c> as plain text, so that etcd's series can follow.</summary>
-    public Task ScrapeAsEtcdAsync(HttpContext http)
-    {
-        http.Request.Headers.Accept = http.Request.Headers.AcceptEncoding = default;
-        return ScrapeAsync(http, isForTenants: true);
-    }
+    /// <summary>Serves <c>/metrics</c> without compression, so that etcd's series can follow.</summary>
+    public Task ScrapeAsEtcdAsync(HttpContext http) => ScrapeAsync(http, isEtcdPort: true);
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _provider.Shutdown(ShutdownMilliseconds);
-        _provider.Dispose();
+        _otlp?.Dispose();
+        _page.Dispose();
     }
 
-    // Whether its labels name key spaces or nodes.
-    private static bool HasOpenLabels(string name) => name.Split('.') is [_, "space" or "pool", ..] or [.., "lag", _];
-
-    private async Task ScrapeAsync(HttpContext http, bool isForTenants)
+    private async Task ScrapeAsync(HttpContext http, bool isEtcdPort)
     {
         await RefreshAsync();
-        // The exporter offers its handler only as a middleware.
-        _scrape ??= new ApplicationBuilder(new ServiceCollection().BuildServiceProvider())
-            .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, null, null, null).Build();
-        await (ShowsSpaces(http, isForTenants) ? _scrape(http) : WithoutSpacesAsync(http, _scrape));
+        var (response, showsSpaces) = (http.Response, ShowsSpaces(http, isForTenants: isEtcdPort));
+        var text = Encoding.UTF8.GetBytes(_page.Read(tags => showsSpaces || !tags.Any(SpaceGauges.NamesTenant)));
+        (response.ContentType, response.Headers.Vary) = ("text/plain; version=0.0.4; charset=utf-8", "Accept-Encoding");
+        var compresses = !isEtcdPort
+            && http.Request.GetTypedHeaders().AcceptEncoding.Any(each => each.Value == "gzip" && each.Quality != 0);
+        if (compresses) response.Headers.ContentEncoding = "gzip";
+        await using var gzip = compresses ? new GZipStream(response.Body, CompressionLevel.Fastest, true) : null;
+        await (gzip ?? response.Body).WriteAsync(text, http.RequestAborted);
     }
 
     private bool ShowsSpaces(HttpContext http, bool isForTenants)
@@ -99,34 +73,5 @@ internal sealed class MetricsExport : IDisposable
             && !_node.Current!.Access.State.IsEnabled;
     }
 
-    // Concurrent scrapes share one collection, so only its text can differ by client.
-    private static async Task WithoutSpacesAsync(HttpContext http, RequestDelegate scrape)
-    {
-        using var all = new MemoryStream();
-        var inner = new DefaultHttpContext { Response = { Body = all } };
-        await scrape(inner);
-        (http.Response.StatusCode, http.Response.ContentType) = (inner.Response.StatusCode, inner.Response.ContentType);
-        var lines = Encoding.UTF8.GetString(all.ToArray()).Split('\n').Where(line => !SpaceGauges.NamesTenant(line));
-        await http.Response.WriteAsync(string.Join('\n', lines), http.RequestAborted);
-    }
-
     private Task RefreshAsync() => Task.WhenAll(_gauges.RefreshAsync(), _spaces?.RefreshAsync() ?? Task.CompletedTask);
-
-    private sealed class OtlpReader(OtlpSettings settings, Func<Task> refresh)
-        : PeriodicExportingMetricReader(ExporterFor(settings), (int)settings.Interval.TotalMilliseconds)
-    {
-        protected override bool OnCollect(int timeoutMilliseconds)
-        {
-            // The reader has a thread of its own, and its interface is synchronous.
-            refresh().GetAwaiter().GetResult();
-            return base.OnCollect(timeoutMilliseconds);
-        }
-
-        // The options also read OpenTelemetry's variables, such as OTEL_EXPORTER_OTLP_HEADERS.
-        private static OtlpMetricExporter ExporterFor(OtlpSettings settings) => new(new OtlpExporterOptions
-        {
-            Endpoint = settings.Endpoint!,
-            Protocol = settings.UsesGrpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf,
-        });
-    }
 }

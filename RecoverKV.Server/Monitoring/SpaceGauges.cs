@@ -54,10 +54,8 @@ internal sealed class SpaceGauges
             meter.CreateObservableCounter(Prefix + name, () => Observe(read), null, help);
     }
 
-    /// <summary>Whether a line of Prometheus's text format is of a space other than the default one.</summary>
-    public static bool NamesTenant(string line) => line.Contains($"{Label}=\"", StringComparison.Ordinal)
-        && line.StartsWith("recoverkv_", StringComparison.Ordinal)
-        && !line.Contains($"{Label}=\"{SpaceName.Default}\"", StringComparison.Ordinal);
+    /// <summary>Whether a tag names a space other than the default one.</summary>
+    public static bool NamesTenant(KeyValuePair<string, object?> tag) => tag is (Label, not SpaceName.Default);
 
     /// <summary>Asks the replicas for their status, for at most a second.</summary>
     public async Task RefreshAsync()

@@ -202,17 +202,17 @@ internal static class CheckpointRows
 
     // These run for millions of rows, so they bypass the per-call overhead of the SQLite wrapper.
     [SuppressGCTransition]
-    [DllImport("e_sqlite3", EntryPoint = "sqlite3_column_blob")]
+    [DllImport(Disk.SqliteLibrary.Name, EntryPoint = "sqlite3_column_blob")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern nint Blob(nint statement, int column);
 
     [SuppressGCTransition]
-    [DllImport("e_sqlite3", EntryPoint = "sqlite3_column_bytes")]
+    [DllImport(Disk.SqliteLibrary.Name, EntryPoint = "sqlite3_column_bytes")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int Length(nint statement, int column);
 
     [SuppressGCTransition]
-    [DllImport("e_sqlite3", EntryPoint = "sqlite3_column_int64")]
+    [DllImport(Disk.SqliteLibrary.Name, EntryPoint = "sqlite3_column_int64")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern long Number(nint statement, int column);
 

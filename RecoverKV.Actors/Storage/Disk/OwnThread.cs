@@ -1,4 +1,4 @@
-using RecoverKV.Actors.Storage.Disk;
+using RecoverKV.Actors.Threading;
 
 namespace RecoverKV.Actors.Storage;
 
@@ -8,11 +8,13 @@ namespace RecoverKV.Actors.Storage;
 /// </summary>
 internal static class OwnThread
 {
+    private static readonly SpareThreads Threads = new("disk work", maxSpare: 4);
+
     /// <summary>Runs the work on a thread that does nothing else meanwhile.</summary>
     public static Task<T> Run<T>(Func<T> work, CancellationToken cancellation = default) =>
-        Task.Factory.StartNew(work, cancellation, TaskCreationOptions.HideScheduler, SpareThreads.Instance);
+        Task.Factory.StartNew(work, cancellation, TaskCreationOptions.HideScheduler, Threads);
 
     /// <inheritdoc cref="Run{T}"/>
     public static Task Run(Action work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, SpareThreads.Instance);
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, Threads);
 }

@@ -48,7 +48,7 @@ internal static class WalIndex
         return file;
     }
 
-    [DllImport("e_sqlite3", EntryPoint = "sqlite3_file_control")]
+    [DllImport(Disk.SqliteLibrary.Name, EntryPoint = "sqlite3_file_control")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int FileControl(sqlite3 connection, nint schema, int operation, out nint file);
 }

@@ -5,8 +5,8 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Etcd.Metrics;
 
-/// <summary>Prometheus' text format. OpenTelemetry's exporter would change etcd's names, and write an empty list of
-/// labels, which <c>etcdctl check datascale</c> cannot parse. Labels must need no escaping.</summary>
+/// <summary>etcd's series in Prometheus's text format. An empty list of labels is left out, because
+/// <c>etcdctl check datascale</c> cannot parse one. Labels must need no escaping.</summary>
 internal sealed class MetricsText
 {
     private readonly StringBuilder _text = new();

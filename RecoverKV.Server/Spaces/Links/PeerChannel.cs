@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
@@ -25,7 +26,7 @@ internal enum FrameKind : byte
 /// <param name="connect">Opens a connection.</param>
 /// <param name="maxBytes">The most bytes that wait to be sent.</param>
 internal sealed class PeerChannel(
-    Member peer, Func<Member, Task<PeerConnection>> connect, long maxBytes) : ILinkListener
+    Member peer, Func<Member, Task<PeerConnection>> connect, long maxBytes) : ILinkListener, IThreadPoolWorkItem
 {
     public const int CallHeader = 1 + sizeof(long);
 
@@ -90,6 +91,8 @@ internal sealed class PeerChannel(
 
     void ILinkListener.Ended() => Fail("the connection was closed");
 
+    void IThreadPoolWorkItem.Execute() => _ = ConnectAsync();
+
     private bool TrySend(byte[] head, ReadOnlyMemory<byte> body)
     {
         FrameLink link;
@@ -109,7 +112,7 @@ internal sealed class PeerChannel(
         if (_waiting is null)
         {
             _waiting = [];
-            _ = Task.Run(ConnectAsync);
+            NodeThreads.Run(this);
         }
 
         _waiting.Add((head, body));
@@ -122,7 +125,7 @@ internal sealed class PeerChannel(
         try
         {
             var (socket, stream, incoming) = await connect(peer);
-            var link = new FrameLink(socket, stream, new Strand(), incoming, waiting: maxBytes);
+            var link = new FrameLink(socket, stream, NodeThreads.NewStrand(), incoming, waiting: maxBytes);
             incoming.Trust(ClientLimits.FrameBytesMost);
             lock (_gate)
             {

@@ -3,6 +3,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
@@ -26,7 +27,7 @@ internal sealed class SpaceLinks : IDisposable
     private readonly PeerConnector _connector;
     private readonly ConnectDelays _delays;
     private readonly long _maxBytes;
-    private readonly Timer _sweeps;
+    private readonly ITimer _sweeps;
     private volatile bool _isDisposed;
 
     /// <param name="context">The node's credentials.</param>
@@ -39,7 +40,7 @@ internal sealed class SpaceLinks : IDisposable
         _connector =
             new PeerConnector(context, TimeSpan.FromSeconds(2), static socket => socket.SendBufferSize = 262_144);
         _delays = context.Delays;
-        _sweeps = new Timer(_ => Sweep(), null, 1000, 1000);
+        _sweeps = NodeThreads.Time.CreateTimer(_ => Sweep(), null, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
     }
 
     private static Guid SharedLane => Guid.Empty;
@@ -76,7 +77,7 @@ internal sealed class SpaceLinks : IDisposable
     {
         var (socket, stream, reader) = connection;
         // Large messages are decoded here, which must not keep a thread from the replicas.
-        var link = new FrameLink(socket, stream, new Strand { IsTimeSliced = true }, reader, waiting: _maxBytes);
+        var link = new FrameLink(socket, stream, NodeThreads.NewStrand(isTimeSliced: true), reader, waiting: _maxBytes);
         reader.Trust(ClientLimits.FrameBytesMost + Small);
         var incoming = new Incoming(this, link, from);
         _incoming[incoming] = true;

@@ -138,6 +138,14 @@ internal sealed class RunningUp : IAsyncDisposable
         return Enumerable.Range(0, 3).Single(i => settled.First(node => node.IsSequencer).Node == $"node{i + 1}");
     }
 
+    /// <summary>Kills the sequencer's process, which `up` then starts again.</summary>
+    public async Task KillSequencerAsync()
+    {
+        var sequencer = await SequencerAsync();
+        using var node = Process.GetProcessById((await PidsAsync())[sequencer]);
+        node.Kill();
+    }
+
     /// <summary>Kills it, if it still runs: its nodes then leave by themselves, and until then use their
     /// folders.</summary>
     public async ValueTask DisposeAsync()
