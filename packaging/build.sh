@@ -19,7 +19,7 @@ esac
 release=(-c Release --nologo -v quiet)
 if git rev-parse --verify --quiet HEAD > /dev/null 2>&1; then release+=(-p:ContinuousIntegrationBuild=true); fi
 
-for library in RecoverKV.{Client,Client.Akka,Client.Extensions,Actors,Server}; do
+for library in RecoverKV.{Client,Client.{Akka,Extensions,DataProtection,DistributedLock},Actors,Server}; do
   echo "Packing $library"
   dotnet pack $library "${release[@]}" -o "$out"
 done
