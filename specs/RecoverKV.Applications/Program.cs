@@ -1,0 +1,15 @@
+using System.Globalization;
+using RecoverKV.Applications;
+
+await (args switch
+{
+    ["member", var contact, var port] => ClusterMember.RunAsync(contact, Number(port)),
+    ["locks", var contact] => Locks.RunAsync(contact),
+    ["site", var contact, var port] => Site.RunAsync(contact, Number(port)),
+    ["starved", var hocon, .. var tls] => Starved.RunAsync(hocon, tls),
+    ["clusters", var count] => Clusters.RunAsync(Number(count)),
+    ["other-sqlite"] => Clusters.RunWithOtherSqliteAsync(),
+    _ => throw new ArgumentException("unknown application"),
+});
+
+static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
