@@ -158,6 +158,13 @@ public sealed class RecoverKvNode : IAsyncDisposable
             SqliteLibrary.Check();
             folder = await OpenAsync(settings, notice, log, cancellation).ConfigureAwait(false);
             if (folder.Cluster != Guid.Empty && !folder.IsSuccessor) settings = settings.WithExistingData();
+            if (settings is { Space: null, Pool.IsJoining: true } && folder.Cluster != Guid.Empty)
+            {
+                var probing = new ListenerContext(settings, credentials) { Resolver = resolver };
+                var strangers = await OtherCluster.ContactsAsync(probing, folder.Cluster).ConfigureAwait(false);
+                if (strangers.Length > 0) settings = settings.WithForeignContacts(strangers);
+            }
+
             var context = new ListenerContext(settings, credentials) { Resolver = resolver, Spaces = host?.Spaces };
             var system =
                 CreateSystem(settings, folder, context, log, metrics ?? new NodeMetrics(), host ?? NodeHost.None);
@@ -243,6 +250,15 @@ public sealed class RecoverKvNode : IAsyncDisposable
     }
 
     private static readonly TimeSpan FolderRetry = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Whether it refuses its data, because it is set to join <see cref="OtherCluster">another
+    /// cluster</see>.</summary>
+    internal async Task<bool> JoinsOtherClusterAsync(CancellationToken cancellation)
+    {
+        if (Settings.ProtocolOptions(Guid.Empty, 1, 0).ForeignContacts is not [_, ..] contacts) return false;
+        while (View is null && !Completion.IsCompleted) await Task.Delay(50, cancellation).ConfigureAwait(false);
+        return View is { Epoch: > 0 } view && !view.AllNodes.Any(node => contacts.Contains(node.Endpoint));
+    }
 
     /// <summary>Connects a client in this process to the node's gateway.</summary>
     internal LocalConnection Connect(Principal principal, Action<IClientMessage> received, Func<bool> takesChanges) =>

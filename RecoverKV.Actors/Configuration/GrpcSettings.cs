@@ -55,6 +55,12 @@ public sealed record GrpcSettings
                 path, "", "on or off",
                 $"The gRPC endpoint listens on {read.Host("grpc.host")}, which other machines can reach. Set it to on "
                 + "(together with recoverkv.tls.mode = on), or to off to accept unencrypted traffic.");
+        // The other ports refuse this, but released configurations must keep starting.
+        if (isBeyond && !nodeHasIt)
+            read.Warn(
+                "grpc.tls",
+                $"the gRPC endpoint listens on {read.Host("grpc.host")} without TLS, so whoever can reach it can read "
+                + "and write its keys. Set recoverkv.tls.mode = on, or this setting to off to accept that.");
         return isBeyond && nodeHasIt;
     }
 

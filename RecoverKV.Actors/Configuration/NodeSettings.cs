@@ -290,6 +290,10 @@ public sealed partial record NodeSettings
         return this with { Members = Listed, Protocol = limits.ApplyTo(protocol, Listed) };
     }
 
+    /// <inheritdoc cref="ProtocolOptions.ForeignContacts"/>
+    internal NodeSettings WithForeignContacts(string[] addresses) =>
+        this with { Protocol = Protocol with { ForeignContacts = addresses } };
+
     /// <summary>Creates the log that these settings describe.</summary>
     /// <param name="writeLine">Writes a line to standard error.</param>
     internal NodeLogger CreateLog(Action<string> writeLine) => new(

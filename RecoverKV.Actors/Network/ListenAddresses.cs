@@ -13,6 +13,7 @@ internal static class ListenAddresses
     internal static async Task<IPAddress[]> OfAsync(string host, NameResolver resolver)
     {
         var all = await resolver.ResolveAsync(host).ConfigureAwait(false);
+        if (!Socket.OSSupportsIPv6 && all is [var only] && only.Equals(IPAddress.IPv6Any)) return [IPAddress.Any];
         if (IPAddress.TryParse(Hosts.Bare(host), out _)) return all;
         return Array.FindAll(all, IsLocal) is { Length: > 0 } local ? local : throw new SocketException(
             (int)SocketError.AddressNotAvailable,

@@ -22,6 +22,7 @@ internal sealed class NodePool : IAsyncDisposable
     private readonly OwnGateway _gateway;
     private readonly Action<LoggedEvent> _log;
     private readonly Joiner? _joiner;
+    private readonly OtherCluster? _other;
     private readonly ReplacementController? _controller;
     private readonly ReservedAddresses _reserved;
     private readonly MovedSequencer _moved;
@@ -46,6 +47,7 @@ internal sealed class NodePool : IAsyncDisposable
         var contacts = new Contacts(system, _log);
         Membership = new PoolMembership(_context, contacts, NodeLogger.Of(system), _log);
         if (settings.Pool.IsJoining) _joiner = new Joiner(settings, _context, view, cluster, contacts, _log);
+        if (settings.Pool.IsJoining && cluster != Guid.Empty) _other = new OtherCluster(contacts, _log);
         if (settings.Pool.AutoReplaceAfter is { } after)
             _controller = new ReplacementController(after, gateway, contacts, _log);
         _reserved = new ReservedAddresses(gateway, contacts, _log);
@@ -103,6 +105,7 @@ internal sealed class NodePool : IAsyncDisposable
         var current = await _gateway.AskAsync<ClusterView>(new ClusterViewRequest(0), stop).ConfigureAwait(false);
         var view = current is { Epoch: > 0 } ? current : accepted with { Sequencer = null };
         _latest = view;
+        if (_other is not null) await _other.StepAsync(now, view, stop).ConfigureAwait(false);
         await _moved.StepAsync(view).ConfigureAwait(false);
         await Membership.StepAsync(now, view, stop).ConfigureAwait(false);
 

@@ -23,6 +23,10 @@ public sealed record ProtocolOptions
     /// <see cref="Nodes"/> holds only itself.</summary>
     internal bool IsJoining { get; init; }
 
+    /// <summary>The addresses of the node's contacts, if all that responded at its start are in another cluster than
+    /// its data.</summary>
+    internal string[] ForeignContacts { get; init; } = [];
+
     /// <summary>R12: the store that the data folder belongs to; empty while it knows none.</summary>
     public Guid Cluster { get; init; }
 

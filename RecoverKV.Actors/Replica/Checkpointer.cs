@@ -104,7 +104,7 @@ internal sealed class Checkpointer(
     {
         _policy.Measure(now, core.Applied);
         _shrink.IsEager = core.IsLimitedByShare && core.IsDiskFull && !_hasKeptEntries;
-        if (_asking.Count > 0 && (_current is null || _isBlocked) && core.RepairSource.IsCheckpointInUse(now))
+        if (_asking.Count > 0 && (_current is null || _isBlocked) && core.RepairSource.IsCheckpointBusy(now))
         {
             // A new checkpoint would abort the transfer.
             Answer(
@@ -231,7 +231,8 @@ internal sealed class Checkpointer(
     // waits, unless it is urgent or the existing one is damaged.
     private bool WouldAbortTransfer(TimeSpan now) =>
         core.RepairSource.IsCheckpointInUse(now) && !IsDue(now) && !core.IsDiskFull && !_isAnew
-        && _stopAction is null && _waiting.Count == 0;
+        && _stopAction is null && _waiting.Count == 0
+        && (_asking.Count == 0 || core.RepairSource.IsCheckpointBusy(now));
 
     private bool IsOverdue => _policy.OverdueShare(Writes, Bytes) >= CatchUpShare;
 

@@ -126,6 +126,7 @@ internal sealed class DiskReads(
                 core.JournalRead(read.Effect, read.Facts);
                 break;
             case StateRead read:
+                if (read.Page.Chunk is { Next: null }) core.RepairSource.TransferEnded(read.Effect.To);
                 tell(read.Effect.To, read.Page);
                 break;
             case Failed failed:

@@ -1,3 +1,5 @@
+using System.Formats.Asn1;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using RecoverKV.Client.Network;
@@ -48,13 +50,32 @@ internal sealed record Principal(PrincipalKind Kind, string Name = "", long Logi
     internal static Principal Named(string? name) =>
         name is not null && IsName(name) ? new Principal(PrincipalKind.User, name) : Anonymous;
 
-    /// <summary>The user of a verified certificate; anonymous unless it has exactly one common name.</summary>
-    internal static Principal Of(X509Certificate2? certificate) =>
-        certificate?.SubjectName.EnumerateRelativeDistinguishedNames()
-            .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonNameOid)
-            .ToList() is [var only]
-            ? Named(only.GetSingleElementValue())
-            : Anonymous;
+    /// <summary>The user of a verified certificate: its last common name in the encoded order, as in etcd. Directory
+    /// services put the names of containers before it.</summary>
+    internal static Principal Of(X509Certificate2? certificate)
+    {
+        try
+        {
+            var parts = certificate?.SubjectName.EnumerateRelativeDistinguishedNames(reversed: false) ?? [];
+            return Named(parts.SelectMany(CommonNames).LastOrDefault());
+        }
+        catch (Exception e) when (e is AsnContentException or CryptographicException or ArgumentException)
+        {
+            // The name is not text.
+            return Anonymous;
+        }
+    }
+
+    // One part can have several attributes, as in CN=app+UID=7, which .NET does not enumerate.
+    private static IEnumerable<string> CommonNames(X500RelativeDistinguishedName part)
+    {
+        for (var all = new AsnReader(part.RawData, AsnEncodingRules.BER).ReadSetOf(); all.HasData;)
+        {
+            var attribute = all.ReadSequence();
+            if (attribute.ReadObjectIdentifier() == CommonNameOid)
+                yield return attribute.ReadCharacterString((UniversalTagNumber)attribute.PeekTag().TagValue);
+        }
+    }
 
     /// <summary>Whether a user or a role can have this name.</summary>
     internal static bool IsName(string name) =>

@@ -38,6 +38,8 @@ internal sealed partial record PemFile(CredentialsFile Kind, string Path, string
     {
         try
         {
+            if (kind == CredentialsFile.Authority && Matches(path) is [_, ..] files)
+                return new PemFile(kind, path, string.Join('\n', files.Select(f => Read(f, kind).Text).Distinct()));
             using var file = new FileStream(
                 path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
             if (!file.CanSeek) throw new IOException("it is a pipe, and the file must be read more than once");
@@ -46,7 +48,7 @@ internal sealed partial record PemFile(CredentialsFile Kind, string Path, string
             var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             return new PemFile(kind, path, Ascii(bytes.AsSpan(0, length)));
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not BadCredentialsException)
         {
             throw new BadCredentialsException(
                 kind, path, $"expected a readable PEM file ({e.Message.TrimEnd('.')})", e);
@@ -133,6 +135,12 @@ internal sealed partial record PemFile(CredentialsFile Kind, string Path, string
                 : "has no BEGIN line");
         return new(Kind, Path, $"expected {expected} in PEM format, but the file {found}");
     }
+
+    // A bare directory is not enough, because the one of `recoverkv certs` holds other certificates too.
+    private static string[] Matches(string path) =>
+        new FileInfo(path) is { Exists: false, Name: ['*', '.', ..] pattern, DirectoryName: { } directory }
+            ? [.. Directory.GetFiles(directory, pattern).Order(StringComparer.Ordinal)]
+            : [];
 
     // PEM is ASCII. Dropping zero bytes and replacing non-ASCII bytes with spaces handles UTF-8, UTF-16 and UTF-32,
     // byte order marks and no-break spaces, even where files of different encodings were concatenated.

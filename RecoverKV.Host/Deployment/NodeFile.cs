@@ -24,7 +24,10 @@ internal sealed record NodeFile(Member Self, NodeRole Role, string Zone)
     public const string InstallDirectory = "/etc/recoverkv";
 
     // A host name often resolves to loopback on its own machine, and a public address may be on no interface.
-    private string ListenHost => Hosts.IsLoopback(Self.Host) ? Self.Host : Self.Host[0] == '[' ? "[::]" : "0.0.0.0";
+    // A name may have addresses of either family, and [::] takes both.
+    private string ListenHost => Hosts.IsLoopback(Self.Host) ? Self.Host
+        : Uri.CheckHostName(Self.Host) == UriHostNameType.IPv4 ? "0.0.0.0"
+        : "[::]";
 
     /// <summary>The text for a node that forms a new cluster.</summary>
     public string ForFounder(IEnumerable<Member> members, string administrator) => Text($"""

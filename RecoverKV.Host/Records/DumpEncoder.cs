@@ -1,4 +1,5 @@
 using System.Buffers;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.Records.Detection;
 
 namespace RecoverKV.Host.Records;
@@ -34,7 +35,7 @@ internal sealed class DumpEncoder(RecordFormat format, string fileName)
     {
         if (format is NdjsonFormat) return false;
         var bytes = _start.WrittenMemory[..Math.Min(_start.WrittenCount, Sample.MaxBytes)];
-        if (format is TsvFormat && _valueEndsWithCr || FileSignatures.WideEncoding(bytes.Span) is not null) return true;
+        if (format is TsvFormat && _valueEndsWithCr || TextFile.WideEncoding(bytes.Span) is not null) return true;
         var sample = new Sample(bytes, IsComplete: bytes.Length < Sample.MaxBytes);
         var options = new InputOptions(fileName) { Format = NeedsFormat ? format.Name : null };
         try

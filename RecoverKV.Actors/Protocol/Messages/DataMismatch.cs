@@ -33,6 +33,14 @@ internal static class DataMismatch
                 + $"recoverkv.spare; or, after a restore, {RestoreHint}";
         }
 
+        // A contact that the view lists has lost its own data, which says nothing about this node's.
+        if (options.ForeignContacts is [var contact, ..]
+            && view.Roster?.Nodes.Any(node => options.ForeignContacts.Contains(node.Address)) != true)
+        {
+            return $"{data}, but this node is set to join {contact}, which is in another cluster. To join that "
+                + "cluster, move the data directory away. Otherwise correct recoverkv.join (--join)";
+        }
+
         if (view.Roster is null && !nodes.ToHashSet().SetEquals(options.Nodes))
         {
             return $"{data}, but recoverkv.members lists {string.Join(", ", options.Nodes)}. "

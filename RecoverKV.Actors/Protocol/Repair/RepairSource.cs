@@ -10,8 +10,9 @@ internal sealed class RepairSource(ProtocolContext context, ReplicaLog log, Chec
 
     private readonly ProtocolOptions _options = context.Options;
 
-    // The replica of each node that copies the checkpoint, and when it last asked for something.
-    private readonly Dictionary<NodeId, (MemberId Member, TimeSpan At)> _receivers = [];
+    // The replica of each node that copies the checkpoint, when it last asked for something, and until when it
+    // counts as at work.
+    private readonly Dictionary<NodeId, (MemberId Member, TimeSpan At, TimeSpan BusyUntil)> _receivers = [];
     private TimeSpan _backupAt = Times.Never;
 
     /// <summary>For how long a client that takes a backup may be silent.</summary>
@@ -27,6 +28,17 @@ internal sealed class RepairSource(ProtocolContext context, ReplicaLog log, Chec
             || now - _backupAt < BackupTimeout;
     }
 
+    /// <summary>Whether a peer or a backup is at work on the current checkpoint. An observer or a distant member never
+    /// becomes in-sync, so <see cref="IsCheckpointInUse"/> also holds for minutes after it has caught up.</summary>
+    public bool IsCheckpointBusy(TimeSpan now) => now - _backupAt < BackupTimeout
+        || _receivers.Values.Any(peer => now < peer.BusyUntil && !log.View.IsInSync(peer.Member));
+
+    /// <summary>A peer has got the last part of the checkpoint.</summary>
+    public void TransferEnded(NodeId node)
+    {
+        if (_receivers.TryGetValue(node, out var peer)) KeepCheckpointFor(peer.Member, isBehind: true);
+    }
+
     /// <summary>A client has fetched a part of the checkpoint for a backup.</summary>
     public void BackupProgressed(TimeSpan now, bool hasMore) => _backupAt = hasMore ? now : Times.Never;
 
@@ -35,8 +47,8 @@ internal sealed class RepairSource(ProtocolContext context, ReplicaLog log, Chec
     /// donor.</summary>
     public void OnFetch(MemberId from, Fetch message)
     {
-        KeepCheckpointFor(from);
         var entries = log.Entries;
+        KeepCheckpointFor(from, isBehind: message.Range.First < entries.MemoryFrom);
         if (message.Range.First <= entries.Compacted)
         {
             context.Send(from.Node, new Compacted(message.Epoch, message.Id, checkpoints.SavedUid));
@@ -75,16 +87,19 @@ internal sealed class RepairSource(ProtocolContext context, ReplicaLog log, Chec
             return;
         }
 
-        _receivers[from.Node] = (from, context.Now);
+        _receivers[from.Node] = (from, context.Now, context.Now + StateTransfer.PartTimeouts * context.FetchTimeout);
         context.Emit(new Effect.ServeState(from.Node, message));
     }
 
-    // A peer that has copied the checkpoint still needs the entries after it.
-    private void KeepCheckpointFor(MemberId peer)
+    // A peer that has copied the checkpoint still needs the entries after it, until it has reached those in memory.
+    private void KeepCheckpointFor(MemberId peer, bool isBehind)
     {
         if (!_receivers.TryGetValue(peer.Node, out var receiver) || receiver.Member != peer) return;
+        // A backup is more important than an observer.
+        var busy = log.View.HasObserver(peer.Node) ? default : StateTransfer.PartTimeouts * context.FetchTimeout;
         if (log.View.IsInSync(peer)) _receivers.Remove(peer.Node);
+        else if (!isBehind) _receivers[peer.Node] = receiver with { BusyUntil = context.Now };
         else if (context.Now - receiver.At < KeepForTimeouts * _options.FetchTimeout)
-            _receivers[peer.Node] = (peer, context.Now);
+            _receivers[peer.Node] = (peer, context.Now, context.Now + busy);
     }
 }

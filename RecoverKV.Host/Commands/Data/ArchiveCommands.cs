@@ -1,4 +1,5 @@
 using System.CommandLine;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Commands.Data;
 using RecoverKV.Host.Commands.PoolData;
@@ -150,7 +151,7 @@ internal static class ArchiveCommands
         try
         {
             if (rotates) KeyRing.Load(path);
-            var text = KeyRing.Generate() + (rotates ? File.ReadAllText(path) : "");
+            var text = KeyRing.Generate() + (rotates ? TextFile.Read(path) : "");
             var draft = $"{path}.{Guid.NewGuid():N}";
             using (var writer = PrivateFile.Open(draft, FileMode.CreateNew)) writer.Write(text);
             if (rotates) Overwrite(path, draft);

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text;
-using System.Text.Unicode;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server;
 
@@ -34,7 +34,7 @@ internal static class PasswordInput
     /// <summary>The first line of a file, or the next line of standard input if the file is "-".</summary>
     /// <param name="file">The path, or "-".</param>
     /// <param name="input">Standard input; null if something else reads it.</param>
-    /// <exception cref="UsageException">The line is unreadable, empty or not UTF-8.</exception>
+    /// <exception cref="UsageException">The line is unreadable, empty or not Unicode.</exception>
     public static string FromFile(string file, Stream? input)
     {
         if (file == "-")
@@ -102,23 +102,22 @@ internal static class PasswordInput
         }
     }
 
-    // Byte by byte, so that the command can read the rest of standard input.
     private static string ReadLine(Stream stream, string source)
     {
-        var line = new List<byte>();
-        while (stream.ReadByte() is var next and not (-1 or '\n'))
+        var bytes = TextFile.ReadLineBytes(stream, MaxLineBytes);
+        if (bytes.Length > MaxLineBytes) throw new UsageException($"the password in {source} is too long");
+        var line = TextFile.Decode(bytes);
+        if (line != TextFile.Decode(bytes, "?"))
         {
-            if (line.Count == MaxLineBytes) throw new UsageException($"the password in {source} is too long");
-            line.Add((byte)next);
+            throw new UsageException(
+                $"the password in {source} is not valid {TextFile.EncodingName(bytes)}; save it as UTF-8");
         }
 
-        ReadOnlySpan<byte> bytes = line is [.., (byte)'\r'] ? [.. line[..^1]] : [.. line];
-        if (bytes.StartsWith(Encoding.UTF8.Preamble)) bytes = bytes[Encoding.UTF8.Preamble.Length..];
-        if (bytes.IsEmpty) throw new UsageException($"expected a password in {source}, but the line is empty");
-        if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] || bytes.Contains((byte)0))
-            throw new UsageException($"the password in {source} is UTF-16 or has a NUL byte; save it as UTF-8");
-        return Utf8.IsValid(bytes)
-            ? Checked(Encoding.UTF8.GetString(bytes))
-            : throw new UsageException($"the password in {source} is not valid UTF-8; save it as UTF-8");
+        line = line.TrimEnd('\n');
+        if (line is [.., '\r']) line = line[..^1];
+        if (line.Length == 0) throw new UsageException($"expected a password in {source}, but the line is empty");
+        return line.Contains('\0')
+            ? throw new UsageException($"the password in {source} has a NUL byte; save it as UTF-8")
+            : Checked(line);
     }
 }

@@ -61,33 +61,4 @@ internal static class FileSignatures
 
         return null;
     }
-
-    /// <summary>UTF-16 or UTF-32, or null for an encoding in which ASCII takes one byte.</summary>
-    public static Encoding? WideEncoding(ReadOnlySpan<byte> start) => start switch
-    {
-        [0xFF, 0xFE, 0, 0, ..] => new UTF32Encoding(bigEndian: false, false, throwOnInvalidCharacters: true),
-        [0, 0, 0xFE, 0xFF, ..] => new UTF32Encoding(bigEndian: true, false, throwOnInvalidCharacters: true),
-        _ when start is [0xFF, 0xFE, ..] || IsUtf16(start, low: 0) =>
-            new UnicodeEncoding(bigEndian: false, false, throwOnInvalidBytes: true),
-        _ when start is [0xFE, 0xFF, ..] || IsUtf16(start, low: 1) =>
-            new UnicodeEncoding(bigEndian: true, false, throwOnInvalidBytes: true),
-        _ => null,
-    };
-
-    /// <summary>UTF-16 without a byte order mark: mostly ASCII, and no delimiter or LF that takes only one byte.
-    /// </summary>
-    private static bool IsUtf16(ReadOnlySpan<byte> start, int low)
-    {
-        var units = Math.Min(start.Length / 2, 1024);
-        var ascii = 0;
-        for (var i = 0; i < units; i++)
-        {
-            var (lowByte, highByte) = (start[(2 * i) + low], start[(2 * i) + 1 - low]);
-            if (highByte != 0 && (highByte is (byte)'\t' or (byte)'\n' || lowByte == '\n')) return false;
-            if (highByte == 0 && lowByte == 0) return false;
-            if (highByte == 0 && lowByte is >= 0x20 and < 0x7F or (byte)'\t' or (byte)'\r' or (byte)'\n') ascii++;
-        }
-
-        return units >= 3 && ascii * 2 > units;
-    }
 }

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using RecoverKV.Actors.Configuration;
 using RecoverKV.Host.Records.Parsers;
 
 namespace RecoverKV.Host.Records.Detection;
@@ -74,10 +75,10 @@ internal sealed record RecordInput(string Format, RecordReader Reader, IReadOnly
     /// <summary>The encoding to convert from, or null to take the bytes as they are.</summary>
     private static Encoding? ChooseEncoding(ReadOnlySpan<byte> start, Encoding? given) => given switch
     {
-        null => FileSignatures.WideEncoding(start),
+        null => TextFile.WideEncoding(start),
         UTF8Encoding => null,
         // "utf-16" does not name a byte order.
-        UnicodeEncoding => FileSignatures.WideEncoding(start) ?? given,
+        UnicodeEncoding => TextFile.WideEncoding(start) ?? given,
         _ => given,
     };
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Text;
+using RecoverKV.Actors.Configuration;
 
 namespace RecoverKV.Server.Archive.Format;
 
@@ -42,10 +42,11 @@ internal static class SecretFile
             lock (_gate)
             {
                 if (_piped is not null) return _piped;
-                using var reader = new StreamReader(path);
-                var text = new StringBuilder();
-                while (text.Length <= MaxChars && reader.Read() is >= 0 and var next) text.Append((char)next);
-                return reader.BaseStream.CanSeek || text.Length == 0 ? text.ToString() : _piped = text.ToString();
+                using var file = File.OpenRead(path);
+                // A character takes at most four bytes, and so does the byte order mark.
+                var text = TextFile.Decode(TextFile.ReadBytes(file, (int)Math.Min(
+                    4 * (MaxChars + 1), file.CanSeek && file.Length > 0 ? file.Length : int.MaxValue)));
+                return file.CanSeek || text.Length == 0 ? text : _piped = text;
             }
         }
     }

@@ -178,6 +178,7 @@ internal sealed class SpaceHost : IAsyncDisposable
     {
         // The default space locks the data directory first.
         await Default.Started.WaitAsync(stop);
+        if (await Default.Current!.JoinsOtherClusterAsync(stop)) return;
         Catalogue.Load(Default.Current!.Cluster);
         _loaded.SetResult();
         var (seen, announcing) = (new LocalCatalogue.Copy(Planning.Catalogue.Empty, Guid.Empty), Task.CompletedTask);

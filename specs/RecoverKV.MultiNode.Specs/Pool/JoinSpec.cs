@@ -59,6 +59,33 @@ public sealed class JoinSpec : MultiNodeSpec
         Assert.Null(await cluster.DumpAsync(node));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("spare = on")]
+    [InlineData("observer = on")]
+    public async Task A_node_with_join_does_not_serve_another_cluster_whose_members_have_changed(string role)
+    {
+        var (trial, other) = (await StartClusterAsync(1, tls: false), await StartClusterAsync(1, tls: false));
+        var node = trial["n1"];
+        await using (var client = await RecoverKvClient.ConnectAsync(node.Endpoint))
+        {
+            await client.AddMemberAsync("absent", $"127.0.0.1:{Ports.Next()}");
+            await client.RemoveMemberAsync("absent");
+        }
+
+        // A new cluster announces its id a moment after its first view.
+        await Poll.UntilAsync(() => other["n1"].Run!.Network.Identity().Cluster != Guid.Empty);
+        await node.CrashAsync();
+        await node.StartAsync($$"""
+            recoverkv { members = [], address = "{{node.Endpoint}}", join = ["{{other["n1"].Endpoint}}"]
+              {{role}} }
+            """);
+
+        await trial.WaitUntilAsync("it names the contact", statuses =>
+            statuses[node]?.Reason?.Contains($"{other["n1"].Endpoint}, which is in another cluster") == true);
+        Assert.Null(await trial.DumpAsync(node));
+    }
+
     [Fact]
     public async Task A_node_that_could_not_catch_up_says_why_and_does_not_add_itself()
     {

@@ -150,11 +150,15 @@ public sealed class CredentialsSpec : TimeProvider
     [Theory]
     [InlineData("CN=ann, O=team", "ann")]
     [InlineData("O=root", "")]
-    [InlineData("CN=ann, CN=root", "")]
-    public void A_certificate_names_a_user_by_its_only_common_name(string subject, string user)
+    // This notation begins with the last part.
+    [InlineData("CN=ann, CN=root, DC=example", "ann")]
+    // CN=ann+UID=7, in DER.
+    [InlineData("301F311D300A06035504030C03616E6E300F060A0992268993F22C6401010C0137", "ann")]
+    public void A_certificate_names_a_user_by_its_last_common_name(string subject, string user)
     {
         using var key = ECDsa.Create();
-        using var certificate = new CertificateRequest(subject, key, HashAlgorithmName.SHA256)
+        X500DistinguishedName name = subject.Contains('=') ? new(subject) : new(Convert.FromHexString(subject));
+        using var certificate = new CertificateRequest(name, key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
         Assert.Equal(Principal.Named(user), Principal.Of(certificate));
     }

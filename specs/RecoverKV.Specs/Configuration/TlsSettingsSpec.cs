@@ -130,6 +130,8 @@ public sealed class TlsSettingsSpec : IDisposable
         Refused("recoverkv.grpc.tls: expected off, got on", "127.0.0.1", $"{endpoint}\ngrpc.tls = on");
         Assert.False(Load("127.0.0.1", $"{endpoint}\ngrpc.tls = off").Grpc.Tls);
         Assert.False(Load("127.0.0.1", $"{endpoint}\ntls.mode = off").Grpc.Tls);
+        Assert.StartsWith("recoverkv.grpc.tls", Load("127.0.0.1", $"{endpoint}\ntls.mode = off").Warnings.Single());
+        Assert.Empty(Load("127.0.0.1", $"{endpoint}\ngrpc.tls = off").Warnings);
         Assert.False(Load("127.0.0.1", "grpc.host = 0.0.0.0").Grpc.Tls);
     }
 

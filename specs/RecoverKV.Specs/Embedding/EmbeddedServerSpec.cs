@@ -6,7 +6,9 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Client;
 using RecoverKV.Server;
+using RecoverKV.Server.Testing;
 using RecoverKV.Specs.Network;
 
 namespace RecoverKV.Specs.Embedding;
@@ -50,6 +52,27 @@ public sealed class EmbeddedServerSpec : IDisposable
 
         Assert.Empty(await AdvertisedAsync());
         await _log.UntilAsync("recoverkv.etcd.enabled has no effect");
+    }
+
+    [Fact]
+    public async Task A_node_that_is_set_to_join_another_cluster_does_not_serve_its_key_spaces()
+    {
+        const string secret = "secret = \"that of both clusters\"";
+        await using var other = await RecoverKvTestCluster.StartAsync(1, $"recoverkv.{secret}");
+        var team = new RecoverKvClientOptions { Space = "team", ConnectTimeout = TimeSpan.FromSeconds(5) };
+        await using (var trial = await RecoverKvServer.StartAsync(Hocon(secret), _log))
+        await using (var client = await RecoverKvClient.ConnectAsync(trial.Endpoint))
+            await client.CreateSpaceAsync("team", new() { QuotaBytes = 16 << 20 });
+
+        await Poll.UntilAsync(() => other.Nodes[0].Server.Store.Current!.Network.Identity().Cluster != Guid.Empty);
+        var joining = Hocon($"{secret}, join = [\"{other.Endpoints}\"]");
+        await using (var node = await RecoverKvServer.StartAsync(joining, _log))
+            await Assert.ThrowsAnyAsync<RecoverKvException>(() => RecoverKvClient.ConnectAsync(node.Endpoint, team));
+
+        await using var again = await RecoverKvServer.StartAsync(Hocon(secret), _log);
+        await using var kept =
+            await RecoverKvClient.ConnectAsync(again.Endpoint, team with { ConnectTimeout = Poll.Limit });
+        Assert.True((await kept.PutAsync("key", "value")).Applied);
     }
 
     [Fact]

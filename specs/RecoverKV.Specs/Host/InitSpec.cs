@@ -58,7 +58,7 @@ public sealed class InitSpec : IAsyncLifetime, IDisposable
         var (b, c, d) = (Load("b"), Load("c"), Load("d"));
         Assert.Equal(["a@10.0.0.1:4051", "b@db.example:5000", "c@[2001:db8::3]:4051"], b.Members.Select(m => $"{m}"));
         Assert.Equal(("y", "x", "admin"), (b.Pool.Zone, c.Pool.Zone, b.Auth.InitialRoot));
-        Assert.Equal(("0.0.0.0", "[::]"), (b.BindHost, c.BindHost));
+        Assert.Equal(("[::]", "[::]", "0.0.0.0"), (b.BindHost, c.BindHost, d.BindHost));
         Assert.True(b is { Tls.On: true, Etcd.Enabled: true, Http.Enabled: true, Pool.IsJoining: false });
         Assert.True(d is { Pool: { IsSpare: true, Contacts.Count: 3 }, Auth.InitialRoot: "" });
         Assert.Equal(TimeSpan.FromSeconds(2), d.ProtocolOptions(Guid.Empty, 1, 0).Lease);

@@ -17,13 +17,25 @@ public sealed class SavedPasswordsSpec
     public void A_mark_and_a_line_ending_are_not_part_of_it(string text) =>
         Assert.Equal("se cret", PasswordInput.FromFile("-", new MemoryStream(Encoding.UTF8.GetBytes(text))));
 
+    // U+010A has the byte of a line feed.
+    [Theory]
+    [InlineData("utf-16", "\uFEFF", "se\u010Aret")]
+    [InlineData("utf-16be", "\uFEFF", "se\u010Aret")]
+    [InlineData("utf-32", "\uFEFF", "se\u010Aret")]
+    [InlineData("utf-16", "", "secret")]
+    [InlineData("utf-16be", "", "secret")]
+    public void A_wide_encoding_is_read_up_to_the_end_of_the_line(string encoding, string mark, string password)
+    {
+        using var input = new MemoryStream([.. Encoding.GetEncoding(encoding).GetBytes($"{mark}{password}\r\n"), 7]);
+        Assert.Equal((password, 7), (PasswordInput.FromFile("-", input), input.ReadByte()));
+    }
+
     [Theory]
     [InlineData("secret \n", "utf-8", "the new password ends with a space")]
     [InlineData("\tsecret\n", "utf-8", "the new password starts with a tab")]
     [InlineData("se\u00A0cret\n", "utf-8", "the new password contains a no-break space")]
     [InlineData("secret\rnote\r", "utf-8", "the new password contains a carriage return")]
-    [InlineData("secret\n", "utf-16", "is UTF-16")]
-    [InlineData("\uFEFFsecret\n", "utf-16be", "is UTF-16")]
+    [InlineData("sec\0ret\n", "utf-8", "has a NUL byte")]
     [InlineData("s\u00E9cret\n", "latin1", "is not valid UTF-8")]
     public async Task A_new_password_that_nobody_could_type_is_refused(string text, string encoding, string reason)
     {

@@ -68,11 +68,11 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
     [InlineData("txn", "\uFEFF")]
     [InlineData("txn", "")]
     [InlineData("shell", "\uFEFF")]
-    public async Task UTF_16_is_refused_once_by_name(string command, string mark)
+    public async Task UTF_16_is_read(string command, string mark)
     {
         using var terminal = new TestTerminal(Encoding.Unicode.GetBytes(mark + "\nput a 1\n\n\n"));
-        Assert.Equal(2, await Cli.RunAsync([command, "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
-        Assert.Equal("recoverkv: the input is UTF-16 or UTF-32; save it as UTF-8", terminal.Error.Trim());
+        Assert.Equal(0, await Cli.RunAsync([command, "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
+        Assert.Equal("1\n", (await CommandRun.OfAsync(_cluster, "get a")).Output);
     }
 
     [Fact]

@@ -44,6 +44,18 @@ public sealed class PemFilesSpec : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Fact]
+    public void A_pattern_reads_each_CA_once_and_is_refused_if_no_file_matches()
+    {
+        var pattern = _folder.File("*.crt");
+        Assert.Throws<BadCredentialsException>(() => PemFile.Read(pattern, CredentialsFile.Authority));
+
+        foreach (var (i, each) in new[] { _own, _other, _own }.Index())
+            File.Copy(each.Authority, _folder.File($"{i}.crt"));
+
+        Assert.Equal(2, PemFile.Read(pattern, CredentialsFile.Authority).Certificates().Count);
+    }
+
     [Theory]
     [MemberData(nameof(Forms))]
     public void A_saved_file_is_read_like_the_clean_one_also_in_a_bundle(string form)

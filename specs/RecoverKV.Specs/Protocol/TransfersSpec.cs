@@ -277,11 +277,18 @@ public sealed class TransfersSpec
         kit.Receive(3, new FetchState(E(1), 7, U(3000), null)).Exactly(
             new Effect.ServeState(Node(3), new FetchState(E(1), 7, U(3000), null)));
         Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
-        kit.Later(299_000);
+        // A client's checkpoint or backup waits only while the peer is at work, because it may never become in-sync.
+        Assert.True(kit.Core.RepairSource.IsCheckpointBusy(kit.Now));
+        kit.Later(30_000);
+        Assert.False(kit.Core.RepairSource.IsCheckpointBusy(kit.Now));
+        kit.Later(269_000);
         Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         // As long as it asks for what came behind the checkpoint, that must stay in the log.
-        kit.Receive(3, new Fetch(E(1), 8, Range(2999, 3000)));
+        kit.Receive(3, new Fetch(E(1), 8, new UidRange(forget.To + 1, U(3000))));
+        Assert.True(kit.Core.RepairSource.IsCheckpointBusy(kit.Now));
         kit.Later(299_000);
+        // A peer that has caught up, and only lacks a recent entry, does not extend the time.
+        kit.Receive(3, new Fetch(E(1), 9, Range(3001, 3001)));
         Assert.True(kit.Core.RepairSource.IsCheckpointInUse(kit.Now));
         // Where the disk is full, a new checkpoint makes room.
         kit.Core.DiskRoom(kit.Now, "full");
