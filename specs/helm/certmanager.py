@@ -22,6 +22,10 @@ class CertManager(threading.Thread):
     def __init__(self, namespace):
         super().__init__(daemon=True)
         self.namespace = namespace
+        self.renew_ca()
+
+    def renew_ca(self):
+        """Keeps the name and changes the key, as cert-manager does by default. No certificate is issued again."""
         self.ca, self.ca_key = self.create(
             "ca", "ca", "-addext", "basicConstraints=critical,CA:TRUE", "-addext", "keyUsage=critical,keyCertSign")
 
@@ -32,7 +36,11 @@ class CertManager(threading.Thread):
             "-days", "90", "-out", certificate, *options)
         return certificate, key
 
-    def issue(self, spec):
+    def renew(self, name):
+        spec = self.namespace.api("GET", f"certificates/recoverkv-{name}", group="apis/cert-manager.io/v1")["spec"]
+        self.issue(spec, "PATCH", f"secrets/{spec['secretName']}")
+
+    def issue(self, spec, method="POST", path="secrets"):
         names = [f"URI:{uri}" for uri in spec.get("uris", [])] + [f"DNS:{name}" for name in spec.get("dnsNames", [])]
         extensions = ["basicConstraints=critical,CA:FALSE", "keyUsage=critical,digitalSignature",
                       "extendedKeyUsage=" + ",".join(USAGES[usage] for usage in spec["usages"] if usage in USAGES)]
@@ -40,7 +48,7 @@ class CertManager(threading.Thread):
             extensions.append("subjectAltName=" + ",".join(names))
         certificate, key = self.create(spec["secretName"], spec["commonName"], "-CA", self.ca, "-CAkey", self.ca_key,
                                        *(part for extension in extensions for part in ("-addext", extension)))
-        self.namespace.api("POST", "secrets", {
+        self.namespace.api(method, path, {
             "metadata": {"name": spec["secretName"]}, "type": "kubernetes.io/tls",
             "stringData": {"ca.crt": self.ca.read_text(), "tls.crt": certificate.read_text(),
                            "tls.key": key.read_text()}})

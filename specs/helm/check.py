@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Checks the Helm chart in docker/helm/recoverkv with real Helm, a real API server and real controllers.
 
-Usage: specs/helm/check.py PATH-OF-RECOVERKV [static|scaling|template|gitops|repair|timeout|plain|pool|upgrade]...
-Needs root, iproute2, etcd, curl, openssl, and helm, kubectl, kube-apiserver and kube-controller-manager on the path.
+Usage: specs/helm/check.py PATH-OF-RECOVERKV [SCENARIO]...    scenarios.py lists them.
+Needs root, iproute2, etcd, curl, openssl, weed, helm, kubectl, kube-apiserver and kube-controller-manager on the path.
 Everything runs in network, mount and process namespaces of its own. Scenarios mostly wait, so four run at once.
 """
 import concurrent.futures

@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/recoverkv
 tools=$cache/helm-4-kubernetes-1.34
-PATH=$PATH:$tools/bin
+PATH=$PATH:$tools/bin:$cache/seaweedfs/bin
 skip() { echo "skipped the Helm chart: $1"; exit 0; }
 
 [ "$(id -u)" -eq 0 ] || skip "its network namespaces need root"
@@ -12,6 +12,7 @@ if ! type -P helm kubectl kube-apiserver kube-controller-manager > /dev/null; th
   type -P micromamba > /dev/null || skip "helm or Kubernetes is missing, and so is micromamba, which would install them"
   micromamba create -y -q -p "$tools" -c conda-forge kubernetes-helm=4 kubernetes-client=1.34 kubernetes-server=1.34
 fi
+type -P weed > /dev/null || micromamba create -y -q -p "$cache/seaweedfs" -c conda-forge seaweedfs
 type -P etcd ip openssl curl > /dev/null \
   || { apt-get update -qq && apt-get install -y -qq etcd-server iproute2 openssl curl; }
 if [ ! -d "$cache/release-0.3.0" ]; then
@@ -22,5 +23,5 @@ if [ ! -d "$cache/release-0.3.0" ]; then
   mv "$cache/release-0.3.0.$$" "$cache/release-0.3.0"
   rm -rf "$source"
 fi
-dotnet build RecoverKV.Host -c Release -v quiet
+dotnet build specs/RecoverKV.Chaos -c Release -v quiet
 specs/helm/check.py RecoverKV.Host/bin/Release/net10.0/recoverkv "$@"

@@ -6,6 +6,7 @@ import signal
 import subprocess
 
 import argocd
+from archive import archive
 from certmanager import CertManager
 from kubernetes import run, wait_for
 from release import CHART, ROOT, WAIT
@@ -246,6 +247,22 @@ def pool(release):
     release.passed("scaling down moves the only replica first")
 
 
+def renewal(release):
+    (manager := CertManager(release.namespace)).start()
+    release.start(CERT_MANAGER, AUTH, dns_cache_seconds=3)
+    release.helm(2)
+    manager.renew_ca()
+    for name in "node1", "admin", "node0":
+        manager.renew(name)
+        wait_for("the new files", lambda: all(
+            (pod.volumes["tls"] / f"{name}.pem").read_text()
+            == release.namespace.data("secrets", f"recoverkv-{name}-tls")["tls.crt"] for pod in release.pods(2)))
+        # Only new connections check certificates. The first pod must reload its files.
+        release.delete_pods([release.pod(1)])
+        release.helm(2)
+        release.expect(2, f"the nodes and the hooks work after {name} has got a certificate of the renewed CA")
+
+
 # The longest come first.
-SCENARIOS = {scenario.__name__: scenario
-             for scenario in (upgrade, gitops, repair, scaling, timeout, plain, template, pool, static)}
+SCENARIOS = {scenario.__name__: scenario for scenario in (
+    upgrade, gitops, archive, repair, scaling, timeout, plain, renewal, template, pool, static)}

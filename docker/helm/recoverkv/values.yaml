@@ -65,11 +65,20 @@ archive:
   endpoint: ""
   region: ""
   retention: 7d
-  # A Secret whose key "keys" is a file from `recoverkv archive keygen`. Unless roleArn is set, its key "credentials" is
-  # a file in the format of ~/.aws/credentials.
+  # A Secret whose key "keys" is a file from `recoverkv archive keygen`. Its key "credentials" is a file in the format of
+  # ~/.aws/credentials, unless roleArn, metadataCredentials or AWS's variables in extraEnv replace it.
   existingSecret: ""
+  # The key in that Secret with the certificate of the store's private CA. Pods read it when they start.
+  caKey: ""
   # A role to assume with a token of the pods' service account (web identity).
   roleArn: ""
+  # Use the machine's role, or EKS Pod Identity.
+  metadataCredentials: false
+  # The pods run no nodes, and wait for the commands of "Restore from the archive" in the manual.
+  restoring: false
+
+# More environment variables of the nodes, as in a container's `env`.
+extraEnv: []
 
 # More settings for all nodes, in HOCON (see docs/reference/configuration.md). A change restarts the pods one at a time.
 config: ""

@@ -55,7 +55,7 @@ spec:
             - name: RECOVERKV_CONTACT
               value: {{ include "recoverkv.service" .root }}
             {{- if $tls }}
-            {{- include "recoverkv.tlsVariables" "admin" | nindent 12 }}
+            {{- include "recoverkv.tlsVariables" (list .root "admin") | nindent 12 }}
             {{- end }}
           resources: {{- include "recoverkv.scriptResources" . | nindent 12 }}
           volumeMounts:
@@ -81,5 +81,8 @@ spec:
                   {{- include "recoverkv.adminSecret" .root | nindent 18 }}
                   # cert-manager creates it only after the first hook.
                   optional: {{ empty $values.tls.existingSecret }}
+              {{- if not $values.tls.existingSecret }}
+              {{- include "recoverkv.authorities" .root | trim | nindent 14 }}
+              {{- end }}
         {{- end }}
 {{- end }}

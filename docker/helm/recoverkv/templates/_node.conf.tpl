@@ -30,6 +30,9 @@ recoverkv {
     retention = {{ .Values.archive.retention | default "7d" | quote }}
     s3.endpoint = {{ .Values.archive.endpoint | default "" | quote }}
     s3.region = {{ .Values.archive.region | default "" | quote }}
+    {{- if .Values.archive.metadataCredentials }}
+    s3.metadata-credentials = on
+    {{- end }}
   }
   {{- end }}
   {{- if .Values.etcd.enabled }}

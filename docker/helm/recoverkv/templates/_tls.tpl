@@ -24,8 +24,24 @@ items:
 name: {{ include "recoverkv.name" . }}-admin-tls
 items:
   - {key: ca.crt, path: authority.pem}
+  - {key: ca.crt, path: admin.ca}
   - {key: tls.crt, path: admin.pem}
   - {key: tls.key, path: admin.key}
+{{- end }}
+{{- end }}
+
+{{/*
+The sources of a volume with the CA of each node. When cert-manager has renewed its CA, a Secret gets the new one only
+with its own next certificate, so the nodes can have different CAs for weeks.
+*/}}
+{{- define "recoverkv.authorities" -}}
+{{- range $role := list "node" "spare" }}
+{{- range $i := until 9 }}
+- secret:
+    name: {{ include "recoverkv.name" $ }}-{{ $role }}{{ $i }}-tls
+    optional: true
+    items: [{key: ca.crt, path: {{ $role }}{{ $i }}.ca}]
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -40,6 +56,7 @@ projected:
   defaultMode: 0440
   sources:
     - secret: {{- include "recoverkv.adminSecret" . | nindent 8 }}
+    {{- include "recoverkv.authorities" . | trim | nindent 4 }}
     {{- range $i := until 9 }}
     - secret:
         name: {{ include "recoverkv.name" $ }}-{{ $.Role }}{{ $i }}-tls
@@ -51,12 +68,15 @@ projected:
 {{- end }}
 {{- end }}
 
-{{/* The variables by which `recoverkv` finds a certificate. Takes the certificate's name. */}}
+{{/* The variables by which `recoverkv` finds a certificate. Takes the root context and the certificate's name. */}}
 {{- define "recoverkv.tlsVariables" -}}
+{{- $values := (first .).Values -}}
+{{- /* Releases before 0.4.0 take no pattern. */ -}}
+{{- $hasOneCa := or $values.tls.existingSecret (regexMatch `^v?0\.[23]\.` (toString $values.image.tag)) -}}
 - name: RECOVERKV_CACERT
-  value: /tls/authority.pem
+  value: /tls/{{ if $hasOneCa }}authority.pem{{ else }}*.ca{{ end }}
 - name: RECOVERKV_CERT
-  value: /tls/{{ . }}.pem
+  value: /tls/{{ last . }}.pem
 - name: RECOVERKV_KEY
-  value: /tls/{{ . }}.key
+  value: /tls/{{ last . }}.key
 {{- end }}

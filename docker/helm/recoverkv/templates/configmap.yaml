@@ -13,3 +13,7 @@ data:
     {{- include "recoverkv.nodeConf" . | trim | nindent 4 }}
   start.sh: |
     {{- .Files.Get "files/start.sh" | trim | nindent 4 }}
+  {{- if (.Values.archive).restoring }}
+  restore.sh: {{ include "recoverkv.restoreScript" . | quote }}
+  receive.sh: {{ .Files.Get "files/receive.sh" | quote }}
+  {{- end }}

@@ -1,3 +1,4 @@
+{{- if not (.Values.archive).restoring }}
 {{- /* Argo CD runs the hooks of installations and upgrades at every sync, so each is safe to repeat. */}}
 {{- $hooks := "post-install,post-upgrade,post-rollback" }}
 {{- $script := "until recoverkv member list; do sleep 1; done" }}
@@ -9,3 +10,4 @@
 ---
 {{- $script = print (.Files.Get "files/api.sh") "\n" (.Files.Get "files/scale.sh") }}
 {{ include "recoverkv.job" (dict "root" . "name" "scale" "hooks" $hooks "weight" 1 "script" $script "api" true) }}
+{{- end }}

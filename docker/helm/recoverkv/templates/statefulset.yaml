@@ -1,5 +1,9 @@
 {{- define "recoverkv.statefulSet" }}
 {{- $isSpare := eq .Role "spare" }}
+{{- $isRestoring := (.Values.archive).restoring }}
+{{- if and $isRestoring .Release.IsUpgrade }}
+{{- fail "archive.restoring would stop the nodes, so it is only for a new installation" }}
+{{- end }}
 {{- $set := include "recoverkv.setName" . }}
 {{- $name := include "recoverkv.name" . }}
 {{- $tls := include "recoverkv.tls" . }}
@@ -57,7 +61,7 @@ spec:
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- if not $isSpare }}
+      {{- if not (or $isSpare $isRestoring) }}
       initContainers:
         - name: prepare
           {{- include "recoverkv.container" . | nindent 10 }}
@@ -83,7 +87,9 @@ spec:
       containers:
         - name: recoverkv
           {{- include "recoverkv.container" . | nindent 10 }}
-          {{- if $isSpare }}
+          {{- if $isRestoring }}
+          command: [sh, -c, "trap exit TERM; sleep infinity & wait"]
+          {{- else if $isSpare }}
           command: {{- include "recoverkv.script" (.Files.Get "files/spare.sh") | nindent 12 }}
           {{- else }}
           command: [sh, /etc/recoverkv/start.sh]
@@ -104,20 +110,20 @@ spec:
                 secretKeyRef:
                   name: {{ or .Values.sharedSecret.existingSecret (include "recoverkv.generatedSecret" .) | quote }}
                   key: secret
+                  {{- if $isRestoring }}
+                  optional: true
+                  {{- end }}
             # For commands that run with `kubectl exec`.
             - name: RECOVERKV_CONTACT
               value: $(ADDRESS),$(SERVICE)
             {{- if $tls }}
-            {{- include "recoverkv.tlsVariables" "$(NODE)" | nindent 12 }}
+            {{- include "recoverkv.tlsVariables" (list . "$(NODE)") | nindent 12 }}
             {{- end }}
             {{- if (.Values.archive).url }}
-            - {name: RECOVERKV_ARCHIVE_KEY_FILE, value: /archive/keys}
-            {{- with .Values.archive.roleArn }}
-            - {name: AWS_ROLE_ARN, value: {{ . | quote }}}
-            - {name: AWS_WEB_IDENTITY_TOKEN_FILE, value: /archive/token}
-            {{- else }}
-            - {name: AWS_SHARED_CREDENTIALS_FILE, value: /archive/credentials}
+            {{- include "recoverkv.archiveVariables" .Values.archive | nindent 12 }}
             {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
             - {name: recoverkv, containerPort: 4051}
@@ -125,6 +131,10 @@ spec:
             {{- if .Values.etcd.enabled }}
             - {name: etcd, containerPort: 2379}
             {{- end }}
+          {{- if $isRestoring }}
+          readinessProbe:
+            exec: {command: [test, -w, /data]}
+          {{- else }}
           # A node is live while it loads its data or catches up, so it needs no startup probe.
           livenessProbe:
             httpGet: {path: /livez, port: monitoring, scheme: {{ $scheme }}}
@@ -139,6 +149,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
+          {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}
