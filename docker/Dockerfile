@@ -1,6 +1,13 @@
 # The recoverkv program as an image. Build it from the project's root:
 #   docker build -f docker/Dockerfile -t recoverkv .
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+# podman keeps the health check only with --format docker.
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
+# Any Debian or Ubuntu image with the ASP.NET Core 10 runtime.
+ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
+# An image that has the published program in /app, if it should not be built here.
+ARG PROGRAM_IMAGE=build
+
+FROM $SDK_IMAGE AS build
 WORKDIR /src
 # Project files first: packages are restored again only when these change.
 COPY global.json Directory.Build.props Directory.Packages.props .editorconfig ./
@@ -22,10 +29,14 @@ ARG COMMIT=""
 RUN dotnet publish RecoverKV.Host -c Release --use-current-runtime --no-self-contained -p:PublishReadyToRun=true \
   -p:SourceRevisionId="$COMMIT" --no-restore -o /app
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM $PROGRAM_IMAGE AS program
+
+FROM $RUNTIME_IMAGE
+ENV APP_UID=1654
 # For the health check, and to read /status with `docker exec`.
-RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/*
-COPY --from=build /app /app
+RUN command -v curl \
+  || { apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/*; }
+COPY --from=program /app /app
 COPY docker/healthcheck.sh /app/
 COPY docker/node.conf /etc/recoverkv/node.conf
 # A new volume takes its owner from this directory.

@@ -41,7 +41,12 @@ cp packaging/node.conf "$stage/$name/hocon"
 mkdir "$stage/$name/docker"
 cp -R docker/monitoring docker/helm "$stage/$name/docker"
 rm "$stage/$name/docker/monitoring/alerts.test.yaml"
+if glibc=$(grep -aohE 'GLIBC_2\.[0-9]+' "$stage/$name"/bin/{recoverkv,*.so} | sort -uV | tail -n 1); then
+  echo "The program needs glibc ${glibc#GLIBC_} or later, libstdc++ and OpenSSL, and CA certificates for S3." \
+    > "$stage/$name/REQUIREMENTS.txt"
+fi
 # The service's user must be able to read the files, whoever built them and with whatever umask.
+chmod a-x "$stage/$name"/bin/*.*
 chmod -R u=rwX,go=rX "$stage/$name"
 if tar --version | grep -q GNU; then owner=(--owner=0 --group=0 --numeric-owner); else owner=(--uid 0 --gid 0); fi
 tar -C "$stage" "${owner[@]}" -czf "$out/$name.tar.gz" "$name"

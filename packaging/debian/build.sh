@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the Debian package from the contents of the tarball, which it installs in /opt/recoverkv.
+# Builds the Debian package from the contents of the tarball, which it installs in /usr/lib/recoverkv.
 # Usage: packaging/debian/build.sh CONTENTS COMPLETIONS VERSION ARCHITECTURE OUTPUT_DIRECTORY
 set -euo pipefail
 contents=$1 completions=$2 version=$3 architecture=$4 out=$5
@@ -9,15 +9,28 @@ trap 'rm -rf "$root"' EXIT
 umask 022
 chmod 755 "$root"
 
-mkdir -p "$root"/{DEBIAN,opt,usr/bin,usr/share/doc/recoverkv}
-cp -a "$contents" "$root/opt/recoverkv"
-ln -s /opt/recoverkv/bin/recoverkv "$root/usr/bin/"
-ln -s /opt/recoverkv/docs "$root/usr/share/doc/recoverkv/manual"
-install -m 644 "$contents/LICENSE" "$root/usr/share/doc/recoverkv/copyright"
-install -D -m 644 "$contents/recoverkv.service" "$root/lib/systemd/system/recoverkv.service"
+# The project has no address of its own.
+maintainer="${DEBFULLNAME:-RecoverKV contributors} <${DEBEMAIL:-recoverkv@example.invalid}>"
+glibc=$(grep -oP 'glibc \K[0-9.]+' "$contents/REQUIREMENTS.txt")
+doc=$root/usr/share/doc/recoverkv
+
+mkdir -p "$root"/{DEBIAN,usr/bin,usr/lib,lib/systemd/system} "$doc"
+cp -a "$contents" "$root/usr/lib/recoverkv"
+ln -s ../lib/recoverkv/bin/recoverkv "$root/usr/bin/"
+ln -s ../../../lib/recoverkv/docs "$doc/manual"
+{
+  cat "$contents/LICENSE"
+  echo
+  sed '/^The text of the Apache License/,$d' "$contents/THIRD-PARTY-NOTICES.txt"
+  echo "The Apache License 2.0 is in /usr/share/common-licenses/Apache-2.0."
+} > "$doc/copyright"
+printf 'recoverkv (%s) stable; urgency=medium\n\n  * See /usr/lib/recoverkv/CHANGELOG.md.\n\n -- %s  %s\n' \
+  "$version" "$maintainer" "$(date -Ru -r "$contents/CHANGELOG.md")" | gzip -9n > "$doc/changelog.gz"
+sed 's|/opt/recoverkv|/usr/lib/recoverkv|g' "$contents/recoverkv.service" > "$root/lib/systemd/system/recoverkv.service"
 install -D -m 644 "$completions/bash" "$root/usr/share/bash-completion/completions/recoverkv"
 install -D -m 644 "$completions/zsh" "$root/usr/share/zsh/vendor-completions/_recoverkv"
-install -m 755 "$here"/{postinst,prerm} "$root/DEBIAN"
-sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$(du -sk "$root" | cut -f1)/" "$here/control" \
-  > "$root/DEBIAN/control"
+install -m 755 "$here"/{postinst,prerm,postrm} "$root/DEBIAN"
+(cd "$root" && find lib usr -type f -exec md5sum {} + | sort -k 2 > DEBIAN/md5sums)
+sed -e "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$(du -sk "$root" | cut -f1)/" \
+  -e "s/@GLIBC@/$glibc/; /@MAINTAINER@/c Maintainer: $maintainer" "$here/control" > "$root/DEBIAN/control"
 dpkg-deb --root-owner-group -Zgzip --build "$root" "$out/recoverkv_${version}_$architecture.deb" > /dev/null

@@ -21,6 +21,7 @@ start_machine() {
       -o "lowerdir=/$directory,upperdir=$disk/$directory,workdir=$disk/$directory.work"
   done
   inside install "$here"/stand-ins/* /usr/bin
+  inside rm -f /usr/sbin/policy-rc.d
   inside mount -t tmpfs -o mode=700 tmpfs /root
   inside mount -t tmpfs -o mode=755 tmpfs /run
   inside mkdir -p /run/systemd/system

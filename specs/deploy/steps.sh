@@ -1,7 +1,7 @@
 # What the checks have in common.
 
 wait_for() {
-  local end=$((SECONDS + 90))
+  local end=$((SECONDS + ${patience:-90}))
   until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.5; done
 }
 
@@ -13,7 +13,7 @@ check() {
   code=$?
   set -e
   if [ $code -eq 0 ]; then echo "ok - $1"; return; fi
-  tail -n 60 "$work/log" "$work"/machines/*/var/log/recoverkv.log || true
+  tail -n 60 "$work/log" "$work"/{machines/*/var/log/recoverkv,guest*}.log 2> /dev/null || true
   echo "not ok - $1"
   exit 1
 }
