@@ -7,7 +7,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cp -R "$(dirname "$0")"/*/ "$work"
 cd "$work"
-dpkg -s clang zlib1g-dev unzip > /dev/null 2>&1 || { apt-get update -qq && apt-get install -y -qq clang zlib1g-dev unzip; }
+dpkg -s clang zlib1g-dev unzip > /dev/null 2>&1 \
+  || { apt-get update -qq && apt-get install -y -qq clang zlib1g-dev unzip; }
 
 version=$(basename "$packages"/RecoverKV.Server.*.nupkg .nupkg)
 version=${version#RecoverKV.Server.}

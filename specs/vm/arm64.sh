@@ -17,7 +17,7 @@ end() { cat up.log; echo "$1"; busybox poweroff -f; }
 mapfile -t lines < /tour
 ${lines[0]} > up.log 2>&1 < /dev/null &
 up=$!
-until grep -q 'cluster ready' up.log; do sleep 1; kill -0 $up || end "not ok - up"; done
+until grep -qs 'cluster ready' up.log; do sleep 1; kill -0 $up || end "not ok - up"; done
 for line in "${lines[@]:1}"; do
   echo "\$ $line"
   eval "$line" > output < /dev/null

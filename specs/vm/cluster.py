@@ -12,7 +12,8 @@ NODES = ["node1", "node2", "node3"]
 PATIENCE = 600  # Seconds.
 
 # The guest runs only SSH, which saves the time that systemd takes to boot.
-INIT = "/etc/rc.local; mkdir /run/sshd /data; mount -r /dev/vdb /opt; mount /dev/vdc /data; /usr/sbin/sshd -D -oUsePAM=no"
+INIT = ("/etc/rc.local; mkdir /run/sshd /data; mount -r /dev/vdb /opt; mount /dev/vdc /data; "
+        "/usr/sbin/sshd -D -oUsePAM=no")
 
 # The guest's clock counts instructions, so the nodes' timeouts hold however slow the emulation is.
 CLOCK = "-icount", "shift=0"
@@ -94,8 +95,8 @@ class Cluster:
         members = ", ".join(f'"{node}@{address}"' for node, address in zip(NODES, self.addresses))
         self.start(*self.ssh(f"""echo 'recoverkv {{ members = [{members}], {SETTINGS} }}' > /run/node.conf
             for node in {" ".join(NODES)}; do
-              {{ {wrapper} recoverkv node --config /run/node.conf --name $node --data /data/$node; echo exited; }} 2>&1 \\
-                | sed -u "s/^/$node /" &
+              {{ {wrapper} recoverkv node --config /run/node.conf --name $node --data /data/$node; echo exited; }} \\
+                2>&1 | sed -u "s/^/$node /" &
             done; wait"""))
         wait_for("a sequencer", lambda: self.has_logged("SequencerElected| exited$"), 1)
         for node in NODES:

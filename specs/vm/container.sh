@@ -10,7 +10,8 @@ cd "$work"
 mkdir -p files/context
 cp -R "$root/docker" files/context
 cp "$cache/amd64/base.tar" files
-tar -rf files/base.tar -C "$(dirname "$(realpath "$(type -P dotnet)")")" --transform 's|^|./usr/share/dotnet/|' host shared
+tar -rf files/base.tar -C "$(dirname "$(realpath "$(type -P dotnet)")")" \
+  --transform 's|^|./usr/share/dotnet/|' host shared
 tar -cf files/program.tar -C "$published" app
 mkfs.ext4 -q -d files files.img 1G > /dev/null
 tar -xzf "$packages"/*-linux-x64.tar.gz --strip-components=1

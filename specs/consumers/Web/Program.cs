@@ -22,7 +22,8 @@ await using var server = await builder.StartRecoverKvServerAsync($$"""
 builder.Configuration.AddRecoverKv(server.Endpoint, "config/");
 builder.Services.AddRecoverKv(server.Endpoint).AddRecoverKvLocks().AddSqlite<Shop>("Data Source=shop.db");
 builder.Services.AddDataProtection().PersistKeysToRecoverKv();
-builder.Services.AddOpenTelemetry().WithTracing(t => t.AddSource("*").SetSampler<AlwaysOnSampler>().AddProcessor(spans));
+builder.Services.AddOpenTelemetry()
+    .WithTracing(t => t.AddSource("*").SetSampler<AlwaysOnSampler>().AddProcessor(spans));
 builder.Services.AddAkka("shop", akka => akka.WithRecoverKv([server.Endpoint]));
 
 await using var app = builder.Build();
