@@ -86,6 +86,7 @@ internal sealed class SocketTransport : Transport
     /// <inheritdoc/>
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
+        ResolveCache.EndWith(System);
         var host = Config.GetString("hostname") is { Length: > 0 } name ? name : IPAddress.Any.ToString();
         var servers = Bind(await AddressesAsync(host).ConfigureAwait(false), Config.GetInt("port"));
         var listeners = servers.ConvertAll(server => new NodeSockets.Listener(server));

@@ -42,6 +42,7 @@ internal sealed class PoolTransport : Transport
 
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
+        ResolveCache.EndWith(System);
         var listener = new TaskCompletionSource<IAssociationEventListener>();
         _context.AcceptForPool = (connection, peer) => _ = AcceptAsync(listener.Task, connection, peer);
         return Task.FromResult((_local, listener));

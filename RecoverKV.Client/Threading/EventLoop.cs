@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Client.Threading;
@@ -82,17 +83,25 @@ internal sealed class EventLoop
         {
             poller.Wait(timeout);
             lock (_gate) _isSleeping = false;
-            poller.RunReady();
-            lock (_gate) (batch, _posted) = (_posted, batch);
-            foreach (var work in batch) work();
-            batch.Clear();
-            for (var now = Uptime.Now; TakeDueTimer(now) is { } timer;) timer.Work();
+            RunReady(poller, ref batch);
         }
 
         poller.Dispose();
     }
 
+    // A method of its own, so that the waiting thread's stack does not keep the last work alive.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void RunReady(SocketPoller poller, ref List<Action> batch)
+    {
+        poller.RunReady();
+        lock (_gate) (batch, _posted) = (_posted, batch);
+        foreach (var work in batch) work();
+        batch.Clear();
+        for (var now = Uptime.Now; TakeDueTimer(now) is { } timer;) timer.Work();
+    }
+
     /// <summary>How long the thread may wait for its sockets, or null if it must end.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private TimeSpan? TimeToSleep(SocketPoller poller)
     {
         lock (_gate)

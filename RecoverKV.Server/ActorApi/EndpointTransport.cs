@@ -28,6 +28,7 @@ internal sealed class EndpointTransport : Transport
     /// <inheritdoc/>
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
+        ResolveCache.EndWith(System);
         _connections.Open(Strands.Of(System));
         return Task.FromResult((_connections.Address, _connections.Listener));
     }

@@ -23,15 +23,11 @@ internal static class Clusters
         // The first ones load the code.
         foreach (var clusters in new[] { 2, count })
         {
-            for (var i = 0; i < clusters; i++) await UseClusterAsync(hasSpace: i % 10 == 0);
+            await UseClustersAsync(clusters);
             for (var clock = Stopwatch.StartNew(); OtherThreads().Any() && clock.Elapsed.TotalSeconds < 40;)
                 await Task.Delay(500);
-            // Before the collection, whose finalizers would close what a node has left open.
             var handles = Directory.GetFileSystemEntries("/proc/self/fd")
                 .Count(fd => new FileInfo(fd).LinkTarget?.EndsWith(".dll", StringComparison.Ordinal) is false);
-            // A timer that has not fired yet may still refer to a node.
-            for (var i = 0; i < 90 && Nodes.Exists(node => node.IsAlive); i++, await Task.Delay(1000)) GC.Collect();
-            Console.WriteLine($"nodes {Nodes.Count(node => node.IsAlive)}");
             Console.WriteLine($"left {GC.GetTotalMemory(true)} {handles} {string.Join(',', OtherThreads())}");
         }
 
@@ -55,6 +51,16 @@ internal static class Clusters
         }
 
         Console.WriteLine($"provider {raw.GetNativeLibraryName()}");
+    }
+
+    // Another cluster keeps the shared threads alive, as the next test of a suite does.
+    private static async Task UseClustersAsync(int count)
+    {
+        await using var other = await RecoverKvTestCluster.StartAsync(nodes: 2);
+        for (var i = 0; i < count; i++) await UseClusterAsync(hasSpace: i % 10 == 0);
+        // A timer that has not fired yet may still refer to a node.
+        for (var i = 0; i < 90 && Nodes.Exists(node => node.IsAlive); i++, await Task.Delay(1000)) GC.Collect();
+        Console.WriteLine($"nodes {Nodes.Count(node => node.IsAlive)}");
     }
 
     private static async Task UseClusterAsync(bool hasSpace)
