@@ -16,14 +16,16 @@ internal sealed partial class CommandsPage
         This page lists every command of `recoverkv` and its options. `recoverkv help COMMAND` adds the arguments,
         details and examples. [Command line](../use/cli.md) describes exit codes, formats and environment variables.
 
-        Options that several commands have are described once, under [Connection options](#connection-options) and
-        [Shared options](#shared-options). A command's entry names them after "Shared". The options of an entry such as
-        `recoverkv lease COMMAND` apply to all its subcommands.
+        An entry names its [shared options](#shared-options) after "Shared", including the groups
+        [connection](#connection-options), [archive](#archive-options) and [new space](#new-space-options). The options
+        of an entry such as `lease COMMAND` apply to all its subcommands.
         """;
 
     private readonly Command _root;
     private readonly List<HelpRow> _connection;
     private readonly List<HelpRow> _shared;
+    private readonly List<HelpRow> _archive;
+    private readonly List<HelpRow> _newSpace;
 
     public CommandsPage(Command root)
     {
@@ -38,6 +40,8 @@ internal sealed partial class CommandsPage
                 .ExceptBy(_connection.Select(row => row.Name), row => row.Name)
                 .OrderBy(row => rows.IndexOf(row)),
         ];
+        _archive = GroupOf("archive", "list");
+        _newSpace = GroupOf("space", "create");
     }
 
     public string Generate()
@@ -47,7 +51,9 @@ internal sealed partial class CommandsPage
             Introduction,
             .. HelpTopics.Groups.SelectMany(group => group.Commands.SelectMany(SectionOf).Prepend($"## {group.Title}")),
             "## Connection options", ListOf(_connection),
-            "## Shared options", ListOf(_shared),
+            "## Archive options", ListOf(_archive),
+            "## New space options", ListOf(_newSpace),
+            "## Shared options", ListOf([.. _shared.Except(_archive).Except(_newSpace)]),
         ];
         return string.Join("\n\n", blocks).ReplaceLineEndings("\n") + "\n";
     }
@@ -57,6 +63,11 @@ internal sealed partial class CommandsPage
         command.Subcommands.Count == 0 ? [command] : command.Subcommands.Where(c => !c.Hidden).SelectMany(LeavesOf);
 
     private Command Named(string name) => _root.Subcommands.Single(command => command.Name == name);
+
+    /// <summary>The shared options of a subcommand, which other commands take as a whole.</summary>
+    private List<HelpRow> GroupOf(string parent, string name) =>
+        OptionsOf(Named(parent).Subcommands.Single(command => command.Name == name))
+            .FindAll(row => row.Name != "--json" && _shared.Contains(row));
 
     private IEnumerable<string> SectionOf(string name)
     {
@@ -70,17 +81,23 @@ internal sealed partial class CommandsPage
     private string EntryOf(Command command, List<HelpRow> options)
     {
         var own = options.Except(_connection).Except(_shared).ToList();
-        var shared = NamesOf(options.Intersect(_shared));
+        var shared = options.Intersect(_shared).Select(row => SharedNameOf(row, options)).Distinct().ToList();
         var missing = NamesOf(_connection).Except(NamesOf(options)).ToList();
         if (missing.Count == 0) shared.Insert(0, "connection");
         else if (missing.Count <= 2) shared.Insert(0, $"connection (except {string.Join(", ", missing)})");
         else shared.AddRange(NamesOf(options.Intersect(_connection)));
 
+        var usage = CommonUsage().Replace(BlockOf(command, "Usage").Trim(), "");
         var note = shared.Count == 0 ? "" : $" Shared: {string.Join(", ", shared)}.";
-        return $"**`{BlockOf(command, "Usage").Trim()}`**\n\n"
+        return $"**`{usage}`**\n\n"
             + Wrap($"{Markdown(command.Description!)}.{note}", "")
             + (own.Count == 0 ? "" : $"\n\n{ListOf(own)}");
     }
+
+    private string SharedNameOf(HelpRow row, List<HelpRow> options) =>
+        _archive.Contains(row) && _archive.TrueForAll(options.Contains) ? "archive"
+        : _newSpace.Contains(row) && _newSpace.TrueForAll(options.Contains) ? "new space"
+        : $"`{row.Name}`";
 
     private static List<string> NamesOf(IEnumerable<HelpRow> rows) => [.. rows.Select(row => $"`{row.Name}`")];
 
@@ -89,7 +106,15 @@ internal sealed partial class CommandsPage
         : LeavesOf(parent).Select(OptionsOf).Aggregate((common, next) => common.FindAll(next.Contains));
 
     private static List<HelpRow> OptionsOf(Command command) =>
-        [.. RowsOf(command, "Options"), .. RowsOf(command, "Connection options")];
+        [.. RowsOf(command, "Options").Select(Generalized), .. RowsOf(command, "Connection options")];
+
+    // The help of these options differs only in the arguments that it names.
+    private static HelpRow Generalized(HelpRow row) => row.Name switch
+    {
+        "--hex" => row with { Text = "Use hexadecimal for the keys and values that are given or printed." },
+        "--base64" => row with { Text = "Like --hex, with base64." },
+        _ => row,
+    };
 
     private static List<HelpRow> RowsOf(Command command, string heading) =>
     [
@@ -110,6 +135,9 @@ internal sealed partial class CommandsPage
 
     private static string Wrap(string text, string indent) =>
         string.Join($"\n{indent}", Line().Matches(text).Select(line => line.Value));
+
+    [GeneratedRegex(@"^recoverkv | \[OPTIONS\]")]
+    private static partial Regex CommonUsage();
 
     // A label, then the lines of its description. After a long label, the description starts on the next line.
     [GeneratedRegex(@"^  (?<label>(-\w, )?(?<name>--[\w-]+).*?)(( {2,}|\n {3,})(?<text>.+))+", RegexOptions.Multiline)]
