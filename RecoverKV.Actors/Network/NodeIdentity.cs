@@ -1,11 +1,12 @@
+using Google.Protobuf;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Schema;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Network;
 
 /// <summary>What a node says about itself to a peer that knows only its address (message <c>NodeIdentity</c> of
-/// recoverkv.proto).</summary>
+/// peer.proto).</summary>
 /// <param name="Member">Its name and the address at which the others reach it.</param>
 /// <param name="Cluster">The id of its cluster; empty while it has no view.</param>
 /// <param name="Standing">What it is in its own view.</param>
@@ -33,10 +34,10 @@ internal sealed record NodeIdentity(
     {
         try
         {
-            var m = new WireMessage(encoded);
-            if (Member.Parse(m.String(1)) is not { } member) return null;
-            return new NodeIdentity(
-                member, Cluster: m.Id(2), m.Enum<NodeStanding>(3), IsSequencer: m.Bool(4), IsInPool: m.Bool(5));
+            var m = Schema.Peer.NodeIdentity.Parser.Parse(encoded);
+            return Member.Parse(m.Node) is { } member && Enum.IsDefined((NodeStanding)m.Standing)
+                ? new NodeIdentity(member, m.Cluster.ToId(), (NodeStanding)m.Standing, m.IsSequencer, m.IsInPool)
+                : null;
         }
         catch (FormatException)
         {
@@ -44,14 +45,12 @@ internal sealed record NodeIdentity(
         }
     }
 
-    public byte[] Encode()
+    public byte[] Encode() => new Schema.Peer.NodeIdentity
     {
-        var writer = new WireWriter();
-        writer.String(1, Member.ToString());
-        writer.Id(2, Cluster);
-        writer.Int(3, (long)Standing);
-        writer.Bool(4, IsSequencer);
-        writer.Bool(5, IsInPool);
-        return writer.ToArray();
-    }
+        Node = Member.ToString(),
+        Cluster = Protobuf.OptionalId(Cluster),
+        Standing = (int)Standing,
+        IsSequencer = IsSequencer,
+        IsInPool = IsInPool,
+    }.ToByteArray();
 }

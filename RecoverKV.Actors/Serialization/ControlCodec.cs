@@ -1,7 +1,8 @@
 using System.Runtime.Serialization;
+using Google.Protobuf;
 using Hyperion;
 using RecoverKV.Actors.Protocol;
-using RecoverKV.Client.Contracts;
+using RecoverKV.Actors.Schema;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -80,16 +81,11 @@ public static class ControlCodec
     {
         public byte[] Encoded { get; set; } = [];
 
-        public static ViewForm Of(View view)
-        {
-            var writer = new WireWriter(512);
-            WireTypes.Write(writer, view);
-            return new ViewForm { Encoded = writer.ToArray() };
-        }
+        public static ViewForm Of(View view) => new() { Encoded = ViewCodec.ToProto(view).ToByteArray() };
 
         // An empty surrogate takes only three bytes of input, but would allocate a view many times that size.
         public View ToView() => Encoded is { Length: > 0 } bytes
-            ? WireTypes.ReadView(bytes)
+            ? ViewCodec.FromProto(Schema.Disk.View.Parser.Parse(bytes))
             : throw new FormatException("A view is empty.");
     }
 

@@ -1,8 +1,11 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Schema;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Wire;
+using Disk = RecoverKV.Actors.Schema.Disk;
 
 namespace RecoverKV.Actors.Serialization;
 
@@ -30,26 +33,14 @@ public static class FactCodec
     {
         var writer = WireTypes.Writer();
         writer.Fixed32(1, 0);
-        switch (fact)
+        if (fact is EntriesAppended appended)
         {
-            case EntriesAppended appended:
-                writer.Int(2, appended.Committed.Value);
-                WireTypes.Write(writer, 3, appended.Batch);
-                break;
-            case Promised promised:
-                writer.Int(2, promised.Epoch.Value);
-                writer.String(3, promised.Candidate.Name);
-                break;
-            case ViewAccepted accepted:
-                WireTypes.Write(writer, 2, accepted.View);
-                foreach (var range in accepted.Dropped) WireTypes.Write(writer, 3, range);
-                writer.Int(4, accepted.Committed.Value);
-                break;
-            case OrphansDropped dropped:
-                foreach (var range in dropped.Dropped) WireTypes.Write(writer, 2, range);
-                break;
-            default:
-                throw new ArgumentException($"{fact.GetType().Name} is not a journal event.", nameof(fact));
+            writer.Int(Disk.EntriesAppended.CommittedFieldNumber, appended.Committed.Value);
+            WireTypes.Write(writer, Disk.EntriesAppended.BatchFieldNumber, appended.Batch);
+        }
+        else
+        {
+            writer.Raw(ToProto(fact).ToByteArray());
         }
 
         var bytes = writer.Written.ToArray();
@@ -67,17 +58,15 @@ public static class FactCodec
 
         try
         {
-            var m = new WireMessage(bytes.AsMemory(ChecksumField));
             return manifest switch
             {
-                "E" when !m.Has(3) => throw Missing("batch"),
-                "E" => new EntriesAppended(WireTypes.ReadBatch(m.Bytes(3)), Committed: new Uid(m.Int(2))),
-                "P" => new Promised(new Epoch(m.Int(2)), Candidate: new NodeId(m.String(3))),
-                "V" when !m.Has(2) => throw Missing("view"),
-                "V" => new ViewAccepted(
-                    WireTypes.ReadView(m.Bytes(2)), Dropped: m.Messages(3, WireTypes.ReadRange),
-                    Committed: new Uid(m.Int(4))),
-                "O" => new OrphansDropped(m.Messages(2, WireTypes.ReadRange)),
+                "E" => ReadEntries(new WireMessage(bytes)),
+                "P" when Disk.Promised.Parser.Parse(bytes) is var m =>
+                    new Promised(new Epoch(m.Epoch), new NodeId(m.Candidate)),
+                "V" when Disk.ViewAccepted.Parser.Parse(bytes) is var m => new ViewAccepted(
+                    ViewCodec.FromProto(m.View ?? throw Missing("view")), m.Dropped.Map(FromProto),
+                    new Uid(m.Committed)),
+                "O" => new OrphansDropped(Disk.OrphansDropped.Parser.Parse(bytes).Dropped.Map(FromProto)),
                 _ => throw new FormatException($"A journal event has the unknown kind '{manifest}'."),
             };
         }
@@ -87,6 +76,29 @@ public static class FactCodec
             throw new UnknownFormatException(e.Message);
         }
     }
+
+    private static EntriesAppended ReadEntries(in WireMessage m) => m.Has(Disk.EntriesAppended.BatchFieldNumber)
+        ? new EntriesAppended(
+            WireTypes.ReadBatch(m.Bytes(Disk.EntriesAppended.BatchFieldNumber)),
+            new Uid(m.Int(Disk.EntriesAppended.CommittedFieldNumber)))
+        : throw Missing("batch");
+
+    private static IMessage ToProto(Fact fact) => fact switch
+    {
+        Promised f => new Disk.Promised { Epoch = f.Epoch.Value, Candidate = f.Candidate.Name ?? "" },
+        ViewAccepted f => new Disk.ViewAccepted
+        {
+            View = ViewCodec.ToProto(f.View),
+            Dropped = { f.Dropped.Select(ToProto) },
+            Committed = f.Committed.Value,
+        },
+        OrphansDropped f => new Disk.OrphansDropped { Dropped = { f.Dropped.Select(ToProto) } },
+        _ => throw new ArgumentException($"{fact.GetType().Name} is not a journal event.", nameof(fact)),
+    };
+
+    private static Disk.UidRange ToProto(UidRange r) => new() { First = r.First.Value, Last = r.Last.Value };
+
+    private static UidRange FromProto(Disk.UidRange m) => new(new Uid(m.First), new Uid(m.Last));
 
     private static uint Checksum(byte[] bytes) => Crc32.HashToUInt32(bytes.AsSpan(ChecksumField));
 

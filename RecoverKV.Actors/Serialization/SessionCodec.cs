@@ -13,7 +13,7 @@ internal static class SessionCodec
     public static byte[] Encode(WriteAnswer[] answers) => WritesCodec.Encode(new WriteReplies(answers)).ToArray();
 
     /// <exception cref="FormatException">The bytes are malformed.</exception>
-    public static WriteAnswer[] Decode(byte[] bytes) => [.. WritesCodec.DecodeReplies(bytes).Answers];
+    public static WriteAnswer[] Decode(ReadOnlyMemory<byte> bytes) => [.. WritesCodec.DecodeReplies(bytes).Answers];
 
     /// <summary>
     /// Computes a session's checksum. An owner of 0 is left out, so that the result matches that of older formats,

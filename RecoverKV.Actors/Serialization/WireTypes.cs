@@ -1,13 +1,11 @@
-using System.Text;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Wire;
 
 namespace RecoverKV.Actors.Serialization;
 
 /// <summary>
-/// Encodes and decodes the types that are nested in journal events and peer messages (the first messages of
-/// journal.proto and peer.proto). Each Write or Read method handles one nested message.
+/// Encodes and decodes the batch of journal.proto and the header of peer.proto. They are written by hand for the reason
+/// that <see cref="WritePathCodec"/> gives.
 /// </summary>
 internal static class WireTypes
 {
@@ -54,20 +52,6 @@ internal static class WireTypes
         return new Batch(new Epoch(epoch), new Uid(first), requests);
     }
 
-    public static void Write(WireWriter writer, int field, MemberId member)
-    {
-        var mark = writer.Begin(field);
-        writer.String(1, member.Node.Name);
-        writer.AlwaysId(2, member.Incarnation);
-        writer.End(mark);
-    }
-
-    public static MemberId ReadMember(ReadOnlyMemory<byte> encoded)
-    {
-        var m = new WireMessage(encoded);
-        return new MemberId(new NodeId(m.String(1)), m.Id(2));
-    }
-
     /// <summary>
     /// A header starts with the fields of a member, so builds that predate headers can still read the sender.
     /// </summary>
@@ -106,87 +90,5 @@ internal static class WireTypes
 
         return new Header(
             new MemberId(new NodeId(from), incarnation), new NodeId(to), cluster, (ulong)settings, version);
-    }
-
-    public static void Write(WireWriter writer, int field, Setting setting)
-    {
-        var mark = writer.Begin(field);
-        writer.String(1, setting.Name);
-        writer.String(2, setting.Value);
-        writer.End(mark);
-    }
-
-    public static Setting ReadSetting(ReadOnlyMemory<byte> encoded)
-    {
-        var m = new WireMessage(encoded);
-        return new Setting(Name: m.String(1), Value: m.String(2));
-    }
-
-    public static void Write(WireWriter writer, int field, UidRange range)
-    {
-        var mark = writer.Begin(field);
-        writer.Int(1, range.First.Value);
-        writer.Int(2, range.Last.Value);
-        writer.End(mark);
-    }
-
-    public static UidRange ReadRange(ReadOnlyMemory<byte> encoded)
-    {
-        var m = new WireMessage(encoded);
-        return new UidRange(First: new Uid(m.Int(1)), Last: new Uid(m.Int(2)));
-    }
-
-    public static void Write(WireWriter writer, int field, View view)
-    {
-        var mark = writer.Begin(field);
-        Write(writer, view);
-        writer.End(mark);
-    }
-
-    public static void Write(WireWriter writer, View view)
-    {
-        writer.Int(1, view.Epoch.Value);
-        writer.String(2, view.Sequencer.Name);
-        foreach (var member in view.Members) Write(writer, 3, member);
-        foreach (var node in view.InSync) writer.AlwaysBytes(4, Encoding.UTF8.GetBytes(node.Name));
-        writer.Int(5, view.FirstUid.Value);
-        foreach (var tenure in view.History)
-        {
-            var inner = writer.Begin(6);
-            writer.Int(1, tenure.Epoch.Value);
-            writer.Int(2, tenure.FirstUid.Value);
-            writer.End(inner);
-        }
-
-        writer.Id(7, view.Cluster);
-        writer.Int(8, view.Lease.Ticks);
-        writer.Int(9, view.FrameSize);
-        writer.Int(10, view.TrimmedAt.Value);
-        if (view.Roster is { } roster) RosterCodec.Write(writer, 11, roster);
-    }
-
-    public static View ReadView(ReadOnlyMemory<byte> encoded)
-    {
-        var m = new WireMessage(encoded);
-        return new View
-        {
-            Epoch = new Epoch(m.Int(1)),
-            Sequencer = new NodeId(m.String(2)),
-            Members = m.Messages(3, ReadMember, ClientLimits.Nodes),
-            InSync = [.. m.Strings(4, ClientLimits.Nodes).Select(name => new NodeId(name))],
-            FirstUid = new Uid(m.Int(5)),
-            History = m.Messages(6, ReadTenure),
-            Cluster = m.Id(7),
-            Lease = new TimeSpan(m.Int(8)),
-            FrameSize = m.Int32(9),
-            TrimmedAt = new Epoch(m.Int(10)),
-            Roster = m.Has(11) ? RosterCodec.Read(m.Bytes(11)) : null,
-        };
-    }
-
-    private static Tenure ReadTenure(ReadOnlyMemory<byte> encoded)
-    {
-        var m = new WireMessage(encoded);
-        return new Tenure(new Epoch(m.Int(1)), FirstUid: new Uid(m.Int(2)));
     }
 }

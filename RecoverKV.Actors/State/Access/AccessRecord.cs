@@ -1,7 +1,9 @@
 using System.IO.Hashing;
+using Google.Protobuf;
+using RecoverKV.Actors.Schema;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Client.Wire;
+using Peer = RecoverKV.Actors.Schema.Peer;
 
 namespace RecoverKV.Actors.State;
 
@@ -20,47 +22,45 @@ internal readonly record struct AccessRecord(long Id, ReadOnlyMemory<byte> Bytes
     public ulong Digest => XxHash3.HashToUInt64(Bytes.Span, Id);
 
     /// <summary>Whether it is a user whose password comes from etcd.</summary>
-    public bool HasBcryptHash => BcryptHash.IsValid(new WireMessage(Bytes).Bytes(3).Span);
+    public bool HasBcryptHash => BcryptHash.IsValid(Peer.AccessEntry.Parser.Parse(Bytes).Hash.Span);
 
     /// <summary>Encodes an entry.</summary>
     public static AccessRecord Of(AccessEntry entry)
     {
-        var writer = new WireWriter();
-        switch (entry)
+        Peer.AccessEntry m = entry switch
         {
-            case AccessSwitch(var isEnabled, var revision):
-                writer.Bool(7, isEnabled);
-                writer.Int(8, revision);
-                break;
-            case UserEntry user:
-                writer.Int(1, User);
-                writer.String(2, user.Name);
-                writer.Bytes(3, user.Hash.Span);
-                writer.Int(4, user.Login);
-                foreach (var role in user.Roles) writer.String(5, role);
-                break;
-            case RoleEntry role:
-                writer.Int(1, Role);
-                writer.String(2, role.Name);
-                foreach (var permission in role.Permissions) AccessCodec.Write(writer, 6, permission);
-                break;
-        }
-
-        return new AccessRecord(entry.Id, writer.ToArray());
+            AccessSwitch(var isEnabled, var revision) => new() { IsEnabled = isEnabled, Revision = revision },
+            UserEntry user => new()
+            {
+                Kind = User,
+                Name = user.Name,
+                Hash = Protobuf.Wrap(user.Hash),
+                Login = user.Login,
+                Roles = { user.Roles },
+            },
+            RoleEntry role => new()
+            {
+                Kind = Role,
+                Name = role.Name,
+                Permissions = { role.Permissions.Select(p => Protobuf.Wrap(AccessCodec.Encode(p).Memory)) },
+            },
+            _ => throw new ArgumentException($"{entry.GetType().Name} has no format.", nameof(entry)),
+        };
+        return new AccessRecord(entry.Id, m.ToByteArray());
     }
 
-    /// <summary>Its entry, which refers to <see cref="Bytes"/>.</summary>
+    /// <summary>Its entry.</summary>
     /// <exception cref="FormatException">The record is malformed.</exception>
     public AccessEntry Decode()
     {
-        var m = new WireMessage(Bytes);
-        var hash = m.Bytes(3);
-        return m.Int(1) switch
+        var m = Peer.AccessEntry.Parser.Parse(Bytes);
+        var hash = m.Hash.Memory;
+        return m.Kind switch
         {
-            Switch => new AccessSwitch(IsEnabled: m.Bool(7), Revision: m.Int(8)),
+            Switch => new AccessSwitch(m.IsEnabled, m.Revision),
             User when hash.IsEmpty || PasswordHash.IsValid(hash.Span) || BcryptHash.IsValid(hash.Span) =>
-                new UserEntry(Id, Name: m.String(2), hash, Login: m.Int(4), Roles: m.Strings(5)),
-            Role => new RoleEntry(Id, m.String(2), m.Messages(6, AccessCodec.DecodePermission)),
+                new UserEntry(Id, m.Name, hash, m.Login, [.. m.Roles]),
+            Role => new RoleEntry(Id, m.Name, m.Permissions.Map(p => AccessCodec.DecodePermission(p.Memory))),
             _ => throw new FormatException($"record {Id} of the users and roles is malformed"),
         };
     }

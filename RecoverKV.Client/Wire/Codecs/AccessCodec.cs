@@ -30,13 +30,16 @@ internal static class AccessCodec
         };
     }
 
-    internal static void Write(WireWriter writer, int field, Permission permission)
+    internal static WireWriter Encode(Permission permission)
     {
-        var mark = writer.Begin(field);
+        var writer = new WireWriter(32);
         writer.Int(1, (long)permission.Type);
         RangesCodec.Write(writer, 2, permission.Range);
-        writer.End(mark);
+        return writer;
     }
+
+    private static void Write(WireWriter writer, int field, Permission permission) =>
+        writer.AlwaysBytes(field, Encode(permission).Written);
 
     internal static Permission DecodePermission(ReadOnlyMemory<byte> encoded)
     {

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Schema;
 using RecoverKV.Actors.Serialization;
-using RecoverKV.Client.Contracts;
+using ArchivedRoster = RecoverKV.Actors.Schema.Disk.ArchivedRoster;
 
 namespace RecoverKV.Server.Archive.Format;
 
@@ -27,14 +28,11 @@ internal sealed partial class Membership
 {
     public static Membership Of(int frameSize, Roster? roster)
     {
-        var writer = new WireWriter(256);
-        if (roster is not null) RosterCodec.Write(writer, 1, roster with { BasedOn = Epoch.Zero, Previous = [] });
-        return new Membership { FrameSize = frameSize, Roster = ByteString.CopyFrom(writer.Written.ToArray()) };
+        var m = new ArchivedRoster();
+        if (roster is not null) m.Roster = ViewCodec.ToProto(roster with { BasedOn = Epoch.Zero, Previous = [] });
+        return new Membership { FrameSize = frameSize, Roster = m.ToByteString() };
     }
 
-    public Roster? ReadRoster()
-    {
-        var reader = new WireReader(Roster.Memory);
-        return reader.Next() == 1 ? RosterCodec.Read(reader.Bytes()) : null;
-    }
+    public Roster? ReadRoster() =>
+        ArchivedRoster.Parser.Parse(Roster.Memory).Roster is { } roster ? ViewCodec.FromProto(roster) : null;
 }

@@ -5,12 +5,12 @@ using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
-using Journal = RecoverKV.Schema.Journal;
-using Peer = RecoverKV.Schema.Peer;
+using Journal = RecoverKV.Actors.Schema.Disk;
+using Peer = RecoverKV.Actors.Schema.Peer;
 
 namespace RecoverKV.Specs.Serialization;
 
-/// <summary>The codecs are written by hand; what they write is, byte for byte, what protoc's code writes.</summary>
+/// <summary>The hand-written codecs and the mappings put each value into its field of the schema.</summary>
 public class SchemaSpec
 {
     public static TheoryData<Type> Facts => Generators.TypesOf<Fact>();

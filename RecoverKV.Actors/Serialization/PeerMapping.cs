@@ -1,0 +1,159 @@
+using Google.Protobuf;
+using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Schema;
+using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+using Peer = RecoverKV.Actors.Schema.Peer;
+
+namespace RecoverKV.Actors.Serialization;
+
+/// <summary>Maps peer messages, without their headers, to and from the messages of peer.proto.</summary>
+internal static class PeerMapping
+{
+    private const int MaxSettings = 64;
+
+    public static IMessage ToProto(PeerMessage message) => message switch
+    {
+        Heartbeat m => new Peer.Heartbeat
+        {
+            Epoch = m.Epoch.Value,
+            Round = m.Round,
+            Committed = m.Committed.Value,
+            LeaseRun = m.LeaseRun,
+            LeaseFrom = m.LeaseFrom.Ticks,
+            AgreedAt = m.Agreed.At.Value,
+            AgreedDigest = (long)m.Agreed.Digest,
+            AgreedRound = m.Agreed.Round,
+            AgreedSlice = (long)m.Agreed.Slice,
+            Slice = m.Slice is { } s ? new() { From = Protobuf.Wrap(s.From), To = Protobuf.Wrap(s.To) } : null,
+            Version = m.Version,
+            WantsSurvey = m.WantsSurvey,
+            Exclusion = (int)m.Exclusion,
+            OffersShortLease = m.OffersShortLease,
+            Rest = m.Rest.Ticks,
+        },
+        HeartbeatAck m => new Peer.HeartbeatAck
+        {
+            Epoch = m.Epoch.Value,
+            Round = m.Round,
+            Run = m.Run,
+            Clock = m.Clock.Ticks,
+            Contiguous = m.Contiguous.Value,
+            Highest = m.Highest.Value,
+            CutOff = m.CutOff,
+            TicksLate = m.TicksLate,
+            Lacks = (int)m.Lacks,
+            MarkAt = m.Mark.At.Value,
+            MarkDigest = (long)m.Mark.Digest,
+            MarkRound = m.Mark.Round,
+            MarkSlice = (long)m.Mark.Slice,
+            Version = m.Version,
+            LeadCost = m.LeadCost.Ticks,
+            UsesShortLease = m.UsesShortLease,
+            MayRest = m.MayRest,
+        },
+        ReadIndexRequest m => new Peer.ReadIndexRequest
+        {
+            Epoch = m.Epoch.Value,
+            Run = m.Run,
+            Number = m.Number,
+            Clock = m.Clock.Ticks,
+            Lease = m.Lease.Ticks,
+        },
+        ReadIndexReply m => new Peer.ReadIndexReply
+        {
+            Epoch = m.Epoch.Value,
+            Run = m.Run,
+            Number = m.Number,
+            Index = m.Index.Value,
+            Clock = m.Clock.Ticks,
+            Lease = m.Lease.Ticks,
+        },
+        Probe m => new Peer.Probe { Epoch = m.Epoch.Value, Number = m.Number, Clock = m.Clock.Ticks },
+        ProbeReply m => new Peer.ProbeReply
+        {
+            Epoch = m.Epoch.Value,
+            Number = m.Number,
+            Clock = m.Clock.Ticks,
+            Sync = m.Sync.Ticks,
+            Pause = m.Pause.Ticks,
+        },
+        Fetch m => new Peer.Fetch
+        {
+            Epoch = m.Epoch.Value,
+            Id = m.Id,
+            First = m.Range.First.Value,
+            Last = m.Range.Last.Value,
+        },
+        Compacted m => new Peer.Compacted { Epoch = m.Epoch.Value, Id = m.Id, Checkpoint = m.Checkpoint.Value },
+        FetchState m => new Peer.FetchState
+        {
+            Epoch = m.Epoch.Value,
+            Id = m.Id,
+            At = m.At.Value,
+            After = m.After is { } after ? StateCodec.ToProto(after) : null,
+        },
+        StatePage m => new Peer.StatePage
+        {
+            Epoch = m.Epoch.Value,
+            Id = m.Id,
+            Chunk = m.Chunk is { } chunk ? StateCodec.ToProto(chunk) : null,
+        },
+        Hello m => new Peer.Hello
+        {
+            Settings = { m.Settings.Select(s => new Peer.Setting { Name = s.Name, Value = s.Value }) },
+        },
+        _ => new Peer.Control { Message = Protobuf.Wrap(ControlCodec.Encode(message)) },
+    };
+
+    public static PeerMessage Read(string manifest, ReadOnlyMemory<byte> body) => manifest switch
+    {
+        "H" when Peer.Heartbeat.Parser.Parse(body) is var m => new Heartbeat(
+            new Epoch(m.Epoch), m.Round, new Uid(m.Committed), m.LeaseRun, new TimeSpan(m.LeaseFrom),
+            new DataMark(new Uid(m.AgreedAt), (ulong)m.AgreedDigest, m.AgreedRound, (ulong)m.AgreedSlice),
+            m.Slice is { } slice ? new StateSlice(slice.From.Memory, slice.To.Memory) : null)
+        {
+            Version = m.Version,
+            WantsSurvey = m.WantsSurvey,
+            Exclusion = (Exclusion)m.Exclusion,
+            OffersShortLease = m.OffersShortLease,
+            Rest = new TimeSpan(m.Rest),
+        },
+        "h" when Peer.HeartbeatAck.Parser.Parse(body) is var m => new HeartbeatAck(
+            new Epoch(m.Epoch), m.Round, m.Run, new TimeSpan(m.Clock), new Uid(m.Contiguous), new Uid(m.Highest),
+            m.CutOff, m.TicksLate, (Lack)m.Lacks & (Lack.Memory | Lack.Disk),
+            new DataMark(new Uid(m.MarkAt), (ulong)m.MarkDigest, m.MarkRound, (ulong)m.MarkSlice), m.Version)
+        {
+            LeadCost = new TimeSpan(m.LeadCost),
+            UsesShortLease = m.UsesShortLease,
+            MayRest = m.MayRest,
+        },
+        "R" when Peer.ReadIndexRequest.Parser.Parse(body) is var m =>
+            new ReadIndexRequest(new Epoch(m.Epoch), m.Run, m.Number) { Clock = new(m.Clock), Lease = new(m.Lease) },
+        "r" when Peer.ReadIndexReply.Parser.Parse(body) is var m =>
+            new ReadIndexReply(new Epoch(m.Epoch), m.Run, m.Number, new Uid(m.Index))
+            {
+                Clock = new TimeSpan(m.Clock),
+                Lease = new TimeSpan(m.Lease),
+            },
+        "P" when Peer.Probe.Parser.Parse(body) is var m =>
+            new Probe(new Epoch(m.Epoch), m.Number) { Clock = new TimeSpan(m.Clock) },
+        "p" when Peer.ProbeReply.Parser.Parse(body) is var m => new ProbeReply(new Epoch(m.Epoch), m.Number)
+        {
+            Clock = new TimeSpan(m.Clock),
+            Sync = new TimeSpan(m.Sync),
+            Pause = new TimeSpan(m.Pause),
+        },
+        "F" when Peer.Fetch.Parser.Parse(body) is var m =>
+            new Fetch(new Epoch(m.Epoch), m.Id, new UidRange(new Uid(m.First), new Uid(m.Last))),
+        "K" when Peer.Compacted.Parser.Parse(body) is var m =>
+            new Compacted(new Epoch(m.Epoch), m.Id, new Uid(m.Checkpoint)),
+        "S" when Peer.FetchState.Parser.Parse(body) is var m => new FetchState(
+            new Epoch(m.Epoch), m.Id, new Uid(m.At), m.After is { } after ? StateCodec.FromProto(after) : null),
+        "s" when Peer.StatePage.Parser.Parse(body) is var m =>
+            new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null),
+        "I" => new Hello(Peer.Hello.Parser.Parse(body).Settings.Map(s => new Setting(s.Name, s.Value), MaxSettings)),
+        "c" => ControlCodec.Decode(Peer.Control.Parser.Parse(body).Message.Memory),
+        _ => throw new FormatException($"A peer message has the unknown kind '{manifest}'."),
+    };
+}
