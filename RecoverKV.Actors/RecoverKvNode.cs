@@ -17,17 +17,11 @@ using RecoverKV.Actors.Replica;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Storage.Disk;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors;
-
-/// <summary>A node could not start, or had to stop: one clear line for the operator.</summary>
-public class NodeFailedException : Exception
-{
-    /// <summary>With a message of one line.</summary>
-    public NodeFailedException(string message, Exception? inner = null) : base(message, inner) { }
-}
 
 /// <summary>Why a node ended.</summary>
 public enum NodeExit

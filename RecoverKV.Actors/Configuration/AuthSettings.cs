@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Gateway;
+
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>How a node treats logins: <c>recoverkv.auth</c> in hocon/reference.conf.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Protocol.Forwards;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Gateway;

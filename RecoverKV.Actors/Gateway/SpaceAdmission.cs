@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Gateway;

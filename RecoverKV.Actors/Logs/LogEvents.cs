@@ -1,3 +1,4 @@
+using RecoverKV.Actors.Gateway;
 using static Microsoft.Extensions.Logging.LogLevel;
 
 namespace RecoverKV.Actors.Logs;

@@ -6,6 +6,7 @@ using Akka.Event;
 using Akka.Remote.Transport;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Connection;
 using RecoverKV.Client.Network;
 

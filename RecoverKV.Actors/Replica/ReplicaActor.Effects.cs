@@ -6,6 +6,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;

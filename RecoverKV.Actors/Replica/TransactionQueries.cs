@@ -3,6 +3,7 @@ using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.State;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Replica;

@@ -6,6 +6,7 @@ using Akka.Event;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Threading;
 
 namespace RecoverKV.Actors.Timers;
 

@@ -6,6 +6,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol.Forwards;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Akka.Serialization;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Threading;
 
 namespace RecoverKV.Server.ActorApi;
 

@@ -1,4 +1,5 @@
 using RecoverKV.Actors;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.State;

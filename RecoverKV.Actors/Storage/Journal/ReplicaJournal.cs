@@ -11,6 +11,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Storage;

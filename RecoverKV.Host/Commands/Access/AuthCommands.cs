@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using static RecoverKV.Host.Commands.AccessText;

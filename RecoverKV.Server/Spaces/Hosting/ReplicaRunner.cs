@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using RecoverKV.Actors;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;

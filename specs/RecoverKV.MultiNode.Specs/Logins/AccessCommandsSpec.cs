@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using RecoverKV.Actors.Access;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Client;
 using RecoverKV.Host;
 using RecoverKV.MultiNode.Specs.Harness;

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Client;
 using RecoverKV.Host;
 using RecoverKV.Server;

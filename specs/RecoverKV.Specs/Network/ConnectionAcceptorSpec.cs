@@ -8,6 +8,7 @@ using Akka.Remote.Transport;
 using CsCheck;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Transport;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 

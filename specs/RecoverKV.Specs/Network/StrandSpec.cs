@@ -1,5 +1,6 @@
 using Akka.Actor;
 using RecoverKV.Actors.Network;
+using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Specs.Network;

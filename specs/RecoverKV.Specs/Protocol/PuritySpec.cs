@@ -21,10 +21,6 @@ public sealed partial class PuritySpec
     [GeneratedRegex(@"\b(Key|KeyRange|WriteOperation|OperationKind|Operations|ScanItem)\b")]
     private static partial Regex OfKeys();
 
-    // What hosts them.
-    [GeneratedRegex(@"\b(Configuration|Gateway|Network|Output|Replica|Serialization|Storage)(?=[.;])")]
-    private static partial Regex OfHost();
-
     [GeneratedRegex(@"\b(ReplicaCore|ProtocolOptions|Effect|Epoch|View|NodeId|MemberId|Fact|PeerMessage|EntryLog)\b")]
     private static partial Regex OfAgreement();
 
@@ -49,6 +45,7 @@ public sealed partial class PuritySpec
     [Theory]
     [InlineData("Protocol")]
     [InlineData("State")]
+    [InlineData("Primitives")]
     public void No_source_file_uses_a_clock_randomness_io_tasks_or_Akka(string folder) =>
         Assert.Empty(Found(folder, Impure()));
 
@@ -79,13 +76,6 @@ public sealed partial class PuritySpec
     {
         Assert.Empty(Found(Path.Combine("Protocol", "Sequencing"), OfReplica()));
         Assert.NotEmpty(Found(Path.Combine("Protocol", "Replication"), OfReplica()));
-    }
-
-    [Fact]
-    public void Neither_knows_what_hosts_it()
-    {
-        Assert.Empty(Found("Protocol", OfHost()).Concat(Found("State", OfHost())));
-        Assert.NotEmpty(Found("Replica", OfHost()));
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Store;
 using static RecoverKV.Server.Monitoring.RecentLatency;
 
 namespace RecoverKV.Server.Http.WebConsole;

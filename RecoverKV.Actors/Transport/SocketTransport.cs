@@ -9,10 +9,11 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
+using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Network;
+namespace RecoverKV.Actors.Transport;
 
 /// <summary>
 /// A node's connections, straight on the sockets of .NET and on the <see cref="Strand"/> of the actor system. One port

@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
-using RecoverKV.Actors.Threading;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Network;
+namespace RecoverKV.Actors.Threading;
 
 /// <summary>The strand of each actor system.</summary>
 internal static class Strands

@@ -1,7 +1,7 @@
-using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Network;
+namespace RecoverKV.Actors.Logs;
 
 /// <summary>Logs events that outsiders can cause, at a rate that they cannot raise. Thread-safe.</summary>
 /// <param name="log">Receives at most one entry in ten seconds.</param>

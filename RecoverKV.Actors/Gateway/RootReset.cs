@@ -1,11 +1,11 @@
-using RecoverKV.Actors.Gateway;
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
-namespace RecoverKV.Actors.Access;
+namespace RecoverKV.Actors.Gateway;
 
 /// <summary>
 /// Resets a lost root password. A command leaves the hash of a new one in the data directory of a stopped node. After

@@ -3,9 +3,10 @@ using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Network;
+namespace RecoverKV.Actors.Transport;
 
 /// <summary>A connection that has completed its handshake.</summary>
 /// <param name="Request">The verified handshake request.</param>

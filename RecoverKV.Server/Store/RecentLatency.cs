@@ -1,6 +1,7 @@
 using RecoverKV.Client.Contracts;
+using RecoverKV.Server.Monitoring;
 
-namespace RecoverKV.Server.Monitoring;
+namespace RecoverKV.Server.Store;
 
 /// <summary>The 99th percentiles of a replica's requests. If it is asked often, they cover the last one to two minutes.
 /// Thread-safe.</summary>

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using RecoverKV.Actors.Threading;
+using RecoverKV.Actors.Network;
 
-namespace RecoverKV.Actors.Network;
+namespace RecoverKV.Actors.Threading;
 
 /// <summary>The strands of key spaces that wait for a thread. They have two places for each core in the queue of
 /// the thread pool, so the default space and the links between nodes never wait behind hundreds of them.

@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
-using RecoverKV.Actors.Gateway;
 
-namespace RecoverKV.Actors;
+namespace RecoverKV.Actors.Gateway;
 
 /// <summary>What a node must know about the code that runs it. It reaches the actors through the setup of their
 /// system.</summary>

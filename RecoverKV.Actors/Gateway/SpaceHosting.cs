@@ -1,11 +1,10 @@
-using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors;
+namespace RecoverKV.Actors.Gateway;
 
 /// <summary>What becomes of a client's connection.</summary>
 /// <param name="Clients">Takes it; null if it is refused, or is for the default space.</param>

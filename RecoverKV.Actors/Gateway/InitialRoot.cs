@@ -1,12 +1,12 @@
+using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
-using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 
-namespace RecoverKV.Actors.Access;
+namespace RecoverKV.Actors.Gateway;
 
 /// <summary>
 /// <c>recoverkv.auth.initial-root</c>: gives a cluster that has never had users its administrator, and enables

@@ -1,7 +1,7 @@
-using RecoverKV.Actors.Logs;
+using RecoverKV.Actors.Pool;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Pool;
+namespace RecoverKV.Actors.Logs;
 
 /// <summary>Logs the problem of something that is retried: when the problem changes, and otherwise once a minute.
 /// Thread-safe.</summary>
