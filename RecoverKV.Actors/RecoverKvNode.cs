@@ -77,9 +77,6 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>What it was started with.</summary>
     public NodeSettings Settings { get; }
 
-    /// <summary>Whether its cluster keeps the small <see cref="SizeLimits">default limits</see>.</summary>
-    internal bool HasSmallLimits => _folder.HasSmallLimits;
-
     /// <summary>The nodes and limits of the view that its replica has accepted, with epoch 0 if there is none; null
     /// until the replica has started. Its sequencer is not kept up to date.</summary>
     internal ClusterView? View => _owner.View;

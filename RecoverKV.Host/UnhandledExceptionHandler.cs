@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Output;
 using RecoverKV.Server;
 
@@ -61,10 +62,6 @@ internal static class UnhandledExceptionHandler
     {
         if (e.ExceptionObject is not Exception failure || !OperatingSystem.IsLinux()) return;
         var code = End(failure);
-        Exit(code is ExitCode.Done or ExitCode.Usage ? ExitCode.NotDone : code);
+        UncleanExit.Exit(code is ExitCode.Done or ExitCode.Usage ? ExitCode.NotDone : code);
     }
-
-    [DllImport("libc", EntryPoint = "_exit")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern void Exit(int code);
 }

@@ -41,15 +41,7 @@ public sealed record GrpcSettings
     {
         const string path = "recoverkv.grpc.tls";
         var isBeyond = read.Choice("grpc.enabled", SettingsReader.OnOff) && !Hosts.IsLoopback(read.Host("grpc.host"));
-        if (read.Text("grpc.tls").Length > 0)
-        {
-            var on = read.Choice("grpc.tls", SettingsReader.OnOff);
-            return !on || nodeHasIt ? on
-                : throw InvalidSettingsException.Expected(
-                    path, "on", "off",
-                    "The gRPC endpoint uses the node's certificate, so TLS requires recoverkv.tls.mode = on.");
-        }
-
+        if (read.Text("grpc.tls").Length > 0) return FrontTls.Read(read, "grpc", "The gRPC endpoint", nodeHasIt, null);
         if (isBeyond && !TlsSettings.IsGiven(read))
             throw InvalidSettingsException.Expected(
                 path, "", "on or off",

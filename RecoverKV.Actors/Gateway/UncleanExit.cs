@@ -18,5 +18,5 @@ internal static class UncleanExit
 
     [DllImport("libc", EntryPoint = "_exit")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern void Exit(int code);
+    internal static extern void Exit(int code);
 }

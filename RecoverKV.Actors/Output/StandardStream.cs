@@ -71,10 +71,13 @@ internal sealed class StandardStream : WriteOnlyStream
         }
     }
 
-    /// <inheritdoc/>
-    public override void Flush()
+    /// <summary>Whether standard output is a pipe that has lost its reader.</summary>
+    public static bool IsReaderGone()
     {
-        // Nothing is held back.
+        const short error = 8, hungUp = 16;
+        var output = new Native.Poll { Descriptor = 1 };
+        return !OperatingSystem.IsWindows() && Native.Wait(ref output, 1, 0) > 0
+            && (output.Happened & (error | hungUp)) != 0;
     }
 
     private bool TryAgain(int error)

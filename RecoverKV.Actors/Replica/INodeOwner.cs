@@ -22,9 +22,6 @@ internal interface INodeOwner
     /// <summary>R11: the data folder must be set aside, and the node begin with a new one.</summary>
     void StartOver(string reason);
 
-    /// <summary>The actor system must be made anew.</summary>
-    void Restart(string reason);
-
     /// <summary>The node cannot go on.</summary>
     void Failed(NodeFailedException failure);
 }

@@ -19,7 +19,7 @@ internal static class Protobuf
         }
     }
 
-    public static TResult[] Map<T, TResult>(
+    public static TResult[] ConvertAll<T, TResult>(
         this RepeatedField<T> items, Func<T, TResult> map, int limit = int.MaxValue) =>
         items.Count <= limit ? [.. items.Select(map)] : throw ClientLimits.TooMany(limit);
 

@@ -64,9 +64,9 @@ public static class FactCodec
                 "P" when Disk.Promised.Parser.Parse(bytes) is var m =>
                     new Promised(new Epoch(m.Epoch), new NodeId(m.Candidate)),
                 "V" when Disk.ViewAccepted.Parser.Parse(bytes) is var m => new ViewAccepted(
-                    ViewCodec.FromProto(m.View ?? throw Missing("view")), m.Dropped.Map(FromProto),
+                    ViewCodec.FromProto(m.View ?? throw Missing("view")), m.Dropped.ConvertAll(FromProto),
                     new Uid(m.Committed)),
-                "O" => new OrphansDropped(Disk.OrphansDropped.Parser.Parse(bytes).Dropped.Map(FromProto)),
+                "O" => new OrphansDropped(Disk.OrphansDropped.Parser.Parse(bytes).Dropped.ConvertAll(FromProto)),
                 _ => throw new FormatException($"A journal event has the unknown kind '{manifest}'."),
             };
         }

@@ -29,7 +29,7 @@ internal static class LogBaseCodec
     {
         var m = Disk.LogBase.Parser.Parse(bytes);
         return new LogBase(
-            new Uid(m.Applied), m.Fact, m.ReplayFrom, new Uid(m.Settled), m.Index.Map(FromProto),
+            new Uid(m.Applied), m.Fact, m.ReplayFrom, new Uid(m.Settled), m.Index.ConvertAll(FromProto),
             new Promised(new Epoch(m.PromisedEpoch), new NodeId(m.PromisedCandidate)),
             m.View is { } view ? ViewCodec.FromProto(view) : View.None, new Uid(m.Committed),
             RightTo: new Uid(m.RightTo), Compacted: new Uid(m.Compacted),

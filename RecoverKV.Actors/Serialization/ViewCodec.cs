@@ -27,10 +27,10 @@ internal static class ViewCodec
     {
         Epoch = new Epoch(m.Epoch),
         Sequencer = new NodeId(m.Sequencer),
-        Members = m.Members.Map(FromProto, ClientLimits.Nodes),
-        InSync = m.InSync.Map(name => new NodeId(name), ClientLimits.Nodes),
+        Members = m.Members.ConvertAll(FromProto, ClientLimits.Nodes),
+        InSync = m.InSync.ConvertAll(name => new NodeId(name), ClientLimits.Nodes),
         FirstUid = new Uid(m.FirstUid),
-        History = m.History.Map(t => new Tenure(new Epoch(t.Epoch), new Uid(t.FirstUid))),
+        History = m.History.ConvertAll(t => new Tenure(new Epoch(t.Epoch), new Uid(t.FirstUid))),
         Cluster = m.Cluster.ToId(),
         Lease = new TimeSpan(m.Lease),
         FrameSize = m.FrameSize,
@@ -52,8 +52,8 @@ internal static class ViewCodec
     {
         Version = m.Version,
         BasedOn = new Epoch(m.BasedOn),
-        Nodes = m.Nodes.Map(FromProto, ClientLimits.Nodes),
-        Previous = m.Previous.Map(FromProto, ClientLimits.Nodes),
+        Nodes = m.Nodes.ConvertAll(FromProto, ClientLimits.Nodes),
+        Previous = m.Previous.ConvertAll(FromProto, ClientLimits.Nodes),
         MaxKeyBytes = m.MaxKeyBytes,
         MaxValueBytes = m.MaxValueBytes,
     };

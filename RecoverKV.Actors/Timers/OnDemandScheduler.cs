@@ -16,7 +16,7 @@ namespace RecoverKV.Actors.Timers;
 /// </summary>
 /// <remarks>Repeated tasks run at multiples of their interval on one clock, so those with related intervals share a
 /// wake-up. The second run may therefore come early. Runs that were missed are not made up for.</remarks>
-internal sealed class OnDemandScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
+internal class OnDemandScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
     // The thread ends after this time without a task, because the scheduler of the key spaces is never stopped.
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
@@ -26,7 +26,7 @@ internal sealed class OnDemandScheduler(Config config, ILoggingAdapter log) : Sc
     private long _lastOrder;
     private bool _isStopped, _hasThread;
 
-    private sealed record Entry(Action Run, TimeSpan? Interval, ICancelable? Cancelable, bool IsMessage);
+    internal sealed record Entry(Action Run, TimeSpan? Interval, ICancelable? Cancelable, bool IsMessage);
 
     /// <inheritdoc/>
     public override TimeSpan MonotonicClock => Clock;
@@ -89,7 +89,7 @@ internal sealed class OnDemandScheduler(Config config, ILoggingAdapter log) : Sc
             ? () => Strands.TellHere(cell.System, cell.Self, message, sender)
             : () => receiver.Tell(message, sender);
 
-    private void Add(TimeSpan delay, Entry entry)
+    internal virtual void Add(TimeSpan delay, Entry entry)
     {
         var now = Clock;
         var due = delay < TimeSpan.MaxValue - now ? now + delay : TimeSpan.MaxValue;

@@ -46,13 +46,9 @@ internal sealed class CounterBench
 
     private static string Text(int number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
-    private sealed class Increments(RecoverKvClient client, Key counter) : Workload
+    private sealed class Increments(RecoverKvClient client, Key counter) : Workload(0, "increments")
     {
         private readonly ConcurrentBag<long> _sums = [];
-
-        public override IReadOnlyList<string> Kinds { get; } = ["increments"];
-
-        public override int BufferSize => 0;
 
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
         public override async ValueTask ExecuteAsync(Caller caller, long ticket) =>

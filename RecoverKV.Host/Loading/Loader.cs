@@ -36,9 +36,6 @@ internal sealed class Loader(Func<Record, Task> put, Action<long, string> report
     /// <summary>How many records are committed by now.</summary>
     public long Loaded => Interlocked.Read(ref _loaded);
 
-    /// <summary>How many lines were bad up to now.</summary>
-    public long Bad => Interlocked.Read(ref _bad);
-
     /// <summary>Loads all records. When <paramref name="interrupt"/> is cancelled it reads no further, and ends when
     /// what is under way has been answered.</summary>
     public async Task<LoadResult> RunAsync(IAsyncEnumerable<InputRecord> records, CancellationToken interrupt)

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using RecoverKV.Actors.State;
 
 namespace RecoverKV.Server.Web;
 
@@ -108,15 +109,9 @@ internal static class Pieces
     // The tag and the length of a field's value, as two varints.
     private static ReadOnlyMemory<byte> Head(FieldDescriptor field, int length)
     {
-        var (head, at) = (new byte[10], 0);
+        var head = new byte[10];
         var tag = WireFormat.MakeTag(field.FieldNumber, WireFormat.WireType.LengthDelimited);
-        foreach (var number in (ReadOnlySpan<uint>)[tag, (uint)length])
-        {
-            var rest = number;
-            for (; rest >= 0x80; rest >>= 7) head[at++] = (byte)(rest | 0x80);
-            head[at++] = (byte)rest;
-        }
-
-        return head.AsMemory(0, at);
+        var at = Varint.Write(head, tag);
+        return head.AsMemory(0, at + Varint.Write(head.AsSpan(at), length));
     }
 }

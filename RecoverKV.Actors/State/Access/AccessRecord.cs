@@ -60,7 +60,7 @@ internal readonly record struct AccessRecord(long Id, ReadOnlyMemory<byte> Bytes
             Switch => new AccessSwitch(m.IsEnabled, m.Revision),
             User when hash.IsEmpty || PasswordHash.IsValid(hash.Span) || BcryptHash.IsValid(hash.Span) =>
                 new UserEntry(Id, m.Name, hash, m.Login, [.. m.Roles]),
-            Role => new RoleEntry(Id, m.Name, m.Permissions.Map(p => AccessCodec.DecodePermission(p.Memory))),
+            Role => new RoleEntry(Id, m.Name, m.Permissions.ConvertAll(p => AccessCodec.DecodePermission(p.Memory))),
             _ => throw new FormatException($"record {Id} of the users and roles is malformed"),
         };
     }

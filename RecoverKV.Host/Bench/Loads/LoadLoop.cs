@@ -22,13 +22,13 @@ internal sealed class Caller(int index, int bufferSize)
 }
 
 /// <summary>What the callers do.</summary>
-internal abstract class Workload
+internal abstract class Workload(int bufferSize, params string[] kinds)
 {
     /// <summary>The kinds of operations.</summary>
-    public abstract IReadOnlyList<string> Kinds { get; }
+    public IReadOnlyList<string> Kinds => kinds;
 
     /// <summary>The length of a caller's buffer.</summary>
-    public abstract int BufferSize { get; }
+    public int BufferSize => bufferSize;
 
     /// <summary>Does one operation.</summary>
     /// <exception cref="RecoverKvException">It was not done.</exception>

@@ -103,12 +103,9 @@ internal sealed class MixedLoad(RecoverKvClient client, KeySpace keys, ValueForm
         return Judge(key, acknowledged, found.Version?.Uid ?? 0, found.Version is { } v ? v.Value.Span : default);
     }
 
-    private sealed class MixWorkload(MixedLoad load, double reads, Distribution distribution) : Workload
+    private sealed class MixWorkload(MixedLoad load, double reads, Distribution distribution)
+        : Workload(load.ValueSize, "puts", "gets")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["puts", "gets"];
-
-        public override int BufferSize => load.ValueSize;
-
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
         public override async ValueTask ExecuteAsync(Caller caller, long ticket)
         {
@@ -119,21 +116,13 @@ internal sealed class MixedLoad(RecoverKvClient client, KeySpace keys, ValueForm
         }
     }
 
-    private sealed class FillWorkload(MixedLoad load) : Workload
+    private sealed class FillWorkload(MixedLoad load) : Workload(load.ValueSize, "fill")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["fill"];
-
-        public override int BufferSize => load.ValueSize;
-
         public override ValueTask ExecuteAsync(Caller caller, long ticket) => load.PutAsync(caller, (int)ticket);
     }
 
-    private sealed class ReadBackWorkload(MixedLoad load) : Workload
+    private sealed class ReadBackWorkload(MixedLoad load) : Workload(0, "read back")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["read back"];
-
-        public override int BufferSize => 0;
-
         public override async ValueTask ExecuteAsync(Caller caller, long ticket)
         {
             var key = (int)ticket;

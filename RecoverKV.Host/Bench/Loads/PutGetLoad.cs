@@ -162,12 +162,8 @@ internal sealed class PutGetLoad : IPutGetLoad
         return new CheckResult(_states.Count(s => s == Acknowledged) + readBack + wrong, readBack, wrong, _aWrong);
     }
 
-    private sealed class Puts(PutGetLoad load, int from) : Workload
+    private sealed class Puts(PutGetLoad load, int from) : Workload(load._values.Size, "puts")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["puts"];
-
-        public override int BufferSize => load._values.Size;
-
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
         public override async ValueTask ExecuteAsync(Caller caller, long ticket)
         {
@@ -179,12 +175,8 @@ internal sealed class PutGetLoad : IPutGetLoad
         }
     }
 
-    private sealed class Gets(PutGetLoad load, int from, bool all) : Workload
+    private sealed class Gets(PutGetLoad load, int from, bool all) : Workload(0, "gets")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["gets"];
-
-        public override int BufferSize => 0;
-
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
         public override async ValueTask ExecuteAsync(Caller caller, long ticket)
         {
@@ -202,12 +194,8 @@ internal sealed class PutGetLoad : IPutGetLoad
         }
     }
 
-    private sealed class WarmUp(PutGetLoad load) : Workload
+    private sealed class WarmUp(PutGetLoad load) : Workload(load._values.Size, "warm-up")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["warm-up"];
-
-        public override int BufferSize => load._values.Size;
-
         public override async ValueTask ExecuteAsync(Caller caller, long ticket)
         {
             var index = (int)(ticket / 2 % load._warmKeys.Count);

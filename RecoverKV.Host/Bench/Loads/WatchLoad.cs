@@ -97,12 +97,8 @@ internal sealed class WatchLoad
             CultureInfo.InvariantCulture, $"{told.Item.Key} at revision {told.Revision}: {fault}");
     }
 
-    private sealed class Puts(WatchLoad load) : Workload
+    private sealed class Puts(WatchLoad load) : Workload(load._values.Size, "puts")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["puts"];
-
-        public override int BufferSize => load._values.Size;
-
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
         public override async ValueTask ExecuteAsync(Caller caller, long ticket)
         {

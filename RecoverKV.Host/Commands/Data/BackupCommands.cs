@@ -67,7 +67,7 @@ internal static class BackupCommands
         var file = FileArgument(
             "The backup file or snapshot of etcd, - for standard input, or a directory from `pool backup`.");
         var command = new Command(
-            "verify", "Check the integrity of a backup file") { file, JsonOutput.NewOption() };
+            "verify", "Check the integrity of a backup or snapshot") { file, JsonOutput.NewOption() };
         command.SetAction(async (parsed, cancellation) =>
         {
             var name = parsed.GetRequiredValue(file);

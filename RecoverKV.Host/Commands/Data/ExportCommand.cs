@@ -114,11 +114,9 @@ internal sealed class ExportCommand
         {
             export.Write(backup, file);
             SnapshotFile.AppendHash(file, progress.Until(cancellation));
-            FileSync.Flush(file);
         }
 
-        File.Move(partial, plan.Target, overwrite: false);
-        DurableFiles.FlushDirectory(Path.GetDirectoryName(plan.Target)!);
+        DurableFiles.Publish(partial, plan.Target, overwrite: false);
         foreach (var warning in export.Warnings) progress.Report($"warning: {warning}");
         return export;
     }

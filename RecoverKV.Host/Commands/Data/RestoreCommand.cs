@@ -35,7 +35,7 @@ internal sealed class RestoreCommand
     private RestoreCommand(Terminal terminal)
     {
         _terminal = terminal;
-        _command = new Command("restore", "Create a new cluster from a backup or an archive")
+        _command = new Command("restore", "Create a new cluster from a backup, snapshot or archive")
         {
             _source, _directory, _nodes,
         };

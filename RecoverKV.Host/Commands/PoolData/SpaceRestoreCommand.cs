@@ -36,7 +36,7 @@ internal sealed class SpaceRestoreCommand
     private SpaceRestoreCommand(Terminal terminal)
     {
         _terminal = terminal;
-        _command = new Command("restore", "Restore a key space from a backup or an archive")
+        _command = new Command("restore", "Restore a key space from a backup, snapshot or archive")
         {
             _name, _source, _replace, _force, _from, JsonOutput.NewOption(),
         };

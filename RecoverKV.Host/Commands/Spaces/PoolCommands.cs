@@ -8,7 +8,7 @@ namespace RecoverKV.Host.Commands;
 internal static class PoolCommands
 {
     public static Command Create(CommandContext context) => new(
-        "pool", "Show, drain and rebalance the nodes of key spaces")
+        "pool", "Manage, back up and restore the pool")
     {
         List(context),
         LeaveCommands.OkToStop(context),

@@ -7,7 +7,7 @@ namespace RecoverKV.Host.Commands;
 /// <summary><c>space create|list|show|set|move|delete</c></summary>
 internal static class SpaceCommands
 {
-    public static Command Create(CommandContext context) => new("space", "Create, move and delete key spaces")
+    public static Command Create(CommandContext context) => new("space", "Create, manage and restore key spaces")
     {
         New(context), List(context), Show(context), Set(context), Move(context), Delete(context),
         RescueCommands.Rescue(context),

@@ -1,3 +1,5 @@
+using RecoverKV.Actors.Output;
+
 namespace RecoverKV.Host.Commands;
 
 /// <summary>
@@ -17,7 +19,7 @@ internal static class StreamRunner
         await using var look = new Timer(
             _ =>
             {
-                if (prints && OutputReader.IsGone) interrupt.Interrupt();
+                if (prints && StandardStream.IsReaderGone()) interrupt.Interrupt();
             },
             null, Look, Look);
         try
@@ -28,7 +30,7 @@ internal static class StreamRunner
         {
             // As it should.
         }
-        catch (IOException) when (OutputReader.IsGone)
+        catch (IOException) when (StandardStream.IsReaderGone())
         {
             // As well.
         }

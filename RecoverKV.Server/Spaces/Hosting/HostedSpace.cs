@@ -31,8 +31,6 @@ internal sealed class HostedSpace : ISpaceHost, IAsyncDisposable
     /// <summary>Its id in the catalogue; empty for the default space.</summary>
     public Guid Id => Store.Settings.Space?.Id ?? Guid.Empty;
 
-    public string Name => Record.Name;
-
     /// <summary>What its fronts call.</summary>
     public NodeStore Store { get; }
 

@@ -108,10 +108,7 @@ internal sealed class LocalCatalogue(NodeSettings settings, Action<LoggedEvent> 
             $"The catalogue of key spaces from the cluster {copy.Cluster} is quarantined, because the cluster or this "
             + "node's address has changed. Its replicas are kept, and run if the controller lists them."));
         Try($"Cannot rename {FilePath}", () =>
-        {
-            File.Move(FilePath, Path.Combine(Root, $"{FormerPrefix}{copy.Cluster:N}"), overwrite: true);
-            DurableFiles.FlushDirectory(Root);
-        });
+            DurableFiles.Move(FilePath, Path.Combine(Root, $"{FormerPrefix}{copy.Cluster:N}")));
     }
 
     private void Store(Catalogue catalogue, Guid cluster)

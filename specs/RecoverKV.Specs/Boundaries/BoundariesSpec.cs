@@ -26,7 +26,7 @@ public sealed class BoundariesSpec
             ("Network", ""),
             ("Access", ""),
             ("Gateway", ""),
-            ("Transport", ""),
+            ("Listener", ""),
             ("Sequencing", ""),
             ("Replica", ""),
             ("Pool", ""),

@@ -116,12 +116,8 @@ public sealed class BenchLoadSpec
         }
     }
 
-    private sealed class FakeWorkload(Action<long> operation) : Workload
+    private sealed class FakeWorkload(Action<long> operation) : Workload(0, "operations")
     {
-        public override IReadOnlyList<string> Kinds { get; } = ["operations"];
-
-        public override int BufferSize => 0;
-
         public override ValueTask ExecuteAsync(Caller caller, long ticket)
         {
             operation(ticket);

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Akka.Event;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Transport;
+using RecoverKV.Actors.Listener;
 using RecoverKV.Host.LocalCluster;
 
 namespace RecoverKV.Specs.Logs;

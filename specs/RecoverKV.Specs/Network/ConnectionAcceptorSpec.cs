@@ -8,7 +8,7 @@ using Akka.Remote.Transport;
 using CsCheck;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Transport;
+using RecoverKV.Actors.Listener;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;
 

@@ -3,7 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Transport;
+using RecoverKV.Actors.Listener;
 using RecoverKV.Client.Network;
 using RecoverKV.Specs.Storage;
 

@@ -5,7 +5,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Transport;
+using RecoverKV.Actors.Listener;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Specs.Network;

@@ -6,7 +6,7 @@ using Akka.Configuration;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Transport;
+using RecoverKV.Actors.Listener;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Specs.Network;

@@ -8,7 +8,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Transport;
+using RecoverKV.Actors.Listener;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Specs.Network;

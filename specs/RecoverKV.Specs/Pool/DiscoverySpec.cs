@@ -9,7 +9,7 @@ using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Pool;
-using RecoverKV.Actors.Transport;
+using RecoverKV.Actors.Listener;
 using RecoverKV.Client.Network;
 using RecoverKV.Specs.Network;
 

@@ -1,6 +1,6 @@
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Store;
-using static RecoverKV.Server.Monitoring.RecentLatency;
+using static RecoverKV.Server.Store.RecentLatency;
 
 namespace RecoverKV.Server.Http.WebConsole;
 

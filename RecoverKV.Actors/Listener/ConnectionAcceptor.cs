@@ -6,7 +6,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Transport;
+namespace RecoverKV.Actors.Listener;
 
 /// <summary>A connection that has completed its handshake.</summary>
 /// <param name="Request">The verified handshake request.</param>

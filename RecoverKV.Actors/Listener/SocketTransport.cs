@@ -13,7 +13,7 @@ using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Transport;
+namespace RecoverKV.Actors.Listener;
 
 /// <summary>
 /// A node's connections, straight on the sockets of .NET and on the <see cref="Strand"/> of the actor system. One port

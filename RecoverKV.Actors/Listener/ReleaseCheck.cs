@@ -3,7 +3,7 @@ using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
-namespace RecoverKV.Actors.Transport;
+namespace RecoverKV.Actors.Listener;
 
 /// <summary>Keeps the connections of nodes older than 0.3.0 from Akka. Their handshake requests equal those of 0.3.0,
 /// and only their responses differ, so a peer without the <see cref="NodeHandshake.ReleaseMark"/> is probed at the
