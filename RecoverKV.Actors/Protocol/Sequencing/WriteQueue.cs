@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using RecoverKV.Actors.State;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Protocol;
@@ -15,6 +16,9 @@ internal sealed class WriteQueue(ProtocolContext context)
     private readonly ProtocolOptions _options = context.Options;
     private readonly Dictionary<WriteId, OpenWrite> _open = [];
     private readonly Queue<WriteRequest> _queued = new();
+
+    // R13: the node's own requests go first, because keep-alives and the expiry of leases wait for them.
+    private readonly Queue<WriteRequest> _own = new();
     private long _openBytes;
     private long _arrivals;
 
@@ -30,13 +34,15 @@ internal sealed class WriteQueue(ProtocolContext context)
     private readonly record struct OpenWrite(ICaller? Caller, WriteRequest Request, long Space, long Arrival);
 
     /// <summary>How many requests wait for a uid.</summary>
-    public int Count => _queued.Count;
+    public int Count => _own.Count + _queued.Count;
 
     /// <summary>The size of those requests.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>By how much the state grows at most when all open writes are applied.</summary>
     public long ReservedSpace { get; private set; }
+
+    private Queue<WriteRequest> First => _own.Count > 0 ? _own : _queued;
 
     /// <summary>Whether this write of a client does not fit, by the overall bounds or by its share of them.</summary>
     public bool IsFull(Share share, WriteRequest request)
@@ -66,17 +72,17 @@ internal sealed class WriteQueue(ProtocolContext context)
     /// <summary>Queues a request for a uid.</summary>
     public void Enqueue(WriteRequest request)
     {
-        _queued.Enqueue(request);
+        (request.Session == OwnRequests.Session ? _own : _queued).Enqueue(request);
         Bytes += request.Encoded.Length;
     }
 
-    /// <summary>The oldest queued request.</summary>
-    public bool TryPeek([MaybeNullWhen(false)] out WriteRequest request) => _queued.TryPeek(out request);
+    /// <summary>The next queued request.</summary>
+    public bool TryPeek([MaybeNullWhen(false)] out WriteRequest request) => First.TryPeek(out request);
 
-    /// <summary>Removes the oldest queued request from the queue. It stays open.</summary>
+    /// <summary>Removes the next queued request from the queue. It stays open.</summary>
     public bool TryDequeue([MaybeNullWhen(false)] out WriteRequest request)
     {
-        if (!_queued.TryDequeue(out request)) return false;
+        if (!First.TryDequeue(out request)) return false;
         Bytes -= request.Encoded.Length;
         return true;
     }
@@ -86,10 +92,10 @@ internal sealed class WriteQueue(ProtocolContext context)
     {
         var requests = new List<WriteRequest>(Math.Min(Count, _options.BatchRequests));
         long bytes = 0;
-        while (requests.Count < _options.BatchRequests && _queued.TryPeek(out var next)
+        while (requests.Count < _options.BatchRequests && First.TryPeek(out var next)
             && (requests.Count == 0 || bytes + next.Encoded.Length <= _options.BatchBytes))
         {
-            requests.Add(_queued.Dequeue());
+            requests.Add(First.Dequeue());
             bytes += next.Encoded.Length;
         }
 
@@ -103,6 +109,7 @@ internal sealed class WriteQueue(ProtocolContext context)
     /// <param name="space">How much space each of them needs.</param>
     public void Requeue(WriteRequest[] inherited, long[] space)
     {
+        _own.Clear();
         _queued.Clear();
         Bytes = 0;
         for (var i = 0; i < inherited.Length; i++) Open(null, inherited[i], space[i]);

@@ -86,6 +86,20 @@ public sealed class LeaseAgesSpec
     }
 
     [Fact]
+    public void R13_the_first_keep_alive_does_not_wait_for_a_backlog_of_writes()
+    {
+        Submit(Create(isKey: false));
+        var put = Then(new TransactionOperation.Put("k", new byte[400_000]));
+        Submit([.. Enumerable.Repeat(put, 100)]);
+        var submitted = _kit.Core.Applied;
+
+        Assert.Equal(ReadStatus.Done, Assert.Single(Replies([.. KeepAlive(Id), .. Serve(50)])).Status);
+        var answered = _kit.Core.Applied;
+        Serve(1000);
+        Assert.InRange(answered.Value, submitted.Value + 1, _kit.Core.Applied.Value - 20);
+    }
+
+    [Fact]
     public void R13_a_keep_alive_that_cannot_be_logged_is_refused_so_that_its_client_retries()
     {
         Submit(Create(isKey: false));
