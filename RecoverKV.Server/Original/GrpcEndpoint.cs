@@ -17,6 +17,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
 
     private const int MaxConnections = 1000, MaxStreamsPerConnection = 100;
 
+    private static readonly TimeSpan DiscardTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
 
     private readonly GrpcRoutes _methods;
@@ -82,23 +83,38 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     }
 
     private Task ServeAsync(HttpContext http) => GrpcRoutes.IsGrpc(http.Request)
-        ? ServeAsync(new GrpcCall(
-            http, _options.Budget, _options.LongestWrite + Overhead, response => Refusal.NoMemory(http, response)))
+        ? ServeCallAsync(http)
         : http.WriteTextAsync(StatusCodes.Status415UnsupportedMediaType, "this port serves only gRPC");
 
-    private async Task ServeAsync(GrpcCall call)
+    private async Task ServeCallAsync(HttpContext http)
     {
+        var isUnread = false;
+        var call = new GrpcCall(http, _options.Budget, _options.LongestWrite + Overhead, response =>
+        {
+            isUnread = response is null;
+            return Refusal.NoMemory(http, response);
+        });
         try
         {
             // Idle streams on this port must not use up the calls of etcd's port.
             await (Interlocked.Increment(ref _calls) <= _options.Budget.MaxCalls / 2
                 ? _methods.ServeAsync(call)
                 : call.RunAsync(_ => throw RpcCall.Error(StatusCode.ResourceExhausted, "too many calls")));
+            if (isUnread) await DiscardRequestAsync(http);
         }
         finally
         {
             Interlocked.Decrement(ref _calls);
         }
+    }
+
+    // Kestrel keeps a stream for 5 s if its request was not read to the end. With twice the limit of streams, it resets
+    // new ones and then closes the connection, which would fail the calls that were not refused.
+    private static async Task DiscardRequestAsync(HttpContext http)
+    {
+        using var timeout = new CancellationTokenSource(DiscardTimeout);
+        await http.Request.BodyReader.CopyToAsync(Stream.Null, timeout.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<bool> IsServingAsync(CancellationToken cancellation)

@@ -63,6 +63,22 @@ public sealed class CallLimitsSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Many_refused_requests_do_not_break_their_connection()
+    {
+        await StartAsync();
+        using var client = new OriginalClient(_port) { ThrowsErrors = true };
+        await client.InitAsync("s:1");
+        Assert.True(_budget.Requests.TryTake(_budget.Requests.MaxBytes));
+        Assert.True(_budget.Backlog.TryTake(_budget.Backlog.MaxBytes));
+        var value = new string('v', 100_000);
+
+        await Parallel.ForAsync(0, 1000, async (_, _) => Assert.StartsWith(
+            "too many requests",
+            (await Assert.ThrowsAsync<RpcException>(() => client.SetAsync("a", value))).Status.Detail,
+            StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Answers_that_nobody_takes_have_a_bound_together()
     {
         await StartAsync();
