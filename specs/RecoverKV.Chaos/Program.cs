@@ -78,7 +78,7 @@ internal static partial class Program
         root.Add(locks);
         var spaces = new Command("spaces", "Key spaces under faults and the operator's procedures.")
         {
-            Minutes, Seed, Steps, Results, NetworkOwner,
+            Minutes, Seed, Steps, Archive, Results, NetworkOwner,
         };
         Steps.AcceptOnlyFromAmong(SpacesRun.Steps);
         spaces.SetAction((o, end) => SpacesAsync(o, arguments, end));
@@ -209,7 +209,7 @@ internal static partial class Program
                 return await SpacesRun.RunAtClientsAsync([.. arguments, NetworkOwner.Name], cancellation);
             var run = new SpacesRun(
                 TimeSpan.FromMinutes(parsed.GetValue(Minutes)), parsed.GetValue(Seed), parsed.GetValue(Steps) ?? [],
-                Console.Out);
+                parsed.GetValue(Archive), Console.Out);
             var (text, violations) = await run.RunAsync(owner, cancellation);
             return Report(text, parsed.GetValue(Results), violations);
         }

@@ -82,6 +82,10 @@ internal sealed class ArchiveDrill(string folder, IChaosNetwork network) : IAsyn
             + $"{_traffic.LaterPages} of them for a further page of a listing";
     }
 
+    /// <summary>Dumps the latest point of a key space to a file.</summary>
+    public Task DumpAsync(string space, Guid cluster, string file) =>
+        RunAsync("dump", file, "--from", Url, "--space", space, "--cluster", $"{cluster}");
+
     private Task<string> RunAsync(params string[] arguments) => Commands.RunAsync(network.AtClients(Commands.Program(
         "recoverkv",
         [.. arguments, "--key-file", _keys, "--s3-endpoint", $"http://{Address}", "--s3-credentials-file", _credentials])));

@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using RecoverKV.Chaos.Faults;
+using RecoverKV.Chaos.History;
 
 namespace RecoverKV.Chaos.Spaces;
 
 /// <summary>Takes a pool through faults and procedures, and compares the data after each.</summary>
 internal sealed class Scenario(
-    ChaosPool pool, Tenant[] tenants, Findings findings, string folder, Random random, TextWriter output)
+    ChaosPool pool, Tenant[] tenants, Findings findings, string folder, Random random, TextWriter output,
+    ArchiveDrill? archive)
 {
     public static readonly FaultKind[] Faults =
     [
@@ -63,6 +65,28 @@ internal sealed class Scenario(
             throw new ChaosException($"not all nodes are well: {string.Join(", ", pool.Cluster.Last.Nodes.ToList())}");
     }
 
+    /// <summary>Waits until the archive has the contents of the ledgers and of these spaces, which must be
+    /// idle.</summary>
+    public async Task CheckArchiveAsync(params IEnumerable<string> others)
+    {
+        if (archive is null) return;
+        var (live, archived) = (Path.Combine(folder, "live.ndjson"), Path.Combine(folder, "archived.ndjson"));
+        foreach (var space in others.Concat([_root.Name, _ledger.Name]))
+        {
+            await using var client = await pool.ConnectAsync(space);
+            await pool.UntilAsync(async () =>
+            {
+                await pool.RepeatAsync(["dump", live, "--space", space]);
+                var dump = archive.DumpAsync(space, client.ClusterId, archived);
+                await dump.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return dump.Exception?.Message ?? (File.ReadLines(live).SequenceEqual(File.ReadLines(archived))
+                    ? null
+                    : $"the archive of {space} differs from the space");
+            });
+            findings.Count("Spaces equal to their archive");
+        }
+    }
+
     private async Task OperateAsync(string step)
     {
         await Task.WhenAll(tenants.Select(tenant => tenant.HoldAsync()));
@@ -74,6 +98,7 @@ internal sealed class Scenario(
             await procedure.RunAsync(new Procedures(pool, _root, _ledger, files, random));
             await SettleAsync();
             await Task.WhenAll(tenants.Select(tenant => tenant.ReadAllAsync()).Append(CheckLedgersAsync()));
+            await CheckArchiveAsync();
             findings.Count($"Procedure: {procedure.Text}");
             await output.WriteLineAsync($"{DateTime.UtcNow:HH:mm:ss} {step}: took {clock.Elapsed.TotalSeconds:F0} s");
             await MoveToSparesAsync();

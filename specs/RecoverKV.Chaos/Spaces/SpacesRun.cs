@@ -1,13 +1,14 @@
 using System.Diagnostics;
 using System.Globalization;
 using RecoverKV.Chaos.Cluster;
+using RecoverKV.Chaos.History;
 using RecoverKV.Chaos.Network;
 using RecoverKV.Simulation;
 
 namespace RecoverKV.Chaos.Spaces;
 
 /// <summary>Runs a <see cref="Scenario"/> while each <see cref="Tenant"/> uses the pool, and reports on it.</summary>
-internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, TextWriter output)
+internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, bool hasArchive, TextWriter output)
 {
     // One more node takes the place of a member.
     private const int Members = 3, Spares = 2, Nodes = Members + Spares + 1, Tenants = 3;
@@ -38,11 +39,13 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, TextWrit
         await output.WriteLineAsync($"histories and logs are in {folder}, which is kept if the run fails");
         var slowDisk = await SlowDisk.CompileAsync(folder) ?? throw new ChaosException("this run needs a C compiler");
         var (network, clock) = (NamespaceNetwork.Of(networkOwner, Nodes), Stopwatch.StartNew());
+        await using var archive = hasArchive ? new ArchiveDrill(folder, network) : null;
+        var settings = ChaosRun.Logged + (archive is null ? "" : await archive.PrepareAsync(time));
         await using (var cluster = await ChaosCluster.StartAsync(
-            Members, folder, network, new Preloads(null, slowDisk), tls: true, ChaosRun.Logged,
-            outside: Nodes - Members))
+            Members, folder, network, new Preloads(null, slowDisk), tls: true, settings, outside: Nodes - Members))
         {
-            await _findings.GuardAsync("pool", RunOnAsync(cluster, folder, cancellation), CancellationToken.None);
+            var run = RunOnAsync(cluster, archive, folder, cancellation);
+            await _findings.GuardAsync("pool", run, CancellationToken.None);
             _findings.Report("default", cluster.Differences);
             _findings.Report("front", cluster.All.Select(node => node.FrontError).OfType<string>());
         }
@@ -51,14 +54,15 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, TextWrit
         return (Text(network.Description, clock.Elapsed), _findings.Violations);
     }
 
-    private async Task RunOnAsync(ChaosCluster cluster, string folder, CancellationToken cancellation)
+    private async Task RunOnAsync(
+        ChaosCluster cluster, ArchiveDrill? archive, string folder, CancellationToken cancellation)
     {
         using CancellationTokenSource end = new(), abort = new();
         await using var log = new StreamWriter(Path.Combine(folder, "commands.log")) { AutoFlush = true };
         await using var pool = new ChaosPool(cluster, log, abort.Token);
         Tenant[] tenants =
             [.. Enumerable.Range(1, Tenants).Select(n => new Tenant(n, pool, _findings, new Random(_random.Next())))];
-        var scenario = new Scenario(pool, tenants, _findings, folder, _random, output);
+        var scenario = new Scenario(pool, tenants, _findings, folder, _random, output, archive);
         await scenario.PrepareAsync(Spares);
         var load = Task.WhenAll(tenants.Select(
             tenant => _findings.GuardAsync(tenant.Name, tenant.RunAsync(folder, end.Token), abort.Token)));
@@ -69,7 +73,9 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, TextWrit
         if (_findings.Violations is not []) abort.CancelAfter(TimeSpan.FromSeconds(10));
         await Task.WhenAll(end.CancelAsync(), load);
         foreach (var tenant in tenants) tenant.Dispose();
-        if (_findings.Violations is []) await scenario.SettleAsync();
+        if (_findings.Violations is not []) return;
+        await scenario.SettleAsync();
+        await scenario.CheckArchiveAsync(tenants.Select(tenant => tenant.Name));
     }
 
     // The first round is completed even if the time is up, so that every step occurs.
@@ -91,7 +97,7 @@ internal sealed class SpacesRun(TimeSpan time, int seed, string[] only, TextWrit
             ## Chaos, key spaces
 
             ```sh
-            dotnet run --project specs/RecoverKV.Chaos -c Release -- spaces \
+            dotnet run --project specs/RecoverKV.Chaos -c Release -- spaces{(hasArchive ? " --archive" : "")} \
               --minutes {time.TotalMinutes:0.##} --seed {seed}{steps} --results {ResultsPage.Location}
             ```
 
