@@ -68,5 +68,9 @@ else
   packaging/debian/build.sh "$stage/$name" "$stage" "$version" $architecture "$out"
 fi
 
+sum=(sha256sum)
+command -v sha256sum > /dev/null || sum=(shasum -a 256)
+(cd "$out" && shopt -s nullglob && "${sum[@]}" [Rr]ecover[Kk][Vv]*"$version"*.{*nupkg,tar.gz,deb} > SHA256SUMS)
+
 echo "The packages are in $out:"
 ls -1 "$out"
