@@ -88,7 +88,7 @@ internal static class HelpTopics
             `--port 0 --json` starts a temporary cluster on free ports and prints its addresses (docs/use/embedding.md).
 
             SIGTERM and SIGHUP also stop the cluster gracefully, but under nohup SIGHUP is ignored. A node that has not
-            responded for 60 s is killed and restarted. If a default etcd, actor or HTTP port is in use, that node runs
+            responded for 60 s is killed and restarted. If the default port of an optional API is in use, `up` runs
             without it; any other port must be free. A spare starts in every later run until its directory is deleted.
 
             `member add` and `member remove` start and stop the nodes named node1 to node99 on 127.0.0.1 or localhost.

@@ -13,8 +13,8 @@ internal sealed partial class CommandsPage
 
         <!-- Generated from the help. To update this page, see CONTRIBUTING.md. -->
 
-        This page lists every command of `recoverkv` and its options. `recoverkv help COMMAND` adds the arguments,
-        details and examples. [Command line](../use/cli.md) describes exit codes, formats and environment variables.
+        `recoverkv help COMMAND` adds the arguments, details and examples. [Command line](../use/cli.md) describes
+        exit codes, formats and environment variables.
 
         An entry names its [shared options](#shared-options) after "Shared", including the groups
         [connection](#connection-options), [archive](#archive-options) and [new space](#new-space-options). The options
@@ -74,7 +74,7 @@ internal sealed partial class CommandsPage
         var command = Named(name);
         var common = CommonOptionsOf(command);
         yield return $"### {name}";
-        if (command.Subcommands.Count > 0) yield return EntryOf(command, common);
+        if (common.Count > 0) yield return EntryOf(command, common);
         foreach (var leaf in LeavesOf(command)) yield return EntryOf(leaf, [.. OptionsOf(leaf).Except(common)]);
     }
 
@@ -89,8 +89,9 @@ internal sealed partial class CommandsPage
 
         var usage = CommonUsage().Replace(BlockOf(command, "Usage").Trim(), "");
         var note = shared.Count == 0 ? "" : $" Shared: {string.Join(", ", shared)}.";
+        var summary = command.Subcommands.Count == 0 ? $"{Markdown(command.Description!)}." : "";
         return $"**`{usage}`**\n\n"
-            + Wrap($"{Markdown(command.Description!)}.{note}", "")
+            + Wrap(summary + note, "")
             + (own.Count == 0 ? "" : $"\n\n{ListOf(own)}");
     }
 

@@ -13,14 +13,13 @@ public sealed partial class ManualSpec
 
     private static readonly string Index = Path.Combine(Repository.Root, "docs", "README.md");
 
-    // Those of 0.2.0.
+    // Those in the help, the messages and the alerts of 0.2.0.
     private static readonly string[] ReleasedLinks =
     [
-        "actors.md", "configuration.md#failure-detection-and-elections", "console.md", "dotnet.md", "etcd.md",
-        "internals/architecture.md", "internals/protocol.md", "kubernetes.md", "limits.md#load-on-one-node", "logs.md",
-        "monitoring.md", "operations.md#disk-usage", "operations.md#monitor-the-cluster", "operations.md#quotas",
-        "operations.md#requirements", "original-clients.md", "pool.md", "recovery.md#symptoms-and-actions",
-        "security.md#rotate-certificates", "upgrading.md",
+        "actors.md", "configuration.md#failure-detection-and-elections", "etcd.md", "limits.md#load-on-one-node",
+        "operations.md#disk-usage", "operations.md#monitor-the-cluster", "operations.md#quotas",
+        "operations.md#requirements", "recovery.md#symptoms-and-actions", "security.md#rotate-certificates",
+        "upgrading.md",
     ];
 
     [Fact]
