@@ -1,5 +1,3 @@
-using RecoverKV.Actors.Gateway;
-
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>How a node treats logins: <c>recoverkv.auth</c> in hocon/reference.conf.</summary>

@@ -1,5 +1,3 @@
-using RecoverKV.Actors.Gateway;
-
 namespace RecoverKV.Actors.Configuration;
 
 /// <summary>The key space that a replica belongs to, if that is not the default space.</summary>

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Threading;

@@ -1,7 +1,6 @@
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.State;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;

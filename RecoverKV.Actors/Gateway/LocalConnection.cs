@@ -1,6 +1,5 @@
 using System.Globalization;
 using Akka.Actor;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Network;

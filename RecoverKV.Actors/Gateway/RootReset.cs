@@ -1,6 +1,4 @@
-using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;

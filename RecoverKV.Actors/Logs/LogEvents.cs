@@ -1,4 +1,3 @@
-using RecoverKV.Actors.Gateway;
 using static Microsoft.Extensions.Logging.LogLevel;
 
 namespace RecoverKV.Actors.Logs;

@@ -1,4 +1,3 @@
-using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Logs;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Gateway;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;

@@ -3,7 +3,6 @@ using System.IO.Hashing;
 using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Schema;
-using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Wire;
 using Disk = RecoverKV.Actors.Schema.Disk;
 

@@ -2,7 +2,6 @@ using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Schema;
 using RecoverKV.Actors.State;
-using RecoverKV.Client.Contracts;
 using Peer = RecoverKV.Actors.Schema.Peer;
 
 namespace RecoverKV.Actors.Serialization;
@@ -152,7 +151,8 @@ internal static class PeerMapping
             new Epoch(m.Epoch), m.Id, new Uid(m.At), m.After is { } after ? StateCodec.FromProto(after) : null),
         "s" when Peer.StatePage.Parser.Parse(body) is var m =>
             new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null),
-        "I" => new Hello(Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),
+        "I" => new Hello(
+            Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),
         "c" => ControlCodec.Decode(Peer.Control.Parser.Parse(body).Message.Memory),
         _ => throw new FormatException($"A peer message has the unknown kind '{manifest}'."),
     };

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Schema;
 using RecoverKV.Actors.State;
 using Peer = RecoverKV.Actors.Schema.Peer;

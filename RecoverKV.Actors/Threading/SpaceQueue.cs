@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using RecoverKV.Actors.Network;
 
 namespace RecoverKV.Actors.Threading;
 

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
-using RecoverKV.Actors.Network;
 using RecoverKV.Client.Network;
 
 namespace RecoverKV.Actors.Threading;

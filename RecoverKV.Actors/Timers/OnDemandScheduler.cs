@@ -5,7 +5,6 @@ using Akka.Dispatch;
 using Akka.Event;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Threading;
 
 namespace RecoverKV.Actors.Timers;

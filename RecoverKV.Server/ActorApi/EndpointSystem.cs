@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Serialization;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol.Forwards;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client;

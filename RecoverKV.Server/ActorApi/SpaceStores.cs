@@ -1,5 +1,4 @@
 using Akka.Actor;
-using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Network;
 using RecoverKV.Client;

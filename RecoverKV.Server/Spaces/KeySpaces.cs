@@ -1,4 +1,3 @@
-using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Network;

@@ -1,5 +1,4 @@
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server.Monitoring;
 
 namespace RecoverKV.Server.Store;
 

@@ -20,8 +20,12 @@ internal static class EtcdTargets
 
     private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
 
-    private static readonly CallBudget Budget =
-        new(NodeSettings.FromText("""recoverkv { node = n, data = unused, members = ["n@127.0.0.1:1"] }""").Memory);
+    private static readonly MemoryBudget Memory =
+        NodeSettings.FromText("""recoverkv { node = n, data = unused, members = ["n@127.0.0.1:1"] }""").Memory;
+
+    // Specs run these targets on several threads at once.
+    [field: ThreadStatic]
+    private static CallBudget Budget => field ??= new(Memory);
 
     public static IEnumerable<Target> All => [.. Of("transaction", Transaction), .. Of("watch", Watch)];
 

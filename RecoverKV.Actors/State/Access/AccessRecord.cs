@@ -1,7 +1,6 @@
 using System.IO.Hashing;
 using Google.Protobuf;
 using RecoverKV.Actors.Schema;
-using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using Peer = RecoverKV.Actors.Schema.Peer;
 

@@ -9,7 +9,6 @@ using Microsoft.Data.Sqlite;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Monitoring;
-using RecoverKV.Actors.Network;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Network;

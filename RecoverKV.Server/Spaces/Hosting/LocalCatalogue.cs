@@ -1,7 +1,6 @@
 using RecoverKV.Actors;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Server.Spaces.Planning;
 

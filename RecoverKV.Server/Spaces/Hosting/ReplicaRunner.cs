@@ -1,9 +1,6 @@
 using System.Diagnostics;
-using RecoverKV.Actors;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Actors.Logs;
-using RecoverKV.Actors.Network;
-using RecoverKV.Actors.Pool;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client.Contracts;

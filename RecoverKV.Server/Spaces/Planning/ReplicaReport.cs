@@ -1,5 +1,4 @@
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server.Monitoring;
 using RecoverKV.Server.Store;
 
 namespace RecoverKV.Server.Spaces.Planning;

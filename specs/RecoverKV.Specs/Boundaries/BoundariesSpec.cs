@@ -14,32 +14,34 @@ public sealed class BoundariesSpec
             ("Common", ""),
             ("Schema", ""),
             ("Output", ""),
-            ("Logs", ""),
+            ("Logs", "Output"),
             ("Threading", ""),
             ("Monitoring", ""),
-            ("State", ""),
-            ("Protocol", ""),
-            ("Serialization", ""),
-            ("Configuration", ""),
-            ("Timers", ""),
-            ("Storage", ""),
-            ("Network", ""),
-            ("Access", ""),
-            ("Gateway", ""),
-            ("Listener", ""),
-            ("Sequencing", ""),
-            ("Replica", ""),
-            ("Pool", ""),
-            (".", ""),
+            ("State", "Primitives Schema"),
+            ("Protocol", "Primitives Logs State"),
+            ("Serialization", "Primitives Schema State Protocol"),
+            ("Configuration", "Common Logs State Protocol Serialization"),
+            ("Timers", "Logs Threading"),
+            ("Storage", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration"),
+            ("Network", "Common Schema Logs Threading Monitoring Protocol Configuration Storage"),
+            ("Access", "Logs Monitoring State Configuration Network"),
+            ("Gateway", "Logs Threading Monitoring State Protocol Serialization Configuration Storage Network Access"),
+            ("Listener", "Logs Threading Monitoring Protocol Configuration Network Access Gateway"),
+            ("Sequencing", "Primitives Logs Monitoring Protocol Serialization Configuration Timers Access Gateway"),
+            ("Replica", "Primitives Common Logs Threading Monitoring State Protocol Serialization Configuration "
+                + "Timers Storage Network Access Gateway Sequencing"),
+            ("Pool", "Logs Threading Protocol Configuration Network Gateway"),
+            (".", "Common Output Logs Threading Monitoring State Protocol Serialization Configuration Storage "
+                + "Network Access Gateway Replica Pool"),
         ],
         [
             new("NodeAccess", "LocalConnection", "A login waits for the latest users with a read through the gateway."),
             new("ListenerContext", "ISpaceRouter", "The setup of the node's port hands the router to the transport."),
             new("GatewayActor", "ReplicaActor TransactionQuery TransactionReply",
-                "The gateway starts the replica, and the two actors exchange messages."),
+                "The two actors exchange messages, which are declared beside the replica."),
             new("NodeWriter", "RecoverKvNode ReplicaProgress",
                 "A front outlives restarts of its node, so each write looks up the present replica."),
-            new("SequencerActor SequencerLink", "PeerLinks Callers Restriction ClusterIdMismatch",
+            new("SequencerActor SequencerLink", "PeerLinks Callers ClusterIdMismatch",
                 "The sequencer is a child of the replica, and reaches peers and clients in the same way."),
         ]);
 
@@ -47,24 +49,25 @@ public sealed class BoundariesSpec
         "RecoverKV.Server",
         [
             ("Common", ""),
-            ("Web", ""),
-            ("Store", ""),
-            ("Archive", ""),
-            ("Etcd/Snapshots", ""),
-            ("Spaces", ""),
-            ("Monitoring", ""),
-            ("Original", ""),
-            ("ActorApi", ""),
-            ("Etcd", ""),
-            ("Http", ""),
-            ("Spaces/Fronts", ""),
-            (".", ""),
-            ("Hosting", ""),
-            ("Testing", ""),
+            ("Web", "Common"),
+            ("Store", "Web"),
+            ("Archive", "Store"),
+            ("Spaces", "Common Store Archive"),
+            ("Monitoring", "Common Store Spaces"),
+            ("Original", "Common Web Store"),
+            ("ActorApi", "Store Spaces"),
+            ("Etcd", "Common Web Store Spaces Monitoring"),
+            ("Http", "Common Web Store Spaces Monitoring"),
+            ("Spaces/Fronts", "Web Store Spaces Etcd Http"),
+            (".", "Common Store Spaces Monitoring Original ActorApi Etcd Http Spaces/Fronts"),
+            ("Hosting", "."),
+            ("Testing", "."),
         ],
         [
             new("EtcdEndpoint SpaceConsoles", "SpaceCalls WaitingCall",
                 "A port passes the calls for another key space on, and that space serves them with the same API."),
+            new("SpaceFiles", "SnapshotFile StepReport",
+                "A space is also restored from the backup inside a snapshot for etcd."),
             new("KeySpaces", "SpaceCalls", "The tunnels for forwarded calls arrive at the node's own port."),
         ]);
 
@@ -108,7 +111,7 @@ public sealed class BoundariesSpec
             }
 
             var found = uses.ToLookup(use => (From: PartOf(use.From), To: PartOf(use.To)));
-            var allowed = Parts.SelectMany(part => Words(part.Uses), (part, to) => (From: part.Folder, To: to)).ToList();
+            var allowed = Parts.SelectMany(p => Words(p.Uses), (p, to) => (From: p.Folder, To: to)).ToList();
             var order = Parts.Select(part => part.Folder).ToList();
             return
             [

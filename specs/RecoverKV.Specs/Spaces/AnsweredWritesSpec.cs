@@ -32,7 +32,7 @@ public sealed class AnsweredWritesSpec
         var slow = pool.Nodes.First(
             node => Backend.MemberId(node.Name) is var id && id != status.Leader && id != status.Header.MemberId);
         var others = pool.Nodes[..3].FindAll(node => node != slow);
-        var replica = slow.Server.Spaces.Host.All.Single(hosted => hosted.Name == space);
+        var replica = slow.Server.Spaces.Host.All.Single(hosted => hosted.Record.Name == space);
         var journal = (IInternalActorRef)await replica.Node.System
             .ActorSelection("/system/akka.persistence.journal.sql").ResolveOne(Poll.Limit);
         journal.Suspend();

@@ -1,5 +1,4 @@
 using RecoverKV.Client.Contracts;
-using RecoverKV.Server.Store;
 using static RecoverKV.Server.Store.RecentLatency;
 
 namespace RecoverKV.Server.Http.WebConsole;
