@@ -149,7 +149,7 @@ internal static class PeerMapping
             new Compacted(new Epoch(m.Epoch), m.Id, new Uid(m.Checkpoint)),
         "S" when Peer.FetchState.Parser.Parse(body) is var m => new FetchState(
             new Epoch(m.Epoch), m.Id, new Uid(m.At), m.After is { } after ? StateCodec.FromProto(after) : null),
-        "s" when Peer.StatePage.Parser.Parse(body) is var m =>
+        "s" when Peer.StatePage.Parser.Parse(StateCodec.Bounded(body, Peer.StatePage.ChunkFieldNumber)) is var m =>
             new StatePage(new Epoch(m.Epoch), m.Id, m.Chunk is { } chunk ? StateCodec.FromProto(chunk) : null),
         "I" => new Hello(
             Peer.Hello.Parser.Parse(body).Settings.ConvertAll(s => new Setting(s.Name, s.Value), MaxSettings)),

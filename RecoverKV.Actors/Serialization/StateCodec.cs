@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using RecoverKV.Actors.Schema;
 using RecoverKV.Actors.State;
+using RecoverKV.Client.Contracts;
+using RecoverKV.Client.Wire;
 using Peer = RecoverKV.Actors.Schema.Peer;
 
 namespace RecoverKV.Actors.Serialization;
@@ -11,6 +13,8 @@ namespace RecoverKV.Actors.Serialization;
 /// </summary>
 internal static class StateCodec
 {
+    private const int MaxRecords = 1 << 20;
+
     public static byte[] Encode(StateCursor cursor) => new Peer.BackupCursor { Cursor = ToProto(cursor) }.ToByteArray();
 
     public static byte[] Encode(StateChunk chunk) => new Peer.BackupChunk { Chunk = ToProto(chunk) }.ToByteArray();
@@ -23,7 +27,22 @@ internal static class StateCodec
             : throw new FormatException("A state cursor is malformed.");
 
     public static StateChunk DecodeChunk(ReadOnlyMemory<byte> bytes) => FromProto(
-        Peer.BackupChunk.Parser.Parse(bytes).Chunk ?? throw new FormatException("A state chunk is malformed."));
+        Peer.BackupChunk.Parser.Parse(Bounded(bytes, Peer.BackupChunk.ChunkFieldNumber)).Chunk
+        ?? throw new FormatException("A state chunk is malformed."));
+
+    /// <summary>Counts the records of the chunk in a message before it is parsed, because a record of two bytes takes
+    /// about a hundred times as many in memory.</summary>
+    public static ReadOnlyMemory<byte> Bounded(ReadOnlyMemory<byte> message, int chunkField)
+    {
+        var records = 0;
+        foreach (var chunk in new WireMessage(message).Messages(chunkField, bytes => bytes, limit: 1))
+        {
+            for (var reader = new WireReader(chunk); reader.Next() != 0; reader.Skip())
+                if (++records > MaxRecords) throw ClientLimits.TooMany(MaxRecords);
+        }
+
+        return message;
+    }
 
     public static Peer.StateCursor ToProto(StateCursor cursor)
     {

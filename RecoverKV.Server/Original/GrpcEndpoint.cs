@@ -24,7 +24,7 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
     private readonly GrpcOptions _options;
     private readonly ClientSource _nodes;
     private readonly WebServer _server;
-    private int _calls;
+    private int _calls, _discards;
     private int _disposed;
 
     private GrpcEndpoint(GrpcOptions options)
@@ -97,24 +97,31 @@ internal sealed class GrpcEndpoint : IAsyncDisposable
         try
         {
             // Idle streams on this port must not use up the calls of etcd's port.
-            await (Interlocked.Increment(ref _calls) <= _options.Budget.MaxCalls / 2
-                ? _methods.ServeAsync(call)
-                : call.RunAsync(_ => throw RpcCall.Error(StatusCode.ResourceExhausted, "too many calls")));
-            if (isUnread) await DiscardRequestAsync(http);
+            isUnread = Interlocked.Increment(ref _calls) > _options.Budget.MaxCalls / 2;
+            await (isUnread
+                ? call.RunAsync(_ => throw RpcCall.Error(StatusCode.ResourceExhausted, "too many calls"))
+                : _methods.ServeAsync(call));
         }
         finally
         {
             Interlocked.Decrement(ref _calls);
         }
+
+        // A client of the reflection service waits for a response before it ends its request.
+        if (isUnread && !http.Request.Path.Value!.StartsWith("/grpc.reflection", StringComparison.Ordinal))
+            await DiscardRequestAsync(http);
     }
 
     // Kestrel keeps a stream for 5 s if its request was not read to the end. With twice the limit of streams, it resets
     // new ones and then closes the connection, which would fail the calls that were not refused.
-    private static async Task DiscardRequestAsync(HttpContext http)
+    private async Task DiscardRequestAsync(HttpContext http)
     {
         using var timeout = new CancellationTokenSource(DiscardTimeout);
-        await http.Request.BodyReader.CopyToAsync(Stream.Null, timeout.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Interlocked.Increment(ref _discards) <= _options.Budget.MaxCalls / 8)
+            await DiscardAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Interlocked.Decrement(ref _discards);
+
+        async Task DiscardAsync() => await http.Request.BodyReader.CopyToAsync(Stream.Null, timeout.Token);
     }
 
     private async Task<bool> IsServingAsync(CancellationToken cancellation)

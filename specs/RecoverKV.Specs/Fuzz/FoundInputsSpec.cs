@@ -143,6 +143,19 @@ public sealed class FoundInputsSpec
     }
 
     [Fact]
+    public void A_chunk_of_too_many_records_is_refused_before_they_are_allocated()
+    {
+        var writer = new WireWriter();
+        var mark = writer.Begin(1);
+        for (var i = 0; i < 2_000_000; i++) writer.AlwaysBytes(1, []);
+        writer.End(mark);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Throws<FormatException>(() => StateCodec.DecodeChunk(writer.Memory));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 * 1024);
+    }
+
+    [Fact]
     public void Many_operations_take_no_more_than_their_room()
     {
         var request = new byte[2 * 1024];
