@@ -75,6 +75,7 @@ internal sealed class GreedyClient(int port, string token)
             while (await stream.ResponseStream.MoveNext(end))
             {
                 var response = stream.ResponseStream.Current;
+                if (response.CompactRevision > 0) throw Server.Etcd.EtcdErrors.Compacted;
                 if (response.Canceled) throw new RpcException(new(StatusCode.ResourceExhausted, response.CancelReason));
                 if (response.Events.Count > 0) Count(Outcome.Of("watches", null));
             }

@@ -36,12 +36,14 @@ internal sealed record Outcome(string Load, OutcomeKind Kind, string Text)
         {
             (_, StatusCode.ResourceExhausted, "etcdserver: too many requests")
                 or ("transactions" or "original", StatusCode.Unknown, ResponseLost)
-                or ("lists", StatusCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted")
+                or ("lists" or "watches", StatusCode.OutOfRange,
+                    "etcdserver: mvcc: required revision has been compacted")
                 or ("watches", StatusCode.Unavailable, "this node has no memory for the events now")
                 or ("original", StatusCode.ResourceExhausted, _) => OutcomeKind.Refused,
             ("transactions", StatusCode.Unknown, var text) when text.StartsWith(
                 "the request was applied at revision", StringComparison.Ordinal) => OutcomeKind.Refused,
             (_, StatusCode.Unavailable, "etcdserver: request timed out")
+                or ("watches", StatusCode.Unavailable, "this node cannot serve watches now; use another one")
                 or ("original", StatusCode.DeadlineExceeded, _) => OutcomeKind.TimedOut,
             // Its time ended before it could be sent. A broken connection has the same code.
             ("original", StatusCode.Unavailable, var text) when text.StartsWith(
