@@ -17,7 +17,7 @@ internal sealed record FoundMistake(
 internal static class MutationSearch
 {
     /// <summary>A mistake that no seed up to this one meets is not found.</summary>
-    public const int LastSeed = 3000;
+    public const int LastSeed = 5000;
 
     /// <summary>The bugs that only cost time within the bounds of the properties. Specs in simulated time find
     /// them.</summary>
