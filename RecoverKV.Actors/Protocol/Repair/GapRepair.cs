@@ -16,6 +16,7 @@ internal sealed class GapRepair(
     {
         fetches.Timeout = context.FetchTimeout;
         fetches.Expire(context.Now);
+        if (synchronization.Goal is { } election) transfer.YieldTo(election.Donor);
         if (transfer.IsActive || !fetches.MayAsk(context.Now) || journal.IsBacklogged) return;
         if (!log.HasGap && synchronization.Goal is null && !FetchesTooMuch) return;
         if (Goal() is not { } goal) return;

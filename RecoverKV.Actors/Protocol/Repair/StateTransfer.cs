@@ -20,6 +20,9 @@ internal sealed class StateTransfer(
     // The same for the first part.
     private const int FirstPartTimeouts = 10;
 
+    // The same while an election waits for this replica, and has another donor.
+    private const int ElectionTimeouts = 3;
+
     // The longest pause after a copy could not be written, in fetch timeouts.
     private const int MaxPauseTimeouts = 600;
 
@@ -136,6 +139,15 @@ internal sealed class StateTransfer(
             transfer.Wait *= 2;
             SendRequest(transfer);
         }
+    }
+
+    /// <summary>An election needs this replica to match a donor. Nothing is served meanwhile, so a silent sender, which
+    /// may be the failed sequencer, gets no time to restart.</summary>
+    public void YieldTo(NodeId donor)
+    {
+        if (_transfer is { Id: > 0 } transfer && transfer.Donor != donor
+            && context.Now - transfer.SilentSince > ElectionTimeouts * context.FetchTimeout)
+            Abandon();
     }
 
     /// <summary>Stops the transfer. The incomplete copy is kept, so that a later transfer can resume it.</summary>

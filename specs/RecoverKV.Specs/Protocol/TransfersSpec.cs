@@ -71,6 +71,25 @@ public sealed class TransfersSpec
         kit.Wait(3000).Nothing();
     }
 
+    [Theory]
+    [InlineData(4000, 2, true)]
+    [InlineData(1500, 2, false)]
+    [InlineData(4000, 1, false)]
+    public void R10_an_election_does_not_wait_for_a_silent_sender_other_than_its_donor(
+        int silence, int donor, bool asksDonor)
+    {
+        var kit = Begun();
+        kit.Receive(1, Page(3, At("b")));
+        Take(kit);
+        kit.Wait(silence);
+        kit.Receive(2, new RequestPromise(E(2), Epoch.Zero));
+        kit.DiskCatchesUp();
+
+        var effects = kit.Receive(2, new Synchronize(E(2), View1(1, 2), U(9), Node(donor)));
+
+        Assert.Equal(asksDonor, effects.SentTo(donor).OfType<Fetch>().Any());
+    }
+
     [Fact]
     public void R10_nothing_is_fetched_from_logs_meanwhile_and_the_tail_is_taken()
     {

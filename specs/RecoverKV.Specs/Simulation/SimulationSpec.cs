@@ -31,6 +31,7 @@ public class SimulationSpec
     [InlineData(38437)] // R10: a state took the place of a log that had come further
     [InlineData(4006)] // R4, R13: a lease that was granted between two views of one sequencer expired at once
     [InlineData(17221)] // R1: the reply to a ping overtook others, and the measured delay expired
+    [InlineData(12563)] // R2, R10: an election waited for a state transfer from the failed sequencer
     [InlineData(7209)] // R4, R9: a transaction that was sent again during its pause got an empty response
     [InlineData(3956)] // R4, R14: a watch of a future revision lost an earlier one to a compaction
     [InlineData(11118)] // of the simulator: the run ended while an observer was in the middle of a request
