@@ -109,14 +109,13 @@ internal sealed class PoolMembership(
         var founds = anchor == self && !self.IsInPool && view.Sequencer is not null
             && found.Nodes.All(node => node.Member.Node.Name != view.Sequencer);
         if (!founds && !isElsewhere) return;
-        if (self.IsInPool)
-        {
-            if (!_missingAnchor.Lasts(anchor!.Member.Endpoint, MergeDelay)) return;
-            await DisposeAsync().ConfigureAwait(false);
-        }
+        if (IsInPool ? !_missingAnchor.Lasts(anchor!.Member.Endpoint, MergeDelay) : _joinedThrough == anchor!.Member)
+            return;
 
-        if (_joinedThrough == anchor!.Member) return;
-        _system ??= await PoolSystem.StartAsync(context, logger, isSpare).ConfigureAwait(false);
+        // An incarnation asks one node only. If two pools admitted it, it would answer the heartbeats of both, and the
+        // one that it is not in would never look for it.
+        await DisposeAsync().ConfigureAwait(false);
+        _system = await PoolSystem.StartAsync(context, logger, isSpare).ConfigureAwait(false);
         _system.Join(anchor.Member);
         (_anchor, _joinedThrough, _settledAt, _nextSearch) = (anchor, anchor.Member, now, now);
         _admitBy = now + JoinTimeout;
