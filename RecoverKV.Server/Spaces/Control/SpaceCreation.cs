@@ -37,7 +37,7 @@ internal sealed class SpaceCreation(SpaceHost host, PoolController controller)
             : throw new SpaceException(SpaceError.NotFound, "the space was deleted while it was being created");
 
     private Task<NodeResponse> CallFirstAsync(SpaceRecord space, NodeCall call, TimeSpan timeout) =>
-        host.CallAsync(host.Catalogue.Find(space.Nodes[0])!, call, timeout, controller.Stopping);
+        host.CallAsync(host.Catalogue.Find(space.Nodes[0])!, call, NodeCalls.RecordTime + timeout, controller.Stopping);
 
     public async Task<PoolResult> UploadAsync(PoolCommand command)
     {

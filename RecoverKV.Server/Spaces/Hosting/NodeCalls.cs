@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text.Json;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
@@ -14,6 +15,9 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
 {
     /// <summary>For how long a sequencer tries to complete the archive of a space.</summary>
     public static readonly TimeSpan ArchiveTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>For how long a call about a new space waits for its record.</summary>
+    public static readonly TimeSpan RecordTime = TimeSpan.FromSeconds(15);
 
     // One at a time, because each loads a replica into memory.
     private readonly Lock _inspecting = new();
@@ -82,6 +86,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
                 await replica.Node.Gateway.SendAsync(new(0, MembershipAction.MoveSequencer) { Node = to }, stop);
                 break;
             case NodeCall.Upload(var id, var offset, var data):
+                await AwaitRecordAsync(id);
                 if (host.Catalogue.Current.ById.GetValueOrDefault(id) is not { Phase: SpacePhase.Restoring } restored)
                     throw new SpaceException(SpaceError.NotFound, $"{host.Self} is not restoring this space");
                 await OwnThread.Run(
@@ -90,11 +95,20 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             case NodeCall.Backup backup:
                 return new NodeResponse { Data = await _backups.ServeAsync(backup.Space, backup.Data) };
             case NodeCall.Prepare prepare:
+                await AwaitRecordAsync(prepare.Space);
                 await PrepareAsync(prepare);
                 break;
         }
 
         return null;
+    }
+
+    // The controller does not wait for a node that is slow to store the catalogue, so its next call may come first.
+    private async Task AwaitRecordAsync(Guid space)
+    {
+        var clock = Stopwatch.StartNew();
+        while (!host.Catalogue.Current.ById.ContainsKey(space) && clock.Elapsed < RecordTime)
+            await Task.Delay(20, stop);
     }
 
     private async Task PrepareAsync(NodeCall.Prepare call)

@@ -1,5 +1,6 @@
 using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Control;
+using RecoverKV.Server.Spaces.Links;
 using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Specs.Spaces;
@@ -30,6 +31,27 @@ public sealed class InterruptedCreationSpec
         await pool["node3"].StartAsync();
 
         Assert.True((await (await creating).PutAsync("k", "v")).Applied);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_call_to_the_first_node_may_overtake_the_catalogue(bool restores)
+    {
+        await using var pool = await TestPool.StartAsync(1);
+        var (host, id) = (pool.Nodes[0].Server.Spaces.Host, Guid.NewGuid());
+        NodeCall call =
+            restores ? new NodeCall.Upload(id, 0, [1]) : new NodeCall.Prepare(id, 0, null, null, false, null);
+        var command = new PoolCommand(restores ? PoolAction.BeginRestore : PoolAction.Create, Guid.NewGuid(), "a")
+        {
+            SpaceId = id,
+            Options = new SpaceOptions { QuotaBytes = 16 * TestPool.MiB },
+        };
+
+        var early = host.CallAsync(host.Settings.Self, call, TimeSpan.FromMinutes(1), default);
+        await pool.Admin.SendAsync(command, default);
+
+        Assert.Null((await early).Failure);
     }
 
     [Fact]
