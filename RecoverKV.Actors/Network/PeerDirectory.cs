@@ -63,11 +63,11 @@ internal sealed class PeerDirectory
         }
     }
 
-    /// <summary>The recorded nodes that last announced another address, perhaps before the view was read.</summary>
+    /// <summary>The listed nodes that last announced another address, perhaps before the view was read.</summary>
     public IEnumerable<Member> Disputed =>
-        _announced.Where(peer => IsRecorded && _listed.Any(m => m.Node == peer.Node && !m.IsWhere(peer)));
+        _announced.Where(peer => _listed.Any(m => m.Node == peer.Node && !m.IsWhere(peer)));
 
-    /// <summary>Uses another address for a recorded node, until the replica accepts a view.</summary>
+    /// <summary>Uses another address for a listed node, until the replica accepts a view.</summary>
     public void Correct(Member peer)
     {
         lock (_gate) UseRecorded([peer, .. _listed.Where(m => m.Node != peer.Node && !m.IsWhere(peer))]);

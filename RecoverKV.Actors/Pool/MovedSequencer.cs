@@ -5,8 +5,8 @@ using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Actors.Pool;
 
-/// <summary>A member or an observer that was away while addresses changed refuses the sequencer, which alone could tell
-/// it of the change. This accepts the sequencer's new address. Used by one task.</summary>
+/// <summary>A node that was away while addresses changed, or has lost its disk since, refuses the sequencer, which
+/// alone could tell it of the change. This accepts the sequencer's new address. Used by one task.</summary>
 internal sealed class MovedSequencer(ListenerContext context)
 {
     private readonly PeerConnector _connector = new(context, TimeSpan.FromSeconds(2), static _ => { });
@@ -19,7 +19,8 @@ internal sealed class MovedSequencer(ListenerContext context)
         {
             // If the node still runs at its recorded address, the other one is a clone.
             if (await ProbeAsync(peer).ConfigureAwait(false) is { IsSequencer: true } found
-                && found.Member == peer && found.Cluster == view.Cluster && context.Find(peer.Node.Name) is { } recorded
+                && found.Member == peer && (view.Cluster == Guid.Empty || found.Cluster == view.Cluster)
+                && context.Find(peer.Node.Name) is { } recorded
                 && (await ProbeAsync(recorded).ConfigureAwait(false))?.Member != recorded)
                 context.Peers.Correct(peer);
         }

@@ -43,6 +43,28 @@ public sealed class NodeProceduresSpec
     }
 
     [Fact]
+    public async Task A_disk_is_replaced_after_all_other_members_have_moved()
+    {
+        await using var pool = await TestPool.StartAsync(3);
+        var tenants = await Tenants.CreateAsync(pool, Layout[0]);
+        foreach (var node in new[] { "node2", "node3" })
+        {
+            await Poll.UntilAsync(() => pool.RunAsync($"pool ok-to-stop {node}"), run => run.Code == 0);
+            await pool[node].StopAsync();
+            await pool.Admin.UpdateMemberAsync(node, pool.Move(node));
+            await pool.RestartAsync(node);
+        }
+
+        await Poll.UntilAsync(() => pool.RunAsync("pool ok-to-stop node1"), run => run.Code == 0);
+        await tenants.WipeAsync("node1");
+        // Its settings still have the first addresses.
+        await pool["node1"].StartAsync();
+
+        await tenants.UntilReadyAsync("node1");
+        await tenants.CheckAsync();
+    }
+
+    [Fact]
     public async Task A_space_without_a_quorum_leaves_nodes_ready_and_is_rescued_from_its_last_replica()
     {
         await using var pool = await TestPool.StartAsync(1, 2, "http.enabled = on");
