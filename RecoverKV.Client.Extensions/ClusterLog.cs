@@ -72,4 +72,16 @@ internal sealed partial class ClusterLog(ILogger logger, string client, string e
         EventId = 6, EventName = "ClusterReplaced", Level = LogLevel.Warning,
         Message = "Client {Client} connects again: the nodes at {Endpoints} now belong to a different cluster.")]
     private partial void LogClusterReplaced(string client, string endpoints);
+
+    // Keep all messages of the assembly in this class. The generator emits several classes in a random order, which
+    // makes two builds differ.
+    [LoggerMessage(
+        EventId = 7, EventName = "ConfigurationInterrupted", Level = LogLevel.Warning,
+        Message = "The configuration under {Prefix} may be out of date and will be read again. {Reason}")]
+    public static partial void ConfigurationInterrupted(ILogger logger, Key prefix, string reason);
+
+    [LoggerMessage(
+        EventId = 8, EventName = "ReloadCallbackFailed", Level = LogLevel.Error,
+        Message = "The application failed to apply a change of the configuration under {Prefix}.")]
+    public static partial void ReloadCallbackFailed(ILogger logger, Exception exception, Key prefix);
 }

@@ -9,7 +9,7 @@ namespace RecoverKV.Client.Extensions;
 /// Reads the keys under a prefix and then watches them from the next revision. If the watch cannot continue, it keeps
 /// the last settings and starts again with a read.
 /// </summary>
-internal sealed partial class RecoverKvConfigurationProvider : ConfigurationProvider, IDisposable
+internal sealed class RecoverKvConfigurationProvider : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
@@ -80,7 +80,7 @@ internal sealed partial class RecoverKvConfigurationProvider : ConfigurationProv
             {
                 _firstRead.TrySetResult(e);
                 if (e is AccessDeniedException) delay = RefusalDelay;
-                if (!end.IsCancellationRequested) LogInterrupted(_prefix, e.Message);
+                if (!end.IsCancellationRequested) ClusterLog.ConfigurationInterrupted(_logger, _prefix, e.Message);
             }
 
             await Task.Delay(delay, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -123,17 +123,7 @@ internal sealed partial class RecoverKvConfigurationProvider : ConfigurationProv
         catch (AggregateException e)
         {
             // For example, options cannot be bound to a new value. The next change may correct it.
-            LogCallbackFailed(e, _prefix);
+            ClusterLog.ReloadCallbackFailed(_logger, e, _prefix);
         }
     }
-
-    [LoggerMessage(
-        EventId = 7, EventName = "ConfigurationInterrupted", Level = LogLevel.Warning,
-        Message = "The configuration under {Prefix} may be out of date and will be read again. {Reason}")]
-    private partial void LogInterrupted(Key prefix, string reason);
-
-    [LoggerMessage(
-        EventId = 8, EventName = "ReloadCallbackFailed", Level = LogLevel.Error,
-        Message = "The application failed to apply a change of the configuration under {Prefix}.")]
-    private partial void LogCallbackFailed(Exception exception, Key prefix);
 }
