@@ -114,11 +114,13 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>A node has been removed.</summary>
     public void Dismiss(ChaosNode node) => _nodes = [.. Nodes.Except([node])];
 
-    /// <summary>Watches a restored cluster, which refuses the old client and uses uids again.</summary>
-    public async Task WatchRestoredAsync()
+    /// <summary>Starts and watches a restored cluster. It uses uids again, so its digests start anew.</summary>
+    public async Task WatchRestoredAsync(Func<Task> start)
     {
         await _watch!.DisposeAsync();
+        _watch = null;
         lock (_lock) _digests.Clear();
+        await start();
         Watch();
     }
 

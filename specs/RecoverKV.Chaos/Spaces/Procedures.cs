@@ -128,8 +128,8 @@ internal sealed class Procedures(ChaosPool pool, Ledger root, Ledger ledger, str
         await Task.WhenAll(root.DivergeAsync(), ledger.CheckAsync());
         await Task.WhenAll(_cluster.Nodes.Select(node => node.KillAsync()));
         await RestoreAsync([.. Members]);
-        await StartAsync([.. _cluster.Nodes]);
-        await Task.WhenAll(_cluster.WatchRestoredAsync(), pool.ConnectAdminAsync());
+        await _cluster.WatchRestoredAsync(() => StartAsync([.. _cluster.Nodes]));
+        await pool.ConnectAdminAsync();
     }
 
     private async Task RestoreSpaceAsync()
