@@ -51,7 +51,7 @@ byte everMember;            /* the nodes that have been a member of any view */
 
 /* The campaign in progress. All of this is zero between steps. */
 byte candidate, voters, base, members, donor, target, ready, i, j;
-bool knowsActive;           /* the candidate led its accepted view, or was handed it (Leadership.WasActive) */
+bool knowsActive;           /* the candidate knows that its accepted view was active (Leadership.WasActive) */
 byte group, shown[NODES];   /* after the faults: the connected nodes, and Election._shown of each */
 
 hidden byte n, m, u, e, set, round, reach, sameEntry, oneView, newestBase, elected;   /* used within one d_step */

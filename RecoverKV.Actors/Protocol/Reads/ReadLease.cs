@@ -18,13 +18,14 @@ internal sealed class ReadLease(
     private TimeSpan? _until;
     private TimeSpan? _echoedUntil;
 
-    // The latest view whose sequencer has been heard, and so answers read index requests.
-    private Epoch? _indexedView;
-
     // The applied state has everything that was committed at _freshAt. The other field is the next such time, which
     // holds once its uid is applied.
     private TimeSpan? _freshAt;
     private (TimeSpan At, Uid Committed)? _freshWhenApplied;
+
+    /// <summary>The latest view whose sequencer has been heard. That view has been active, and its sequencer answers
+    /// read index requests.</summary>
+    public Epoch? HeardView { get; private set; }
 
     /// <summary>Whether the lease is valid at the time of the current input.</summary>
     public bool IsValid => IsValidAt(context.Now);
@@ -49,7 +50,7 @@ internal sealed class ReadLease(
     /// away the reads that would wait long; safety does not depend on it.</summary>
     public bool ServesAt(TimeSpan now) => log.IsInSync
         ? IsAliveAt(now)
-        : log.IsViewCurrent && _indexedView == log.View.Epoch && now - _freshAt < MaxAge * log.LeaseTime
+        : log.IsViewCurrent && HeardView == log.View.Epoch && now - _freshAt < MaxAge * log.LeaseTime
             && (log.View.HasMember(context.Self) || log.View.HasObserver(context.Self.Node))
             && service is { IsLeaving: false, IsHalted: false, DataLoss: null };
 
@@ -66,7 +67,7 @@ internal sealed class ReadLease(
     /// nothing above the heartbeat's committed uid was committed. An older echo never shortens the lease.</summary>
     public void TakeEcho(Heartbeat heartbeat)
     {
-        _indexedView = heartbeat.Epoch;
+        HeardView = heartbeat.Epoch;
         IsShort = heartbeat.OffersShortLease && context.Options.ShortLease > TimeSpan.Zero
             && log.View.Sequencer != context.Self.Node;
         if (heartbeat.LeaseRun != context.Options.Run) return;

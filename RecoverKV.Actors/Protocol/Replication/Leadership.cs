@@ -86,10 +86,11 @@ internal sealed class Leadership(
     /// <summary>Whether a message comes from the sequencer of the current tenure.</summary>
     public bool IsOfTenure(SequencerOutput message) => message.Epoch >= _firstEpoch;
 
-    /// <summary>R15: whether a candidate knows that a view has been active, because it led that view or its sequencer
-    /// has handed over.</summary>
+    /// <summary>R15: whether a candidate knows that a view has been active, because it led that view, or got a
+    /// heartbeat or a handover from its sequencer.</summary>
     public bool WasActive(View view, ElectionPurpose purpose) =>
-        view.Epoch > Epoch.Zero && (view.Epoch == LedEpoch || view.Epoch == purpose.Handover);
+        view.Epoch > Epoch.Zero
+        && (view.Epoch == LedEpoch || view.Epoch == lease.HeardView || view.Epoch == purpose.Handover);
 
     /// <summary>Whether this node leads the view with this epoch now.</summary>
     public bool Leads(Epoch epoch) => IsLeading && epoch == LedEpoch;

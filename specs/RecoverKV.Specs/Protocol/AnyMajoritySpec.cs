@@ -43,6 +43,27 @@ public sealed class AnyMajoritySpec
         Assert.True(cluster.Finds(2, "k") && cluster.Finds(3, "k") && cluster.Finds(3, "l"));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void A_new_member_that_serves_in_a_joint_view_helps_to_replace_the_sequencer(int newcomer)
+    {
+        var cluster = new LinkedCores(3, waiting: 1);
+        cluster.Ask(cluster.Request(MembershipAction.RaiseLimits) with { MaxKeyBytes = 2000 });
+        cluster.Put("k");
+        // The sequencer fails before it has dropped the previous members.
+        cluster.Tamper = Losing((from, _, message) => from == 1 && message is Canvass && cluster[1].Core.View.IsJoint);
+        if (newcomer == 3) cluster.Wipe(3);
+        else cluster.Ask(cluster.Request(MembershipAction.Replace, "n4") with { Replaces = "n3" });
+        cluster.Until(() => cluster[newcomer].Mode == NodeMode.Alive, within: 3000);
+        Assert.True(cluster[newcomer].Core.View.IsJoint);
+
+        cluster.CutOff.UnionWith([1, newcomer == 3 ? 4 : 3]);
+
+        AssertServe(cluster, [2, newcomer], within: 3000);
+        Assert.False(cluster.View.IsJoint);
+    }
+
     [Fact]
     public void A_member_outside_the_set_canvasses_after_those_in_it()
     {

@@ -160,6 +160,14 @@ internal sealed class LinkedCores
         _unsynced[node - 1].Clear();
     }
 
+    /// <summary>The node starts again with an empty disk, as its next incarnation.</summary>
+    public void Wipe(int node)
+    {
+        var options = this[node].Core.Options with { Self = Member(node, incarnation: 1) };
+        _kits[node - 1] = CoreKit.Start(node, options.Nodes.Length, [], _ => options);
+        _unsynced[node - 1].Clear();
+    }
+
     /// <summary>Time passes until the condition holds, which it must within this many milliseconds.</summary>
     public void Until(Func<bool> condition, int within)
     {
