@@ -258,6 +258,8 @@ internal sealed class Election(
 
     // R8: after a handover only the previous sequencer knows which read leases it granted, so they are waited out
     // unless every holder has promised. An ordinary election follows a lease time of silence and need not wait.
+    // R15: without a majority of the previous members, it is the candidate's own silence since a heartbeat of the joint
+    // view that outlasts their leases.
     private TimeSpan ForeignLeasesEndAt(Campaign campaign)
     {
         var previous = campaign.Base!;

@@ -65,6 +65,20 @@ public sealed class AnyMajoritySpec
     }
 
     [Fact]
+    public void A_member_that_settles_a_joint_view_outlasts_the_read_lease_of_a_removed_one()
+    {
+        var cluster = new LinkedCores(4) { CutOff = { 4 } };
+        cluster.AskOnce(cluster.Request(MembershipAction.Remove, "n4"));
+        cluster.Until(() => cluster[2].Core.View.IsJoint && cluster[2].Mode == NodeMode.Alive, within: 500);
+        Assert.Equal(NodeMode.Alive, cluster[4].Mode);
+
+        cluster.CutOff.Add(1);
+
+        cluster.Until(() => cluster[2].Core.IsSequencer || cluster[3].Core.IsSequencer, within: 3000);
+        Assert.DoesNotContain(NodeMode.Alive, new[] { cluster[1].Mode, cluster[4].Mode });
+    }
+
+    [Fact]
     public void A_member_outside_the_set_canvasses_after_those_in_it()
     {
         // n2 would be the first candidate, and n1 is the last one in the set.

@@ -64,7 +64,7 @@ public class MutationSpec
         { nameof(InjectedBugs.LeaseAnswerBeforeCommit), 54, "Answers about leases are true" },
         { nameof(InjectedBugs.OneMajorityOnly), 30, "Members change with both majorities" },
         { nameof(InjectedBugs.LearnerVotes), 46, "Leases end before others commit" },
-        { nameof(InjectedBugs.RemovedLeaseIgnored), 46, "Leases end before others commit" },
+        { nameof(InjectedBugs.RemovedLeaseIgnored), 1342, "Leases end before others commit" },
         { nameof(InjectedBugs.OldViewReplayed), 30, "One view per epoch" },
         { nameof(InjectedBugs.WatchOutlivesPermission), 52, "Users see only what they may read" },
         { nameof(InjectedBugs.SessionOwnerIgnored), 4, "Users see only what they may read" },
