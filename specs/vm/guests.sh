@@ -11,6 +11,8 @@ for directory in etc opt usr var; do
 done
 # The package's scripts must not find this machine's systemd.
 mount -t tmpfs tmpfs /run
+# libfaketime leaves files there that are named by process ids, which repeat in each PID namespace.
+mount -t tmpfs tmpfs /dev/shm
 mkdir "$work/home"
 export HOME=$work/home XDG_CONFIG_HOME=$work/home/.config no_proxy='*'
 cat > /etc/ssh/ssh_config <<END

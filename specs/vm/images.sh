@@ -2,7 +2,7 @@
 
 install_programs() {
   local needed=(qemu-system-x86 qemu-system-arm qemu-utils debootstrap cpio e2fsprogs xfsprogs iproute2 openssh-client
-    lintian python3 etcd-client curl)
+    lintian python3 etcd-client curl libfaketime)
   dpkg -s "${needed[@]}" > /dev/null 2>&1 \
     || { apt-get update -qq && apt-get install -y -qq --no-install-recommends "${needed[@]}" > /dev/null; }
 }

@@ -15,6 +15,10 @@ pid_of() { on "$1" systemctl show -P MainPID recoverkv; }
 serves() { wait_for eval "sleep 3; recoverkv status node$1"; }
 files_of() { on "$1" 'find /var/lib/recoverkv /etc/recoverkv -type f -exec cksum {} + | sort'; }
 
+# Emulated, an idle node needs a whole core, so the guests would starve each other. Their clocks all run at a quarter
+# of the real rate, and the nodes keep their default timeouts.
+boot_slowed() { LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME='+0 x0.25' boot "$1"; }
+
 # Adds a key to each space, and compares all that it has got so far.
 compare() {
   local space key=step/$EPOCHREALTIME
@@ -115,7 +119,7 @@ add_node() {
   serves 4
 }
 
-for n in 1 2 3; do boot $n; done
+for n in 1 2 3; do boot_slowed $n; done
 after_each=compare
 check "three nodes start, one of them from the package of 0.3.0" start_three
 check "apt upgrades that node" upgrade
@@ -124,7 +128,7 @@ check "a node takes a renewed certificate without a restart" renew
 check "systemd restarts a node after kill -9" crash
 check "a reboot stops the node gracefully, and starts it" reboot_guest
 check "the package respects policy-rc.d" respect_policy
-boot 4
+boot_slowed 4
 check "remove and purge leave only the data and the keys, from which the node continues" remove_and_purge
 check "a fourth node joins, from the tarball" add_node
 on 1 systemd-analyze security recoverkv | tail -n 1
