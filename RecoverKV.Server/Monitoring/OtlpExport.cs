@@ -57,6 +57,10 @@ internal sealed class OtlpExport(NodeSettings node, Func<Instrument, bool> isExp
     {
         protected override bool OnCollect(int timeoutMilliseconds)
         {
+            // The timer starts with the reader. An export without the provider would make the exporter keep an empty
+            // resource, and no later export would name the node.
+            if (exporter.ParentProvider is null) return false;
+
             // The reader has a thread of its own, and its interface is synchronous.
             refresh().GetAwaiter().GetResult();
             return base.OnCollect(timeoutMilliseconds);

@@ -10,10 +10,13 @@ namespace RecoverKV.Specs.Monitoring;
 
 public sealed class OtlpSpec
 {
+    // With 1ms, the first export is due while the library is still being set up.
     [Theory]
-    [InlineData("grpc", "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export")]
-    [InlineData("http", "/v1/metrics")]
-    public async Task A_node_pushes_its_metrics_and_stops_although_the_collector_hangs(string protocol, string path)
+    [InlineData("grpc", "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", "100ms")]
+    [InlineData("http", "/v1/metrics", "100ms")]
+    [InlineData("http", "/v1/metrics", "1ms")]
+    public async Task A_node_pushes_its_metrics_and_stops_although_the_collector_hangs(
+        string protocol, string path, string interval)
     {
         var ports = Ports.Take(2);
         var exports = Channel.CreateUnbounded<(string Path, string? Token, string Body)>();
@@ -36,7 +39,7 @@ public sealed class OtlpSpec
         using var folder = new TemporaryFolder();
         await using var node = new MonitoredNode(folder, "pusher", $$"""
             members = ["pusher@127.0.0.1:{{ports[0]}}"]
-            otlp { endpoint = "http://127.0.0.1:{{ports[1]}}", protocol = {{protocol}}, interval = 100ms }
+            otlp { endpoint = "http://127.0.0.1:{{ports[1]}}", protocol = {{protocol}}, interval = {{interval}} }
             """);
         node.Environment["OTEL_EXPORTER_OTLP_HEADERS"] = "token=open";
         // Far longer than the spec waits for the stop.
