@@ -12,6 +12,11 @@ internal static class FailureText
 
     private const string TooManyFiles = "too many open files: raise the limit of this process (ulimit -n)";
 
+    // .NET reports a thread that cannot start as a lack of memory, whichever limit stopped it. A probe cannot tell
+    // which, because files are closed and threads end while the exception unwinds.
+    private const string NoMemoryOrThread =
+        "out of memory, or cannot start a thread; check the limits on memory, threads and open files (ulimit -n)";
+
     /// <summary>One line without a stack trace.</summary>
     public static string Describe(Exception failure) => OneLine(Lack(failure) ?? failure switch
     {
@@ -29,27 +34,13 @@ internal static class FailureText
         for (var cause = failure; cause is not null; cause = cause.InnerException)
         {
             if (cause.Message.Contains("Too many open files", StringComparison.Ordinal)) return TooManyFiles;
-            // .NET also throws this when it has no file descriptor for a new thread.
-            if (cause is OutOfMemoryException) return CanOpenFile() ? "out of memory" : TooManyFiles;
+            if (cause is OutOfMemoryException) return NoMemoryOrThread;
             if (cause is FileNotFoundException or FileLoadException
                 && cause.Message.StartsWith("Could not load file or assembly", StringComparison.Ordinal))
                 return CannotLoad;
         }
 
         return null;
-    }
-
-    private static bool CanOpenFile()
-    {
-        try
-        {
-            using var file = File.OpenHandle(OperatingSystem.IsWindows() ? "NUL" : "/dev/null");
-            return true;
-        }
-        catch (IOException)
-        {
-            return false;
-        }
     }
 
     /// <summary>The first stack frame of an unexpected exception.</summary>

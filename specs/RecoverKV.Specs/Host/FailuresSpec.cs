@@ -23,7 +23,10 @@ public sealed class FailuresSpec
         { new IOException("disk\r\n full"), 3, "disk full" },
         { new OperationCanceledException(), 3, "interrupted" },
 #pragma warning disable CA2201 // What the runtime throws is what is looked at here.
-        { new OutOfMemoryException(), 3, "out of memory" },
+        {
+            new OutOfMemoryException(), 3,
+            "out of memory, or cannot start a thread; check the limits on memory, threads and open files (ulimit -n)"
+        },
 #pragma warning restore CA2201
         {
             new NotDoneException("no", new IOException("Too many open files")), 3,
