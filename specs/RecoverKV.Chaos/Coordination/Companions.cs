@@ -89,11 +89,16 @@ internal sealed class Companions(ChaosCluster cluster, int contenders, Random ra
         lock (_gate) return _watches.Max(w => ServiceStops.Longest([.. w.Times], fault));
     }
 
-    /// <summary>Lease holders and lock users end, and their leases.</summary>
+    /// <summary>Waits until the lock is acquired once more, then ends the lease holders, the lock users and their
+    /// leases.</summary>
     public async Task EndHoldersAsync()
     {
         await _end.CancelAsync();
         await _killing;
+        var calm = MonotonicClock.Now;
+        await UntilAsync(
+            () => contenders == 0 || _holds.Values.Any(h => h.Hold.Token > 0 && h.Hold.Since > calm),
+            () => "nobody acquired the lock after the last fault");
         await Task.WhenAll(_contenders.Append(_leasing!).Select(EndAsync));
         await UntilAsync(
             () => _watches.All(w => !w.Held.Any()),
