@@ -31,8 +31,12 @@ public sealed class EtcdctlAuthSpec
             etcdctl watch app/a --rev 1 > out 2>&1 & expect PUT out
             root role revoke-permission app --prefix app/; wait $! || cat out; ! etcdctl watch app/a
             """, "(?s)canceled by the server\n.*watch was canceled .*etcdserver: permission denied"),
-        // The token expires while the command runs, so releasing the lock needs another login.
-        ("root lock held sleep 3; root get held --prefix --keys-only", "(?s)^(\\{[^\n]*invalid auth token[^\n]*\n)+$"),
+        // The token expires while the command runs, so releasing the lock needs another login. etcdctl gets a new
+        // token for its keep-alives in the background, so no node may still have to compute the password's slow hash.
+        ("""
+            for e in ${ETCDCTL_ENDPOINTS//,/ }; do ETCDCTL_ENDPOINTS=$e root get held; done
+            root lock --ttl 60 held sleep 5; root get held --prefix --keys-only
+            """, "(?s)^(\\{[^\n]*invalid auth token[^\n]*\n)+$"),
         // The same password again ends the login too. The watch goes on with a new one, and misses nothing.
         ("""
             etcdctl --user root:secret watch w --rev 1 > out & root put w one; expect one out
