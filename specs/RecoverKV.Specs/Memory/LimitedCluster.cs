@@ -27,6 +27,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
                   members = [{{string.Join(", ", Ports.Select(each => $"\"n{each}@127.0.0.1:{each}\""))}}]
                   data = "{{_folder.File($"{port}")}}"
                   durability = os
+                  log-level = INFO
                   # The nodes share their CPUs with the load, so a hand-over to an idle node would be right.
                   tolerated-delay = 1m
                   memory-limit = {{(nodes == 1 ? "auto" : $"{limitMiB}MiB")}}
