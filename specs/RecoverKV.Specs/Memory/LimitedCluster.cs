@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using RecoverKV.Chaos;
@@ -39,12 +40,19 @@ internal sealed class LimitedCluster : IAsyncDisposable
                 Commands.Program("recoverkv", ["node", "--config", _folder.File($"{port}.conf"), "--stop-with-stdin"]));
             if (nodes == 1) start.Environment["DOTNET_GCTotalPhysicalMemory"] = $"{(long)limitMiB << 20:x}";
             _nodes.Add(Process.Start(start)!);
-            _nodes[^1].ErrorDataReceived += (_, line) => output.WriteLine($"n{port}: {line.Data}");
+            _nodes[^1].ErrorDataReceived += (_, line) =>
+            {
+                output.WriteLine($"n{port}: {line.Data}");
+                Log.Enqueue(line.Data ?? "");
+            };
             _nodes[^1].BeginErrorReadLine();
         }
     }
 
     public int[] Ports { get; }
+
+    /// <summary>The lines that the nodes have logged.</summary>
+    public ConcurrentQueue<string> Log { get; } = [];
 
     public async Task WaitUntilReadyAsync()
     {

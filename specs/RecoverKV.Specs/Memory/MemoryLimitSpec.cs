@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Client;
 using RecoverKV.Specs.Etcd;
 using Xunit.Abstractions;
@@ -67,15 +68,31 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
         while (!end.IsCancellationRequested);
     }
 
+    // No election, and no replica dropped. The epoch cannot show that, because the sequencer also begins a new view to
+    // fit the lease time to slow heartbeat rounds (R5).
+    private static void AssertSameRoles(string[] started, string[] loaded)
+    {
+        static IEnumerable<string> Roles(string[] log) => log
+            .Where(line => line.Contains(nameof(LogEvents.ViewAccepted), StringComparison.Ordinal))
+            .Select(line => line[line.IndexOf('(')..line.IndexOf(", from uid", StringComparison.Ordinal)]);
+
+        var roles = Roles(started).Last();
+        Assert.All(Roles(loaded), later => Assert.Equal(roles, later));
+        string[] elections =
+        [
+            nameof(LogEvents.SequencerSteppingDown), nameof(LogEvents.SequencerFailed),
+            nameof(LogEvents.CampaignAbandoned), nameof(LogEvents.ReplicaStarted),
+        ];
+        Assert.DoesNotContain(loaded, line => elections.Any(line.Contains));
+    }
+
     private async Task RunAllAsync(int limitMiB)
     {
         await using var cluster = new LimitedCluster(3, limitMiB, output);
         await using var client = await FillAsync(cluster, limitMiB);
         string[] all = [.. new GreedyClient(0, "").Loads.Keys];
         string[][] rounds = [.. all.Select(load => new[] { load }), all, all];
-        using var status = new EtcdClient(cluster.Ports[0] + 1);
-        var root = status.With(await status.LoginAsync("root", "root"));
-        var epoch = (await root.StatusAsync()).RaftTerm;
+        var started = cluster.Log.ToArray();
         foreach (var (round, loads) in rounds.Index())
         {
             var port = cluster.Ports[round % 3];
@@ -87,7 +104,7 @@ public sealed class MemoryLimitSpec(ITestOutputHelper output)
 
             output.WriteLine($"peak: {cluster.PeakMiB()} MiB");
             await lease;
-            Assert.Equal(epoch, (await root.StatusAsync()).RaftTerm);
+            AssertSameRoles(started, [.. cluster.Log.Skip(started.Length)]);
         }
 
         await client.PutAsync("after", "load");
