@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Net.Sockets;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Specs.Host;
@@ -17,17 +18,18 @@ namespace RecoverKV.Specs.Release;
 /// <para>
 /// 0.3.0 has the same users, the members node1 and node2, and the observer node3. Its space team-a has these users too,
 /// and the history up to revision 12. The space team-b has one replica, one key and no users. A third space is deleted.
-/// These nodes were stopped gracefully, which writes no checkpoint.
+/// These nodes were stopped gracefully, which writes no checkpoint. 0.4.0 has the same pool, and also its
+/// <c>pool backup</c>.
 /// </para>
 /// </remarks>
 public sealed class ReleasedDataSpec : IDisposable
 {
     private const long Lease = 12;
 
-    // The roster and the catalogue of 0.3.0 record this port and the next two.
-    private const int RecordedPort = 14_900;
+    // The roster and the catalogue of each pool record this port and the next two.
+    internal const int RecordedPort = 14_900;
 
-    // The revision of the default space of 0.3.0. The catalogue took those after 13.
+    // The revision of the default space of each pool. The catalogue took those after 13.
     private const long LastOfPool = 20;
 
     private static readonly RecoverKvClientOptions Root = new() { User = "root", Password = "root-password" };
@@ -83,6 +85,7 @@ public sealed class ReleasedDataSpec : IDisposable
     [Theory]
     [InlineData("0.2.0", "de2aaa2df03168fb")]
     [InlineData("0.3.0", "b2ab374b12fb628f")]
+    [InlineData("0.4.0", "05d5b4018e013330")]
     public async Task A_later_backup_also_restores_with_its_users(string release, string digest)
     {
         await using var up = await RestoreAsync(release, digest);
@@ -92,13 +95,15 @@ public sealed class ReleasedDataSpec : IDisposable
         await AssertContentsAsync(up, client, revision: 10, leased: ["service/web1"]);
     }
 
-    [Fact]
-    public async Task The_data_directories_of_0_3_0_also_open_with_their_key_spaces_and_their_observer()
+    [Theory]
+    [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
+    public async Task The_data_directories_of_a_pool_also_open_with_their_key_spaces_and_their_observer(string release)
     {
-        var data = await ExtractAsync("0.3.0", "data");
+        var data = await ExtractAsync(release, "data");
         var identities = Identities();
         Assert.Equal(6, identities.Count);
-        using var claim = await Poll.UntilAsync(() => Task.FromResult(Ports.Claim(RecordedPort)), c => c is not null);
+        using var claim = await ClaimRecordedPortsAsync();
         await using var up = await RunningUp.StartAsync(data, RecordedPort, []);
         await using var client = await ConnectAsync(up, Root);
 
@@ -129,12 +134,15 @@ public sealed class ReleasedDataSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("default", 13, LastOfPool)]
-    [InlineData("team-a", 12, 12)]
-    public async Task An_encrypted_archive_of_0_3_0_restores_each_key_space(string space, long revision, long last)
+    [InlineData("0.3.0", "default", 13, LastOfPool)]
+    [InlineData("0.3.0", "team-a", 12, 12)]
+    [InlineData("0.4.0", "default", 13, LastOfPool)]
+    [InlineData("0.4.0", "team-a", 12, 12)]
+    public async Task An_encrypted_archive_restores_each_key_space(
+        string release, string space, long revision, long last)
     {
         string[] archive =
-            [await ExtractAsync("0.3.0", "archive"), "--key-file", Sample("0.3.0", "archive.keys"), "--space", space];
+            [await ExtractAsync(release, "archive"), "--key-file", Sample(release, "archive.keys"), "--space", space];
         var verified = await CommandRun.OfAsync(["archive", "verify", .. archive, "--all"]);
         var restored = await CommandRun.OfAsync(
             ["restore", .. archive, _folder.File("data"), "--nodes", "node1", "--keep-revision"]);
@@ -145,6 +153,26 @@ public sealed class ReleasedDataSpec : IDisposable
         await AssertAccessAsync(up, client, [ReadConfig, WriteServices]);
         await AssertContentsAsync(up, client, revision, leased: ["service/web1", "service/web2"], last: last);
     }
+
+    [Fact]
+    public async Task A_pool_backup_of_0_4_0_restores_with_its_key_spaces()
+    {
+        var backup = await ExtractAsync("0.4.0", "pool");
+        var restored = await CommandRun.OfAsync(
+            ["pool", "restore", backup, _folder.File("data"), "--nodes", "node1", "--keep-revision"]);
+        Assert.True(restored.Code == 0, restored.Error);
+        await using var up = await StartAsync();
+
+        await using var a = await ConnectAsync(up, Root with { Space = "team-a" });
+        await AssertAccessAsync(up, a, [ReadConfig, WriteServices], "team-a");
+        await AssertContentsAsync(up, a, revision: 12, leased: ["service/web1", "service/web2"], "team-a");
+        await using var b = await ConnectAsync(up, new() { Space = "team-b" });
+        Assert.Equal([("owner", "b")], await ScanAsync(b, 0));
+    }
+
+    /// <summary>Waits until no other spec uses the recorded ports, and holds them until disposal.</summary>
+    internal static Task<Socket?> ClaimRecordedPortsAsync() => Poll.UntilAsync(
+        () => Task.FromResult(Ports.Claim(RecordedPort)), claim => claim is not null, TimeSpan.FromMinutes(5));
 
     private async Task<string> ExtractAsync(string release, string name)
     {
