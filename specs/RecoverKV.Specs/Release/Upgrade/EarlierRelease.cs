@@ -11,9 +11,11 @@ namespace RecoverKV.Specs.Release;
 internal sealed record EarlierRelease(string Version, string Program, string Application)
 {
     private static readonly Dictionary<string, string> Commits =
-        new() { ["0.1.1"] = "334899b", ["0.2.0"] = "ea9dd90", ["0.3.0"] = "dceeb757" };
+        new() { ["0.1.1"] = "334899b", ["0.2.0"] = "ea9dd90", ["0.3.0"] = "dceeb757", ["0.4.0"] = "99580e45" };
 
     public bool HasEtcdApi => Version != "0.1.1";
+
+    public bool HasSpaces => Version is not ("0.1.1" or "0.2.0");
 
     /// <summary>Whether git is installed and the clone has the commits of all releases.</summary>
     public static bool AreAvailable() => Commits.Values.All(HasCommit);

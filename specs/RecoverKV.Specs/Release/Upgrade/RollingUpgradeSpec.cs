@@ -59,9 +59,16 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [EarlierReleaseFact]
-    public async Task A_pool_of_0_3_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call()
+    public Task A_pool_of_0_3_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
+        UpgradeAndRollBackAsync("0.3.0");
+
+    [EarlierReleaseFact]
+    public Task A_pool_of_0_4_0_is_upgraded_and_rolled_back_with_its_key_spaces_under_load_without_a_failed_call() =>
+        UpgradeAndRollBackAsync("0.4.0");
+
+    private async Task UpgradeAndRollBackAsync(string version)
     {
-        await StartClusterAsync("0.3.0");
+        await StartClusterAsync(version);
         await EnableAuthAsync();
         await StartApplicationAsync();
         await StartSpaceAsync("older");
@@ -128,7 +135,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         _members = [.. _nodes[..3]];
         foreach (var node in _members)
         {
-            node.Configure(_members, version == "0.3.0" ? $"etcd.space-port-offset = {OffsetOf(node)}" : "");
+            node.Configure(_members, _release.HasSpaces ? $"etcd.space-port-offset = {OffsetOf(node)}" : "");
             Start(node, upgrade: false);
         }
 
