@@ -25,10 +25,9 @@ internal sealed class GatewayActor : UntypedActor
     private readonly NodeSettings _settings;
     private readonly NodeHost _host = NodeHost.Of(Context.System);
     private readonly SpaceAdmission _admission;
+    private readonly Routes _to;
     private bool _isRestartPlanned;
     private bool _hasFailed;
-    private IActorRef? _replica;
-    private IActorRef? _sequencer;
 
     // Null once the cluster is known to need no such set-up.
     private InitialRoot? _initialRoot;
@@ -42,16 +41,24 @@ internal sealed class GatewayActor : UntypedActor
     /// <summary>From the sequencer: whether a full batch of writes is waiting.</summary>
     public sealed record Backlog(bool IsPresent);
 
-    /// <summary>Made by <see cref="PropsFor"/>.</summary>
-    public GatewayActor(NodeSettings settings)
+    /// <summary>Outlasts a restart of the gateway, because the replica announces each of these only once.</summary>
+    public sealed class Routes
     {
-        _settings = settings;
+        public IActorRef? Replica { get; set; }
+
+        public IActorRef? Sequencer { get; set; }
+    }
+
+    /// <summary>Made by <see cref="PropsFor"/>.</summary>
+    public GatewayActor(NodeSettings settings, Routes routes)
+    {
+        (_settings, _to) = (settings, routes);
         _initialRoot = InitialRoot.Of(settings);
         _admission = new SpaceAdmission(_host.Space, settings.Memory.WaitingWrites, Context, Dispatch);
     }
 
     /// <summary>The gateway of a node.</summary>
-    public static Props PropsFor(NodeSettings settings) => Props.Create(() => new GatewayActor(settings));
+    public static Props PropsFor(NodeSettings settings) => Props.Create(() => new GatewayActor(settings, new Routes()));
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
@@ -65,7 +72,7 @@ internal sealed class GatewayActor : UntypedActor
                 _admission.Charge(served);
                 break;
             case Backlog backlog:
-                if (Sender.Equals(_sequencer)) _admission.SetBacklog(backlog.IsPresent);
+                if (Sender.Equals(_to.Sequencer)) _admission.SetBacklog(backlog.IsPresent);
                 break;
             default:
                 if (message is UseSequencer or Terminated) _admission.SetBacklog(false);
@@ -115,12 +122,13 @@ internal sealed class GatewayActor : UntypedActor
                     "the pool places the replicas of a key space; its administrator can use `recoverkv space move`"));
                 break;
             case MembershipRequest change
-                when _sequencer is not null && IsOperator(sender) && _host.Spaces?.Check(change) is { } objection:
+                when _to.Sequencer is not null && IsOperator(sender)
+                && _host.Spaces?.Check(change) is { } objection:
                 sender.Tell(objection);
                 break;
-            case ForwardedWrites all when _sequencer is not null && !IsClosed && _admission.TryPass(all):
-            case WriteBatch when _sequencer is not null:
-                _sequencer.Tell(message, sender);
+            case ForwardedWrites all when _to.Sequencer is not null && !IsClosed && _admission.TryPass(all):
+            case WriteBatch when _to.Sequencer is not null:
+                _to.Sequencer.Tell(message, sender);
                 break;
             case ForwardedWrites writes:
                 foreach (var batch in writes.Batches) Route(batch, sender);
@@ -130,18 +138,18 @@ internal sealed class GatewayActor : UntypedActor
                 break;
             case UseSequencer next:
                 // Stopped from here, a sequencer that has resigned first redirects every write that was sent to it.
-                _sequencer?.Tell(PoisonPill.Instance);
-                _sequencer = next.Sequencer;
+                _to.Sequencer?.Tell(PoisonPill.Instance);
+                _to.Sequencer = next.Sequencer;
                 break;
             case ReplicaActor.Ready ready:
-                (_replica, _sequencer, _isRestartPlanned) = (ready.Replica, null, false);
-                Context.Watch(_replica);
+                (_to.Replica, _to.Sequencer, _isRestartPlanned) = (ready.Replica, null, false);
+                Context.Watch(_to.Replica);
                 break;
             case PlannedRestart:
                 _isRestartPlanned = true;
                 break;
-            case Terminated terminated when terminated.ActorRef.Equals(_replica):
-                (_replica, _sequencer, _hasFailed) = (null, null, !_isRestartPlanned);
+            case Terminated terminated when terminated.ActorRef.Equals(_to.Replica):
+                (_to.Replica, _to.Sequencer, _hasFailed) = (null, null, !_isRestartPlanned);
                 break;
             case UnknownMessage unknown:
                 sender.Tell(new Unsupported(unknown.Manifest));
@@ -156,10 +164,10 @@ internal sealed class GatewayActor : UntypedActor
                 Stop(stop, sender);
                 break;
             case ClientConnection.Gone:
-                _replica?.Tell(message, sender);
+                _to.Replica?.Tell(message, sender);
                 break;
-            case IClientMessage when _replica is not null:
-                _replica.Tell(message, sender);
+            case IClientMessage when _to.Replica is not null:
+                _to.Replica.Tell(message, sender);
                 break;
             case IClientMessage:
                 AnswerWithoutReplica(message, sender);
@@ -213,13 +221,13 @@ internal sealed class GatewayActor : UntypedActor
             return;
         }
 
-        if (_replica is null)
+        if (_to.Replica is null)
         {
             sender.Tell(new AdminReply(stop.Id, false, OutOfService));
             return;
         }
 
-        _replica.Tell(ReplicaActor.Leave.Instance);
+        _to.Replica.Tell(ReplicaActor.Leave.Instance);
         sender.Tell(new AdminReply(stop.Id, true));
     }
 
