@@ -413,9 +413,10 @@ public sealed class RecoverKvNode : IAsyncDisposable
     /// <summary>What serves clients and peers does not end while the node runs.</summary>
     private sealed class Watch : ReceiveActor
     {
-        public Watch(Owner owner, params IActorRef[] served)
+        public Watch(Owner owner, IActorRef gateway, IActorRef supervisor)
         {
-            foreach (var actor in served) Context.Watch(actor);
+            Context.Watch(gateway);
+            Context.Watch(supervisor);
             Receive<Terminated>(ended => owner.Failed(
                 new NodeFailedException($"The node has stopped: its {ended.ActorRef.Path.Name} actor was terminated")));
         }

@@ -5,6 +5,7 @@ using RecoverKV.Host.Bench;
 using RecoverKV.Host.Commands;
 using RecoverKV.Host.Commands.PoolData;
 using RecoverKV.Host.Help;
+using RecoverKV.Host.Native;
 
 namespace RecoverKV.Host;
 
@@ -27,6 +28,7 @@ internal static class Cli
             ["node", ..] => NodeCommand.Create(terminal),
             ["get", ..] => GetCommand.Create(new CommandContext(terminal)),
             ["put", ..] => PutCommand.Create(new CommandContext(terminal)),
+            ["self-test", ..] => SelfTest.Create(terminal),
             _ => null,
         };
         var root = only is null ? NewProgram(terminal) : NewRoot(HelpTopics.Introduction);

@@ -1,7 +1,7 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using RecoverKV.Actors.Configuration;
+using RecoverKV.Host.Native;
 
 namespace RecoverKV.Host;
 
@@ -43,7 +43,9 @@ internal static partial class NodeConfig
         var config = NodeSettings.Parse(text, environment);
         MisplacedSettings.Refuse(text, config);
         foreach (var setting in settings) config = ParseSetting(setting, environment).WithFallback(config);
-        return NodeSettings.Load(config);
+        var loaded = NodeSettings.Load(config);
+        NamedTypes.Check(loaded.AkkaOverrides);
+        return loaded;
     }
 
     /// <summary>Reads KEY=VALUE. A value that does not look like a list, an object or a quoted string is taken as
@@ -81,7 +83,7 @@ internal static partial class NodeConfig
     private static string Quote(string value) => value.Length == 0
         ? "\"\""
         : string.Concat(Variable().Split(value).Select(
-            (part, i) => i % 2 == 1 || part.Length == 0 ? part : JsonSerializer.Serialize(part)));
+            (part, i) => i % 2 == 1 || part.Length == 0 ? part : HoconText.Quote(part)));
 
     [GeneratedRegex(@"(\$\{\??[A-Za-z_][A-Za-z0-9_]*\})")]
     private static partial Regex Variable();

@@ -1,5 +1,6 @@
 using RecoverKV.Actors.Threading;
 using RecoverKV.Host;
+using RecoverKV.Host.Native;
 using RecoverKV.Server.Archive.Stores;
 
 AppDomain.CurrentDomain.UnhandledException += UnhandledExceptionHandler.Handle;
@@ -9,6 +10,7 @@ NodeThreads.UseThreadPool();
 ThreadPool.UnsafeQueueUserWorkItem(_ => { }, null);
 try
 {
+    MissingCode.Watch();
     var terminal = Terminal.Standard();
     RawArguments.Check(args);
     return await Cli.RunAsync(args, terminal);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using RecoverKV.Host.Commands;
 
 namespace RecoverKV.Host;
@@ -12,7 +13,8 @@ internal static class ThisProgram
         var assembly = Path.Combine(AppContext.BaseDirectory, "recoverkv.dll");
         var executable = Environment.ProcessPath;
         // Under `dotnet recoverkv.dll`, and in a test host, the process is another program.
-        var self = executable is not null && Path.GetFileNameWithoutExtension(executable) == "recoverkv";
+        var self = !RuntimeFeature.IsDynamicCodeSupported
+            || Path.GetFileNameWithoutExtension(executable) == "recoverkv";
         var start = new ProcessStartInfo(self ? executable! : "dotnet")
         {
             RedirectStandardInput = true,

@@ -50,6 +50,8 @@ internal sealed class NodeFronts : IAsyncDisposable
 
     public string? ActorPath { get; private set; }
 
+    public ActorEndpoint? ActorApi { get; private set; }
+
     public string? EtcdUrl { get; private set; }
 
     public string? HttpUrl { get; private set; }
@@ -117,7 +119,7 @@ internal sealed class NodeFronts : IAsyncDisposable
 
     private async Task StartActorApiAsync()
     {
-        var endpoint = await ActorEndpoint.StartAsync(Store, _log.For("actor API"));
+        var endpoint = ActorApi = await ActorEndpoint.StartAsync(Store, _log.For("actor API"));
         _running.Push(endpoint);
         ActorPath = endpoint.StorePath;
     }

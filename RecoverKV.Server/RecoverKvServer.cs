@@ -66,6 +66,8 @@ public sealed class RecoverKvServer : IAsyncDisposable
     /// <summary>Its key spaces.</summary>
     internal Spaces.KeySpaces Spaces => _fronts.Spaces;
 
+    internal ActorApi.ActorEndpoint? ActorApi => _fronts.ActorApi;
+
     /// <summary>Starts a server from the text of a node's configuration file.</summary>
     /// <param name="hocon">The settings. Substitutions that name no key are read from the environment.</param>
     /// <param name="loggerFactory">Receives the log. If it is null, the log goes to standard error.</param>

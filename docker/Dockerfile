@@ -2,12 +2,13 @@
 #   docker build -f docker/Dockerfile -t recoverkv .
 # podman keeps the health check only with --format docker.
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
-# Any Debian or Ubuntu image with the ASP.NET Core 10 runtime.
-ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
+# Any Debian or Ubuntu image with OpenSSL, CA certificates, and a glibc as new as that of SDK_IMAGE.
+ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/runtime-deps:10.0
 # An image that has the published program in /app, if it should not be built here.
 ARG PROGRAM_IMAGE=build
 
 FROM $SDK_IMAGE AS build
+RUN apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev
 WORKDIR /src
 # Project files first: packages are restored again only when these change.
 COPY global.json Directory.Build.props Directory.Packages.props .editorconfig ./
@@ -16,8 +17,9 @@ COPY RecoverKV.Client.Akka/RecoverKV.Client.Akka.csproj RecoverKV.Client.Akka/
 COPY RecoverKV.Actors/RecoverKV.Actors.csproj RecoverKV.Actors/
 COPY RecoverKV.Server/RecoverKV.Server.csproj RecoverKV.Server/
 COPY RecoverKV.Host/RecoverKV.Host.csproj RecoverKV.Host/
+COPY RecoverKV.Host/Native/Native.props RecoverKV.Host/Native/
 COPY packaging packaging
-RUN dotnet restore RecoverKV.Host --use-current-runtime -p:PublishReadyToRun=true
+RUN dotnet restore RecoverKV.Host --use-current-runtime -p:Native=true
 COPY hocon hocon
 COPY RecoverKV.Client RecoverKV.Client
 COPY RecoverKV.Client.Akka RecoverKV.Client.Akka
@@ -26,8 +28,7 @@ COPY RecoverKV.Server RecoverKV.Server
 COPY RecoverKV.Host RecoverKV.Host
 # The commit that `recoverkv --version` prints: --build-arg COMMIT=$(git rev-parse HEAD)
 ARG COMMIT=""
-RUN dotnet publish RecoverKV.Host -c Release --use-current-runtime --no-self-contained -p:PublishReadyToRun=true \
-  -p:SourceRevisionId="$COMMIT" --no-restore -o /app
+RUN packaging/publish.sh /app "" -p:SourceRevisionId="$COMMIT" && rm /app/recoverkv.dbg
 
 FROM $PROGRAM_IMAGE AS program
 

@@ -1,7 +1,11 @@
 #!/usr/bin/env bash
 # Builds the release packages into one directory.
-# Usage: packaging/build.sh [DIR] [RID]    (defaults: artifacts, and the platform of this machine)
+# Usage: packaging/build.sh [--managed] [DIR] [RID]    (defaults: artifacts, and the platform of this machine)
+# They hold the native program. With --managed, or without a C toolchain, they hold the managed one.
 set -euo pipefail
+kind=native
+if [ "${1-}" = --managed ]; then kind=managed; shift; fi
+[[ $# -le 2 && ${1-} != -* && ${2-} != -* ]] || { echo "usage: $0 [--managed] [DIR] [RID]" >&2; exit 2; }
 root=$(cd "$(dirname "$0")/.." && pwd)
 mkdir -p "${1:-$root/artifacts}"
 out=$(cd "${1:-$root/artifacts}" && pwd)
@@ -24,15 +28,36 @@ for library in RecoverKV.{Client,Client.{Akka,Extensions,DataProtection,Distribu
   dotnet pack $library "${release[@]}" -o "$out"
 done
 
-# `dotnet tool install recoverkv` finds three packages: a pointer, a precompiled one for RID, and a portable fallback.
-echo "Packing the recoverkv tool"
-dotnet pack RecoverKV.Host "${release[@]}" -o "$out" "-p:ToolPlatform=$rid"
-
 name=recoverkv-$version-$linux
-echo "Packing $name.tar.gz"
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
-dotnet publish RecoverKV.Host "${release[@]}" -r "$linux" --self-contained -o "$stage/$name/bin"
+rm -f "$out/$name.dbg.gz"
+if [ $kind = native ]; then
+  echo "Compiling the native program, which takes several minutes"
+  packaging/publish.sh "$stage/$name/bin" "$linux" "${release[@]}" || { [ $? -eq 3 ] || exit 1; kind=managed; }
+fi
+if [ $kind = native ]; then
+  gzip -n < "$stage/$name/bin/recoverkv.dbg" > "$out/$name.dbg.gz"
+  rm "$stage/$name/bin/recoverkv.dbg"
+else
+  echo "Building the managed program, which starts more slowly than the native one"
+  dotnet publish RecoverKV.Host "${release[@]}" -r "$linux" --self-contained -o "$stage/$name/bin"
+fi
+
+# `dotnet tool install recoverkv` finds three packages: a pointer, one for RID, and a portable fallback.
+echo "Packing the recoverkv tool"
+pack_tool() { dotnet pack RecoverKV.Host "${release[@]}" -o "$out" "-p:ToolPlatform=$rid" "$@"; }
+# A package takes all files of this directory, also those of the other kind of program.
+rm -rf RecoverKV.Host/bin/Release/net*/"$rid"/publish
+if [ "$kind $rid" = "native $linux" ]; then
+  pack_tool -p:Native=true -r "$rid" -p:CopyOutputSymbolsToPublishDirectory=false
+  pack_tool -p:Native=true
+  pack_tool -r any
+else
+  pack_tool
+fi
+
+echo "Packing $name.tar.gz"
 cp -R hocon docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE "$stage/$name"
 rm -rf "$stage/$name"/docs/samples/*/{bin,obj}
 cp packaging/recoverkv.service packaging/THIRD-PARTY-NOTICES.txt "$stage/$name"
@@ -41,8 +66,9 @@ cp packaging/node.conf "$stage/$name/hocon"
 mkdir "$stage/$name/docker"
 cp -R docker/monitoring docker/helm "$stage/$name/docker"
 rm "$stage/$name/docker/monitoring/alerts.test.yaml"
+[ $kind = native ] || more="libstdc++, "
 if glibc=$(grep -aohE 'GLIBC_2\.[0-9]+' "$stage/$name"/bin/{recoverkv,*.so} | sort -uV | tail -n 1); then
-  echo "The program needs glibc ${glibc#GLIBC_} or later, libstdc++ and OpenSSL, and CA certificates for S3." \
+  echo "The program needs glibc ${glibc#GLIBC_} or later, ${more-}OpenSSL, and CA certificates for S3." \
     > "$stage/$name/REQUIREMENTS.txt"
 fi
 # The service's user must be able to read the files, whoever built them and with whatever umask.
@@ -70,7 +96,7 @@ fi
 
 sum=(sha256sum)
 command -v sha256sum > /dev/null || sum=(shasum -a 256)
-(cd "$out" && shopt -s nullglob && "${sum[@]}" [Rr]ecover[Kk][Vv]*"$version"*.{*nupkg,tar.gz,deb} > SHA256SUMS)
+(cd "$out" && shopt -s nullglob && "${sum[@]}" [Rr]ecover[Kk][Vv]*"$version"*.{*nupkg,gz,deb} > SHA256SUMS)
 
-echo "The packages are in $out:"
+echo "The packages, with the $kind program, are in $out:"
 ls -1 "$out"

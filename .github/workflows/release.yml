@@ -24,10 +24,13 @@ jobs:
           dotnet-version: 10.0.x
       - name: Check that the tag names the version
         run: test "$GITHUB_REF_NAME" = "v$(dotnet msbuild RecoverKV.Host -getProperty:Version)"
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       # The tool's pointer package names the platform of the last build.
       - run: packaging/build.sh artifacts linux-arm64 && packaging/build.sh artifacts linux-x64
         env:
           DEBEMAIL: ${{ vars.DEBEMAIL }}
+      - name: Check that both programs are native
+        run: ls artifacts/*-linux-{arm64,x64}.dbg.gz
       - name: Draft the release
         run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.' artifacts/*
         env:

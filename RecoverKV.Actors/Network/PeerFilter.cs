@@ -26,7 +26,7 @@ internal sealed class PeerFilter(string peer, PeerDirectory? peers, Action<strin
 
     /// <summary>Manifests of what the actors of Akka.Cluster say. To leave, or to take another node down, is no order
     /// that anybody may give from outside.</summary>
-    private static readonly HashSet<string> Words =
+    internal static readonly HashSet<string> Words =
     [
         .. new[] { "InitJoin", "InitJoinAck", "InitJoinNack", "Join", "Welcome", "ExitingConfirmed" }
             .Select(action => $"Akka.Cluster.InternalClusterAction+{action}, Akka.Cluster"),

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Akka.Actor;
 using Akka.Remote;
@@ -20,6 +21,7 @@ internal static class ResolveCache
         },
         TaskScheduler.Default);
 
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The native program keeps all of Akka.Remote.")]
     private static IEnumerable<object> Fields(Type type, object owner) => type
         .GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Select(f => f.GetValue(owner)).OfType<object>();
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.Serialization;
 using Google.Protobuf;
 using Hyperion;
@@ -15,15 +16,15 @@ public static class ControlCodec
     /// <summary>The message types. Their order is part of the wire format.</summary>
     private static readonly Type[] Messages =
     [
-        typeof(Canvass), typeof(CanvassReply), typeof(RequestPromise), typeof(Promise), typeof(Refuse),
-        typeof(Handover), typeof(Synchronize), typeof(Synchronized), typeof(InstallView), typeof(AcceptedView),
-        typeof(ViewWanted), typeof(Leaving), typeof(TailLost),
+        Kept<Canvass>(), Kept<CanvassReply>(), Kept<RequestPromise>(), Kept<Promise>(), Kept<Refuse>(),
+        Kept<Handover>(), Kept<Synchronize>(), Kept<Synchronized>(), Kept<InstallView>(), Kept<AcceptedView>(),
+        Kept<ViewWanted>(), Kept<Leaving>(), Kept<TailLost>(),
     ];
 
     /// <summary>The types of the messages' fields.</summary>
     private static readonly Type[] Parts =
     [
-        typeof(Epoch), typeof(Uid), typeof(NodeId), typeof(MemberId),
+        Kept<Epoch>(), Kept<Uid>(), Kept<NodeId>(), Kept<MemberId>(),
     ];
 
     private static readonly Type[] All = [.. Messages, .. Parts];
@@ -31,7 +32,7 @@ public static class ControlCodec
     private static readonly Serializer Hyperion = new(SerializerOptions.Default
         .WithKnownTypes(All)
         .WithSurrogates([Surrogate.Create<View, ViewForm>(ViewForm.Of, form => form.ToView())])
-        .WithTypeFilter(new ClosedList([.. All, typeof(ViewForm)])));
+        .WithTypeFilter(new ClosedList([.. All, Kept<ViewForm>()])));
 
     private static readonly ControlNulls Nulls = new(All);
 
@@ -75,6 +76,9 @@ public static class ControlCodec
     {
         foreach (var type in All) Hyperion.GetSerializerByType(type);
     }
+
+    /// <summary>A type whose members the native program keeps, because Hyperion finds them by reflection.</summary>
+    private static Type Kept<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>() => typeof(T);
 
     /// <summary>The surrogate of a view. It uses the journal's format, to which fields can be added.</summary>
     internal sealed class ViewForm

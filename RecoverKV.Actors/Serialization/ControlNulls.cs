@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 
 namespace RecoverKV.Actors.Serialization;
@@ -33,6 +34,7 @@ internal sealed class ControlNulls
     private static bool MayHoldNull(Type type) =>
         !type.IsValueType || !type.IsPrimitive && FieldsOf(type).Any(f => MayHoldNull(f.FieldType));
 
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "ControlCodec keeps the members of its types.")]
     private static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null
         ? []
         : type

@@ -26,11 +26,11 @@ internal static class WorkerCommand
         if (job is null) return ExitCode.Done;
         await using var client = await RecoverKvClient.ConnectAsync(job.Contact, job.ClientOptions, cancellation);
         await using var load = new PutGetLoad(client, job);
-        terminal.Out.WriteLine(JsonSerializer.Serialize(new WorkerReady()));
+        terminal.Out.WriteLine(JsonSerializer.Serialize(new WorkerReady(), BenchJson.Default.WorkerReady));
         while (Parse<WorkerOrder>(await input.ReadLineAsync(interrupt.Token)) is { } order)
         {
             var result = await load.RunAsync(order.Phase, order.Start, order.Seconds, interrupt.Token);
-            terminal.Out.WriteLine(JsonSerializer.Serialize(result));
+            terminal.Out.WriteLine(JsonSerializer.Serialize(result, BenchJson.Default.PhaseResult));
         }
 
         return ExitCode.Done;
@@ -40,7 +40,7 @@ internal static class WorkerCommand
     {
         try
         {
-            return line is null ? null : JsonSerializer.Deserialize<T>(line);
+            return line is null ? null : (T?)JsonSerializer.Deserialize(line, typeof(T), BenchJson.Default);
         }
         catch (JsonException)
         {

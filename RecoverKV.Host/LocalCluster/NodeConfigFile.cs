@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
+using System.Text.Encodings.Web;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Host.Certificates;
@@ -151,11 +151,5 @@ internal static class NodeConfigFile
         File.ReadLines(Path.Combine(folder, Name)).SkipWhile(l => l != MembersBegin).Skip(1)
             .TakeWhile(l => l != MembersEnd).Count();
 
-    /// <summary>A HOCON string; its escapes are those of JSON.</summary>
-    private static string Quote(string text) => JsonSerializer.Serialize(text, JsonOptions);
-
-    private static readonly JsonSerializerOptions JsonOptions = new()
-    {
-        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    private static string Quote(string text) => HoconText.Quote(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
 }

@@ -5,6 +5,7 @@ using Akka.Serialization;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Actors.Logs;
 using RecoverKV.Actors.Protocol.Forwards;
+using RecoverKV.Actors.Serialization;
 using RecoverKV.Actors.Threading;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
@@ -107,6 +108,9 @@ internal sealed class EndpointSystem
           actor {
             provider = remote
             serialization-settings.allow-unregistered-types = false
+            # Akka creates it before InboundGuard takes its place, and the native program has no Newtonsoft.Json.
+            serializers.json = "{{NameOf(typeof(RefusingSerializer))}}"
+            serialization-settings.json.id = 1
             # Sockets and actors take turns on one thread, so the API cannot crowd the replica out of the thread pool.
             # Each actor empties its mailbox before a socket is read again, so a flood waits in TCP, not in mailboxes.
             default-dispatcher {

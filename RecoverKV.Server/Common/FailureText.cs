@@ -1,3 +1,4 @@
+using System.Reflection;
 using RecoverKV.Actors;
 using RecoverKV.Client;
 
@@ -21,6 +22,8 @@ internal static class FailureText
     public static string Describe(Exception failure) => OneLine(Lack(failure) ?? failure switch
     {
         RecoverKvException or NodeFailedException or IOException or UnauthorizedAccessException => failure.Message,
+        TypeInitializationException or TargetInvocationException when failure.InnerException is { } cause =>
+            Describe(cause),
         OperationCanceledException => "interrupted",
         _ => $"unexpected {failure.GetType().Name}: {failure.Message}{Place(failure)}",
     });

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Monitoring;
@@ -7,108 +8,102 @@ namespace RecoverKV.Server.Monitoring;
 /// <summary>The state of the nodes for programs.</summary>
 internal static class StatusJson
 {
-    private static readonly JsonSerializerOptions Indented = new()
-    {
-        WriteIndented = true,
-        NewLine = "\n",
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-    };
+    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, NewLine = "\n" };
 
     /// <summary>The output of <c>status</c>.</summary>
-    public static string OfCluster(StatusOverview overview, SpaceSummary? spaces = null) => Serialize(spaces, new
+    public static string OfCluster(StatusOverview overview, SpaceSummary? spaces = null) => Serialize(spaces, new()
     {
-        Nodes = overview.Nodes.Select(node => Fields(node, overview)),
-        Others = overview.Others.Select(node => Fields(node, overview)),
-        Pool = overview.Pool.Select(Fields),
+        ["nodes"] = ArrayOf(overview.Nodes, node => Fields(node, overview)),
+        ["others"] = ArrayOf(overview.Others, node => Fields(node, overview)),
+        ["pool"] = ArrayOf(overview.Pool, Fields),
     });
 
     /// <summary>The output of <c>status NODE</c>.</summary>
     public static string OfNode(NodeStatus node, StatusOverview overview, SpaceSummary? spaces = null) =>
-        Serialize(spaces, new { Nodes = new[] { Fields(node, overview) } });
+        Serialize(spaces, new() { ["nodes"] = new JsonArray(Fields(node, overview)) });
 
     /// <summary>The response of <c>/status</c>: a node's object, with the learners and the pool as it sees
     /// them.</summary>
     public static string OfSelf(NodeStatus node)
     {
         var overview = new StatusOverview([node]);
-        var json = JsonSerializer.SerializeToNode(Fields(node, overview), Indented)!;
-        json["learners"] = JsonSerializer.SerializeToNode(
-            (node.Figures?.Learners ?? []).Select(n => new { Id = n.Node, n.Lag, n.IsObserver }), Indented);
-        json["pool"] = JsonSerializer.SerializeToNode(overview.Pool.Select(Fields), Indented);
-        return Serialize(json);
+        var json = Fields(node, overview);
+        json["learners"] = ArrayOf(
+            node.Figures?.Learners ?? [],
+            n => new() { ["id"] = n.Node, ["lag"] = n.Lag, ["isObserver"] = n.IsObserver });
+        json["pool"] = ArrayOf(overview.Pool, Fields);
+        return Serialize(spaces: null, json);
     }
 
-    private static string Serialize(SpaceSummary? spaces, object nodes)
+    private static string Serialize(SpaceSummary? spaces, JsonObject json)
     {
-        var json = JsonSerializer.SerializeToNode(nodes, Indented)!;
         if (spaces?.Shown is { } shown) json["space"] = shown;
         if (spaces is { All.Count: > 0 })
         {
-            json["spaces"] = JsonSerializer.SerializeToNode(
-                spaces.All.Select(space => new
-                {
-                    space.Name,
-                    State = SpaceSummary.Name(space.State),
-                    space.IsOrphaned,
-                    space.MissingReplicas,
-                    space.IsArchiveBehind,
-                }),
-                Indented);
+            json["spaces"] = ArrayOf(spaces.All, space => new()
+            {
+                ["name"] = space.Name,
+                ["state"] = SpaceSummary.Name(space.State),
+                ["isOrphaned"] = space.IsOrphaned,
+                ["missingReplicas"] = space.MissingReplicas,
+                ["isArchiveBehind"] = space.IsArchiveBehind,
+            });
         }
 
-        return Serialize(json);
+        return json.ToJsonString(Indented) + "\n";
     }
 
-    private static string Serialize(object value) => JsonSerializer.Serialize(value, Indented) + "\n";
+    private static JsonArray ArrayOf<T>(IEnumerable<T> items, Func<T, JsonObject> fields) =>
+        new([.. items.Select(fields)]);
 
-    private static object Fields(PoolMember member) => new
+    private static JsonObject Fields(PoolMember member) => new()
     {
-        Id = member.Node,
-        member.Address,
-        Zone = member.Zone.Length > 0 ? member.Zone : null,
-        member.Version,
-        member.IsReachable,
-        member.IsSpare,
+        ["id"] = member.Node,
+        ["address"] = member.Address,
+        ["zone"] = member.Zone.Length > 0 ? member.Zone : null,
+        ["version"] = member.Version,
+        ["isReachable"] = member.IsReachable,
+        ["isSpare"] = member.IsSpare,
     };
 
-    private static object Fields(NodeStatus n, StatusOverview overview) => new
+    private static JsonObject Fields(NodeStatus n, StatusOverview overview) => new()
     {
-        Id = n.Node,
-        Address = $"{n.Host}:{n.Port}",
-        Pid = n.ProcessId,
-        Mode = StatusText.Name(n.Mode),
-        n.Epoch,
-        n.Uid,
-        n.CommittedUid,
-        n.AppliedUid,
-        n.Gap,
-        n.Keys,
-        n.Revision,
-        Digest = n.Digest.ToString("x16", CultureInfo.InvariantCulture),
-        n.IsSequencer,
-        n.Sequencer,
-        n.IsAlone,
-        Store = n.Cluster == Guid.Empty ? null : n.Cluster.ToString(),
-        n.Reason,
-        n.Figures?.MemoryBytes,
-        n.Figures?.MemoryQuota,
-        n.Figures?.DiskBytes,
-        n.Figures?.DiskQuota,
-        n.Figures?.Watches,
-        n.Figures?.Leases,
-        n.Figures?.Connections,
-        Standing = StatusText.Name(overview.StandingOf(n)),
-        Lag = overview.LagOf(n),
-        n.Figures?.TransferProgress,
-        n.IsServing,
-        IsObserver = overview.IsObserver(n),
-        OutsideReason = n.Outside == OutsideReason.None ? null : n.Outside.ToString().ToLowerInvariant(),
-        Archive = n.Figures?.Archive is not { } archive ? null : new
+        ["id"] = n.Node,
+        ["address"] = $"{n.Host}:{n.Port}",
+        ["pid"] = n.ProcessId,
+        ["mode"] = StatusText.Name(n.Mode),
+        ["epoch"] = n.Epoch,
+        ["uid"] = n.Uid,
+        ["committedUid"] = n.CommittedUid,
+        ["appliedUid"] = n.AppliedUid,
+        ["gap"] = n.Gap,
+        ["keys"] = n.Keys,
+        ["revision"] = n.Revision,
+        ["digest"] = n.Digest.ToString("x16", CultureInfo.InvariantCulture),
+        ["isSequencer"] = n.IsSequencer,
+        ["sequencer"] = n.Sequencer,
+        ["isAlone"] = n.IsAlone,
+        ["store"] = n.Cluster == Guid.Empty ? null : n.Cluster.ToString(),
+        ["reason"] = n.Reason,
+        ["memoryBytes"] = n.Figures?.MemoryBytes,
+        ["memoryQuota"] = n.Figures?.MemoryQuota,
+        ["diskBytes"] = n.Figures?.DiskBytes,
+        ["diskQuota"] = n.Figures?.DiskQuota,
+        ["watches"] = n.Figures?.Watches,
+        ["leases"] = n.Figures?.Leases,
+        ["connections"] = n.Figures?.Connections,
+        ["standing"] = StatusText.Name(overview.StandingOf(n)),
+        ["lag"] = overview.LagOf(n),
+        ["transferProgress"] = n.Figures?.TransferProgress,
+        ["isServing"] = n.IsServing,
+        ["isObserver"] = overview.IsObserver(n),
+        ["outsideReason"] = n.Outside == OutsideReason.None ? null : n.Outside.ToString().ToLowerInvariant(),
+        ["archive"] = n.Figures?.Archive is not { } archive ? null : new JsonObject
         {
-            AgeSeconds = (long?)archive.Age?.TotalSeconds,
-            Revision = archive.Revision > 0 ? archive.Revision : (long?)null,
-            archive.Holes,
-            archive.Problem,
+            ["ageSeconds"] = (long?)archive.Age?.TotalSeconds,
+            ["revision"] = archive.Revision > 0 ? archive.Revision : (long?)null,
+            ["holes"] = archive.Holes,
+            ["problem"] = archive.Problem,
         },
     };
 }

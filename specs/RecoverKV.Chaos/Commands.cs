@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RecoverKV.Testing;
 
 namespace RecoverKV.Chaos;
 
@@ -45,6 +46,7 @@ internal static class Commands
     }
 
     /// <summary>How to start one of the programs built with this one.</summary>
-    public static string[] Program(string name, params string[] arguments) =>
-        ["dotnet", Path.Combine(AppContext.BaseDirectory, name + ".dll"), .. arguments];
+    public static string[] Program(string name, params string[] arguments) => name == "recoverkv"
+        ? [.. TestedProgram.Command, .. arguments]
+        : ["dotnet", Path.Combine(AppContext.BaseDirectory, name + ".dll"), .. arguments];
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using RecoverKV.Actors.Logs;
 using RecoverKV.Chaos.Coordination;
 using RecoverKV.Chaos.CrashPoints;
 using RecoverKV.Chaos.Etcd;
@@ -11,6 +12,7 @@ using RecoverKV.Chaos.Size;
 using RecoverKV.Chaos.Spaces;
 using RecoverKV.Simulation;
 using RecoverKV.Simulation.Linearizability;
+using RecoverKV.Testing;
 
 namespace RecoverKV.Chaos;
 
@@ -116,6 +118,8 @@ internal static partial class Program
         root.Add(client);
         var parsed = root.Parse(arguments);
         if (parsed.Errors.Count > 0) return Wrong(parsed.Errors[0].Message);
+        // The processes of a run share one directory.
+        if (ErrorReports.Directory is null) ReportedErrors.Collect();
         // Ctrl-C ends the run in good order: processes, namespaces and disks are taken down, the checks are made.
         return await parsed.InvokeAsync(
             new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromMinutes(5) });
@@ -222,6 +226,12 @@ internal static partial class Program
     /// <summary>Tells the results of a run, and writes them to their page.</summary>
     private static int Report(string text, string? page, IReadOnlyList<string> violations)
     {
+        if (ReportedErrors.Read(ReportedErrors.Files()) is [_, ..] errors)
+        {
+            violations = [.. violations, .. errors];
+            text = text.Replace("**no violation**", "**errors were reported**", StringComparison.Ordinal);
+        }
+
         Console.WriteLine(text);
         if (page is not null) ResultsPage.Write(page, text);
         foreach (var violation in violations) Console.Error.WriteLine("VIOLATION: " + violation);
@@ -255,8 +265,7 @@ internal static partial class Program
         var keys = parsed.GetValue(Keys);
         try
         {
-            Console.WriteLine(await measure(new SizeRun(keys, Console.Out, cancellation)));
-            return 0;
+            return Report(await measure(new SizeRun(keys, Console.Out, cancellation)), page: null, []);
         }
         catch (Exception e) when (e is ChaosException or Host.CommandFailedException or Client.RecoverKvException)
         {
@@ -271,9 +280,7 @@ internal static partial class Program
         {
             var (text, holds) = await new ConnectionFloodRun(
                 parsed.GetValue(Idle), parsed.GetValue(Noisy), parsed.GetValue(Files), tls, Console.Out).RunAsync();
-            Console.WriteLine(text);
-            if (parsed.GetValue(Results) is { } page) ResultsPage.Write(page, text);
-            return holds ? 0 : 1;
+            return Report(text, parsed.GetValue(Results), holds ? [] : ["see the table above"]);
         }
         catch (ChaosException e)
         {

@@ -33,14 +33,14 @@ internal static class SpaceTargets
 
     private static Target Json<T>(string name, Func<Prng, T> valid, Action<T> use) => new(
         name,
-        random => JsonSerializer.SerializeToUtf8Bytes(valid(random), NodeCall.Json),
+        random => NodeJson.Encode(valid(random)),
         bytes =>
         {
             var value = NodeJson.Decode<T>(bytes);
             use(value);
             try
             {
-                JsonSerializer.SerializeToUtf8Bytes(value, NodeCall.Json);
+                NodeJson.Encode(value);
             }
             catch (JsonException e)
             {

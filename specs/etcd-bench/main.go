@@ -24,7 +24,7 @@ var (
 		";\nthe part before a hyphen selects a group, and api all but the native rows")
 	rounds  = flag.Int("rounds", 3, "measurements of each row and store")
 	seconds = flag.Float64("seconds", 3, "length of a measurement")
-	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd gets a sixth")
+	warmup  = flag.Float64("warmup", 12, "seconds of warm-up for a JIT compiler; etcd and a native program get a sixth")
 	at      = flag.String("at", "all", "the nodes that clients connect to: all, leader, or one follower")
 	hold    = flag.String("hold", "",
 		"for a profiler: print the process ids of the store with this `NAME`, and run one row on it for -seconds")

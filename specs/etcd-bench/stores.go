@@ -29,10 +29,12 @@ type store struct {
 	program string
 	version string
 	port    int
+	// Whether a JIT compiler may run it.
+	managed bool
 }
 
 func (s *store) warmupTime() time.Duration {
-	if s.kind == etcd {
+	if !s.managed {
 		return duration(*warmup / 6)
 	}
 	return duration(*warmup)
@@ -84,6 +86,7 @@ func selectStores(programs []string) (selected []*store, err error) {
 func (s *store) obtain() (err error) {
 	switch {
 	case s.kind == minimal:
+		s.managed = true
 		_, err = exec.LookPath(strings.Fields(s.program)[0])
 		return err
 	case s.program == "" && s.kind == etcd:
@@ -94,6 +97,8 @@ func (s *store) obtain() (err error) {
 	if err != nil {
 		return err
 	}
+	_, err = os.Stat(s.program + ".dll")
+	s.managed = err == nil
 	text, err := output(command(s.program, "--version"))
 	s.version = regexp.MustCompile(`\d+\.\d+\.\d+`).FindString(text)
 	return err
@@ -102,12 +107,9 @@ func (s *store) obtain() (err error) {
 // publishCheckout builds the program as the release tarball has it.
 func publishCheckout() (string, error) {
 	fmt.Fprintln(os.Stderr, "publishing RecoverKV")
-	project, bin := filepath.Join(os.Getenv("RECOVERKV_CHECKOUT"), "RecoverKV.Host"), filepath.Join(work, "bin")
-	platform, err := output(command("dotnet", "msbuild", project, "-getProperty:NETCoreSdkPortableRuntimeIdentifier"))
-	if err == nil {
-		_, err = output(command("dotnet", "publish", project, "-c", "Release", "-r", platform, "--self-contained",
-			"-o", bin, "-v", "quiet", "--disable-build-servers"))
-	}
+	bin := filepath.Join(work, "bin")
+	script := filepath.Join(os.Getenv("RECOVERKV_CHECKOUT"), "packaging", "publish.sh")
+	_, err := output(command(script, bin, "", "--disable-build-servers"))
 	return filepath.Join(bin, "recoverkv"), err
 }
 

@@ -24,4 +24,4 @@ if [ ! -d "$cache/release-0.3.0" ]; then
   rm -rf "$source"
 fi
 dotnet build specs/RecoverKV.Chaos -c Release -v quiet
-specs/helm/check.py RecoverKV.Host/bin/Release/net10.0/recoverkv "$@"
+specs/helm/check.py "${RECOVERKV_SPEC_NATIVE:-RecoverKV.Host/bin/Release/net10.0/recoverkv}" "$@"

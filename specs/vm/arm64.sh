@@ -10,7 +10,7 @@ echo '127.0.0.1 localhost guest' > arm/etc/hosts
 # A command must exit with 0 unless its comment says otherwise, and must print what its comment quotes.
 install /dev/stdin arm/init <<'END'
 #!/bin/bash
-export PATH=/opt/recoverkv/bin:/usr/bin:/bin HOME=/root DOTNET_EnableWriteXorExecute=0
+export PATH=/opt/recoverkv/bin:/usr/bin:/bin HOME=/root
 mount -t proc proc /proc; mount -t sysfs sys /sys; mount -t devtmpfs dev /dev; mount -t tmpfs tmp /root
 busybox ip link set lo up; hostname guest; cd
 end() { cat up.log; echo "$1"; busybox poweroff -f; }

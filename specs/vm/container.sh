@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the image with podman in a guest, on Debian with this machine's ASP.NET Core runtime, and runs it.
+# Builds the image with podman in a guest, on Debian without .NET, and runs it.
 set -euo pipefail
 published=$work patience=600
 . "$root/specs/deploy/steps.sh"
@@ -10,8 +10,6 @@ cd "$work"
 mkdir -p files/context
 cp -R "$root/docker" files/context
 cp "$cache/amd64/base.tar" files
-tar -rf files/base.tar -C "$(dirname "$(realpath "$(type -P dotnet)")")" \
-  --transform 's|^|./usr/share/dotnet/|' host shared
 tar -cf files/program.tar -C "$published" app
 mkfs.ext4 -q -d files files.img 1G > /dev/null
 tar -xzf "$packages"/*-linux-x64.tar.gz --strip-components=1
@@ -29,7 +27,7 @@ build() {
 
 start() {
   on 1 "podman run -d --name kv --hostname node1 --read-only --read-only-tmpfs=false --cap-drop all --memory 1g \
-    -v data:/data -p 4051:4051 -e DOTNET_EnableWriteXorExecute=0 recoverkv node --config /etc/recoverkv/node.conf \
+    -v data:/data -p 4051:4051 recoverkv node --config /etc/recoverkv/node.conf \
     --name node1 --set 'recoverkv.members=[\"node1@10.0.0.1:4051\"]'"
   wait_for health_is healthy
 }

@@ -28,14 +28,16 @@ check_systemd() { cached amd64; cached release; isolated "$here/systemd.sh"; }
 check_container() {
   cached amd64
   # The Dockerfile's own command. The guest could not restore packages.
-  (cd "$root" && sed -n "/^RUN dotnet publish/,/-o .app/{s/^RUN //; s|--no-restore -o /app|-v q -o $work/app|; p}" \
-    docker/Dockerfile | sh)
+  (cd "$root" && sed -n "/^RUN packaging/{s/^RUN //; s| /app| $work/app|g; p}" docker/Dockerfile | sh)
   isolated "$here/container.sh"
 }
 
 check_arm64() {
   cached arm64
-  [ -n "${PACKAGES-}" ] || "$root/packaging/build.sh" "$packages" linux-arm64
+  if [ -z "${PACKAGES-}" ]; then
+    apt-get install -y -qq --no-install-recommends clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+    "$root/packaging/build.sh" "$packages" linux-arm64
+  fi
   isolated "$here/arm64.sh"
 }
 

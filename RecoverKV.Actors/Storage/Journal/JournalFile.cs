@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Akka.Actor.Setup;
 using Akka.Persistence.Sql.Config;
@@ -84,7 +85,10 @@ public static class JournalFile
         string path, Durability durability, string pragmas = "", Func<KeyValueState>? newState = null,
         long walQuota = WriteAheadLog.MaxBytes) =>
     [
-        new DataOptionsSetup(DataOptions(path, durability, pragmas)),
+        // Only the base plugin reads these. It generates code, and the native program leaves it out.
+        .. RuntimeFeature.IsDynamicCodeSupported
+            ? [new DataOptionsSetup(DataOptions(path, durability, pragmas))]
+            : Array.Empty<Setup>(),
         new ReplicaJournalSetup(path, durability, pragmas, walQuota),
         new CheckpointSetup(path, newState ?? (() => new KeyValueState())),
     ];

@@ -64,7 +64,8 @@ internal sealed class WorkerProcess : IPutGetLoad
     {
         try
         {
-            await _process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(message));
+            var line = JsonSerializer.Serialize(message, typeof(T), BenchJson.Default);
+            await _process.StandardInput.WriteLineAsync(line);
             await _process.StandardInput.FlushAsync();
         }
         catch (IOException)
@@ -76,7 +77,7 @@ internal sealed class WorkerProcess : IPutGetLoad
     private async Task<T> HearAsync<T>(CancellationToken interrupt)
     {
         var line = await _process.StandardOutput.ReadLineAsync(interrupt) ?? throw await EndedAsync();
-        return JsonSerializer.Deserialize<T>(line) ?? throw await EndedAsync();
+        return (T?)JsonSerializer.Deserialize(line, typeof(T), BenchJson.Default) ?? throw await EndedAsync();
     }
 
     private async Task<CommandFailedException> EndedAsync()

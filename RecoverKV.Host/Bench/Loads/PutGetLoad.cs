@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
 using RecoverKV.Client;
 using RecoverKV.Host.Commands;
 
@@ -38,6 +39,7 @@ internal sealed record PutGetJob
     public required long Run { get; init; }
 
     /// <summary>How a client is made.</summary>
+    [JsonIgnore]
     public RecoverKvClientOptions ClientOptions => Login.ApplyTo(new()
     {
         Deadline = TimeSpan.FromSeconds(TimeoutSeconds),

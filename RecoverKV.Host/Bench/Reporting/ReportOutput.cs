@@ -6,13 +6,13 @@ namespace RecoverKV.Host.Bench.Reporting;
 /// <summary>Gives a report out: to the terminal, and to files.</summary>
 internal static class ReportOutput
 {
-    private static readonly JsonSerializerOptions JsonOptions = new()
+    private static readonly BenchJson Indented = new(new JsonSerializerOptions
     {
         WriteIndented = true,
         NewLine = "\n",
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    });
 
     /// <summary>Writes it; the exit code: 1 if a promise was broken, 3 if calls failed.</summary>
     public static int Write(Terminal terminal, Report report, string? json, string? html)
@@ -30,7 +30,7 @@ internal static class ReportOutput
     }
 
     /// <summary>The report as JSON.</summary>
-    public static string Json(Report report) => JsonSerializer.Serialize(report, JsonOptions);
+    public static string Json(Report report) => JsonSerializer.Serialize(report, Indented.Report);
 
     private static string? DescribeProblem(Report report)
     {

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using RecoverKV.Actors.Configuration;
 using RecoverKV.Client.Connection;
+using static RecoverKV.Host.HoconText;
 
 namespace RecoverKV.Host.Commands;
 
@@ -52,7 +52,7 @@ internal sealed class NodeOptions
             if (parsed.GetValue(option) is { } value) settings.Add($"recoverkv.{key}={Quote(value)}");
         }
 
-        if (join.Count > 0) settings.Add($"recoverkv.join=[{string.Join(", ", join.Select(Quote))}]");
+        if (join.Count > 0) settings.Add($"recoverkv.join=[{string.Join(", ", join.Select(each => Quote(each)))}]");
         if (parsed.GetValue(_spare)) settings.Add("recoverkv.spare=on");
         if (parsed.GetValue(_observer)) settings.Add("recoverkv.observer=on");
         if (parsed.GetValue(_config) is { } file)
@@ -71,6 +71,4 @@ internal sealed class NodeOptions
         if (ContactPoint.TryParse(text) is null)
             throw new UsageException($"{option.Name} \"{text}\": expected HOST:PORT, such as 10.0.0.4:4051");
     }
-
-    private static string Quote(string text) => JsonSerializer.Serialize(text);
 }

@@ -146,7 +146,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
         var (time, nodes, points, events, pool) = await _monitor.NextAsync(request.After, ended);
         var (node, isAuthEnabled) = (_settings.Self.Node.Name, _logins.IsEnabled);
         await ConsoleJson.WriteLineAsync(
-            http, new { node, IsEditable, isAuthEnabled, time, nodes, points, events, pool }, ended);
+            http, new ClusterResponse(node, IsEditable, isAuthEnabled, time, nodes, points, events, pool), ended);
     }
 
     private async Task SessionAsync(HttpContext http, CancellationToken ended) =>
@@ -230,5 +230,9 @@ internal sealed class ConsoleApi : IAsyncDisposable
     }
 
     /// <param name="After">The time of the last response that the page got.</param>
-    private sealed record ClusterRequest(long After = 0);
+    public sealed record ClusterRequest(long After = 0);
+
+    public sealed record ClusterResponse(
+        string Node, bool IsEditable, bool IsAuthEnabled, double Time, IReadOnlyList<NodeView> Nodes,
+        IReadOnlyList<TrafficPoint> Points, IReadOnlyList<ClusterEvent> Events, IReadOnlyList<PoolView> Pool);
 }

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
+using RecoverKV.Client;
+using RecoverKV.Client.Contracts;
 
 namespace RecoverKV.Server.Http.WebConsole;
 
@@ -9,25 +11,28 @@ namespace RecoverKV.Server.Http.WebConsole;
 /// has only 53 bits.</summary>
 internal static class ConsoleJson
 {
-    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    public static ConsoleJsonContext Types { get; } = new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-        Converters = { new Int64AsString(), new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
+        Converters =
+        {
+            new Int64AsString(), Names<NodeStanding>(), Names<PermissionType>(), Names<SpaceState>(), Names<Tone>(),
+        },
+    });
 
     /// <summary>Reads the body of a request.</summary>
     /// <exception cref="JsonException">It is not a <typeparamref name="T"/>.</exception>
     public static async Task<T> ReadAsync<T>(HttpContext http, CancellationToken cancellation) =>
-        await JsonSerializer.DeserializeAsync<T>(http.Request.Body, Options, cancellation)
+        (T?)await JsonSerializer.DeserializeAsync(http.Request.Body, typeof(T), Types, cancellation)
         ?? throw new JsonException("expected an object, got null");
 
     /// <summary>Sends a value as one line. A stream sends several.</summary>
     public static async Task WriteLineAsync<T>(HttpContext http, T value, CancellationToken cancellation)
     {
         if (!http.Response.HasStarted) http.Response.ContentType ??= "application/json";
-        await JsonSerializer.SerializeAsync(http.Response.Body, value, Options, cancellation);
+        await JsonSerializer.SerializeAsync(http.Response.Body, value, typeof(T), Types, cancellation);
         await http.Response.WriteAsync("\n", cancellation);
     }
 
@@ -36,8 +41,13 @@ internal static class ConsoleJson
     public static Task WriteErrorAsync(HttpContext http, int status, string message, bool isRefused = false)
     {
         if (!http.Response.HasStarted) http.Response.StatusCode = status;
-        return WriteLineAsync(http, new { Error = FailureText.OneLine(message), isRefused }, http.RequestAborted);
+        return WriteLineAsync(http, new Failure(FailureText.OneLine(message), isRefused), http.RequestAborted);
     }
+
+    private static JsonStringEnumConverter<T> Names<T>()
+        where T : struct, Enum => new(JsonNamingPolicy.CamelCase);
+
+    public sealed record Failure(string Error, bool IsRefused);
 
     private sealed class Int64AsString : JsonConverter<long>
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Server.Spaces.Hosting;
@@ -89,7 +88,7 @@ internal sealed class CatalogueKeys(SpaceHost host, Guid cluster)
     private static T Decode<T>(ReadOnlyMemory<byte> json) => NodeJson.Decode<T>(json.Span);
 
     private static TransactionOperation Put<T>(Key key, T value) =>
-        Operation.Put(key, JsonSerializer.SerializeToUtf8Bytes(value, NodeCall.Json));
+        Operation.Put(key, NodeJson.Encode(value));
 
     // A deleted record with a cluster id permits a purge. The archive of a space that was taken over by a pool without
     // one is not that pool's.

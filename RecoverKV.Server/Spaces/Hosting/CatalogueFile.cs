@@ -34,7 +34,7 @@ internal static class CatalogueFile
     /// <param name="cluster">The id of its default space.</param>
     public static void Write(string root, Catalogue catalogue, Guid cluster)
     {
-        var json = JsonSerializer.Serialize(catalogue.After(0) with { Cluster = cluster }, NodeCall.Json) + "\n";
+        var json = Encoding.UTF8.GetString(NodeJson.Encode(catalogue.After(0) with { Cluster = cluster })) + "\n";
         DurableFiles.CreateDirectory(root);
         DurableFiles.Write(Path.Combine(root, Name), $"{HeaderOf(json)}\n{json}");
     }

@@ -39,7 +39,7 @@ internal sealed class NodeCalls(SpaceHost host, CancellationToken stop)
             response = new NodeResponse($"{host.Self} does not know this call", SpaceError.NeedsUpgrade);
         }
 
-        return JsonSerializer.SerializeToUtf8Bytes(response, NodeCall.Json);
+        return NodeJson.Encode(response);
     }
 
     public async Task<NodeResponse> ServeAsync(NodeCall call)

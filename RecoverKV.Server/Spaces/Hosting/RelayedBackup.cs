@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Google.Protobuf;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.Serialization;
@@ -21,7 +20,7 @@ internal static class RelayedBackup
     /// <summary>Asks for a slice. The first one starts the transfer, and the latest can be asked for again.</summary>
     public sealed record Pull(Guid Transfer, int Index);
 
-    private sealed record Header(Guid Cluster, long At, byte[] Membership);
+    public sealed record Header(Guid Cluster, long At, byte[] Membership);
 
     public static async IAsyncEnumerable<byte[]> SliceAsync(
         IAsyncEnumerable<(BackupInfo Info, StateChunk Chunk)> parts, int sliceBytes)
@@ -61,8 +60,7 @@ internal static class RelayedBackup
         {
             for (List<byte> message = []; ;)
             {
-                var slice = await client.RelayBackupAsync(
-                    space, node, JsonSerializer.SerializeToUtf8Bytes(pull, NodeCall.Json), cancellation);
+                var slice = await client.RelayBackupAsync(space, node, NodeJson.Encode(pull), cancellation);
                 if (slice.Length == 0) continue;
                 pull = pull with { Index = pull.Index + 1 };
                 message.AddRange(slice.AsSpan(1));
@@ -71,7 +69,6 @@ internal static class RelayedBackup
         }
     }
 
-    private static byte[] HeaderOf(BackupInfo info) => JsonSerializer.SerializeToUtf8Bytes(
-        new Header(info.Cluster, info.At.Value, Membership.Of(info.FrameSize, info.Roster).ToByteArray()),
-        NodeCall.Json);
+    private static byte[] HeaderOf(BackupInfo info) => NodeJson.Encode(
+        new Header(info.Cluster, info.At.Value, Membership.Of(info.FrameSize, info.Roster).ToByteArray()));
 }

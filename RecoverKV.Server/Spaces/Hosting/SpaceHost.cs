@@ -142,7 +142,7 @@ internal sealed class SpaceHost : IAsyncDisposable
         {
             if (node.Node.Name == Self) return await _calls.ServeAsync(call).WaitAsync(limit.Token);
             var bytes =
-                await Links.CallAsync(node, JsonSerializer.SerializeToUtf8Bytes(call, NodeCall.Json), limit.Token);
+                await Links.CallAsync(node, NodeJson.Encode(call), limit.Token);
             return NodeJson.Decode<NodeResponse>(bytes.Span);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or JsonException)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using RecoverKV.Client;
 using RecoverKV.Server.Spaces.Planning;
@@ -19,14 +18,6 @@ namespace RecoverKV.Server.Spaces.Links;
 [JsonDerivedType(typeof(CompleteArchive), "completeArchive")]
 internal abstract record NodeCall
 {
-    /// <summary>For calls, and for the catalogue on disk.</summary>
-    public static JsonSerializerOptions Json { get; } = new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
-        RespectNullableAnnotations = true,
-    };
-
     /// <summary>From the controller of this default space: takes its changes, and responds with a report and any later
     /// changes.</summary>
     /// <param name="Cluster">The id of the default space.</param>

@@ -4,16 +4,19 @@ using RecoverKV.Server.Spaces.Planning;
 
 namespace RecoverKV.Server.Spaces.Links;
 
-/// <summary>Reads the JSON of the catalogue and of the calls between nodes. The serializer alone is not enough: it
+/// <summary>The JSON of the catalogue and of the calls between nodes. The serializer alone is not enough: it
 /// leaves a missing field null, and accepts null in an array.</summary>
 internal static class NodeJson
 {
+    public static byte[] Encode<T>(T value) =>
+        JsonSerializer.SerializeToUtf8Bytes(value, typeof(T), NodeJsonContext.Default);
+
     /// <exception cref="JsonException">It is malformed or incomplete.</exception>
     public static T Decode<T>(ReadOnlySpan<byte> json)
     {
         try
         {
-            var value = JsonSerializer.Deserialize<T>(json, NodeCall.Json);
+            var value = (T?)JsonSerializer.Deserialize(json, typeof(T), NodeJsonContext.Default);
             Check(value);
             return value!;
         }

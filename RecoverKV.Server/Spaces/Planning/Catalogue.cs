@@ -39,7 +39,7 @@ internal sealed record SpaceRecord(Guid Id, string Name, SpacePhase Phase, long 
     public const long Overhead = 4 * 1024 * 1024;
 
     /// <summary>Nodes that may still be members.</summary>
-    public string[] Leaving { get; init; } = [];
+    public string[] Leaving { get; init => field = value ?? []; } = [];
 
     /// <summary>What <see cref="Nodes"/> becomes when it is this space's turn to move; null if nothing waits.</summary>
     public string[]? Planned { get; init; }

@@ -22,7 +22,7 @@ internal sealed record NodeReport(
     /// <summary>The most replicas that it takes. Null from a node of 0.3.0.</summary>
     public int? MaxReplicas { get; init; }
 
-    public OrphanReport[] Orphans { get; init; } = [];
+    public OrphanReport[] Orphans { get; init => field = value ?? []; } = [];
 
     /// <summary>Whether it still follows the catalogue of another pool.</summary>
     public bool IsForeign { get; init; }

@@ -14,8 +14,8 @@ internal sealed record ReplicaReport(Guid Space)
     public bool Leads { get; init; }
 
     /// <summary>Those of its own view. A node of 0.3.0 lists them only if it leads.</summary>
-    public string[] Members { get; init; } = [];
-    public string[] InSync { get; init; } = [];
+    public string[] Members { get; init => field = value ?? []; } = [];
+    public string[] InSync { get; init => field = value ?? []; } = [];
     public int Learners { get; init; }
     public long UsedBytes { get; init; }
     public long DiskBytes { get; init; }

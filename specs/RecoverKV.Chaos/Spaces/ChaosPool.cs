@@ -6,6 +6,7 @@ using RecoverKV.Chaos.Faults;
 using RecoverKV.Client;
 using RecoverKV.Client.Network;
 using RecoverKV.Host;
+using RecoverKV.Testing;
 
 namespace RecoverKV.Chaos.Spaces;
 
@@ -107,12 +108,12 @@ internal sealed class ChaosPool(ChaosCluster cluster, TextWriter commandLog, Can
 
     private string ContactsOf(ChaosNode? node) => node?.Address ?? string.Join(',', cluster.Contacts);
 
-    // In this process, because the start of another would hide a wait that ends too early.
+    // The start of a managed process would hide a wait that ends too early.
     private async Task<string?> TryAsync(string[] command, ChaosNode? at)
     {
         using var output = new MemoryStream();
         using var error = new StringWriter();
-        var run = Task.Run(() => Cli.RunAsync(
+        var run = Task.Run(() => TestedCli.RunAsync(
             [.. command, "--timeout", "30", "--contact", ContactsOf(at)],
             new Terminal(Stream.Null, output, TextWriter.Synchronized(error))));
         var line = string.Join(' ', command);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
+using RecoverKV.Testing;
 
 namespace RecoverKV.Differential.Etcd;
 
@@ -117,9 +118,9 @@ internal sealed class LocalCluster : IEtcdServer
               {{(_endpoints.Length > 1 ? OfSeveralNodes : "")}}
             }
             """);
-        var program = Path.Combine(AppContext.BaseDirectory, "recoverkv.dll");
+        var program = TestedProgram.Command;
         var process = Process.Start(
-            new ProcessStartInfo("dotnet", [program, "node", "--config", config, "--stop-with-stdin"])
+            new ProcessStartInfo(program[0], [.. program[1..], "node", "--config", config, "--stop-with-stdin"])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,

@@ -3,7 +3,6 @@ using System.Text;
 using RecoverKV.Actors.Access;
 using RecoverKV.Actors.Gateway;
 using RecoverKV.Client;
-using RecoverKV.Host;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Specs;
 using RecoverKV.Specs.Host;
@@ -131,7 +130,7 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
     [LinuxFact, Trait(Tier.Name, Tier.Slow)]
     public async Task The_environment_gives_the_login_and_a_started_program_does_not_inherit_the_password()
     {
-        var start = ThisProgram.Start(["lock", "job", "-c", _cluster.Endpoints[0], "--", "env"]);
+        var start = TestedProgram.Start(["lock", "job", "-c", _cluster.Endpoints[0], "--", "env"]);
         (start.Environment["RECOVERKV_USER"], start.Environment["RECOVERKV_PASSWORD"]) = ("root", PasswordOf("root"));
         using var process = Process.Start(start)!;
 
@@ -188,7 +187,7 @@ public sealed class AccessCommandsSpec(SecuredCluster secured) : MultiNodeSpec, 
     private static async Task<(int Code, string Output, string Error)> RunAsync(string[] arguments, string input)
     {
         using var terminal = new TestTerminal(input);
-        var code = await Cli.RunAsync(arguments, terminal.Terminal);
+        var code = await TestedCli.RunAsync(arguments, terminal.Terminal);
         return (code, terminal.Output.ReplaceLineEndings("\n"), terminal.Error.ReplaceLineEndings("\n"));
     }
 

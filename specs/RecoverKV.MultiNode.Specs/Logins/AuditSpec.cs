@@ -3,7 +3,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
 using RecoverKV.Client.Extensions;
-using RecoverKV.Host;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Specs;
 using RecoverKV.Specs.Host;
@@ -39,7 +38,8 @@ public sealed class AuditSpec : MultiNodeSpec
         {
             using var terminal = new TestTerminal(PasswordOf("sensor"));
             string[] login = ["-c", _cluster.Endpoints[0], "--user", "sensor", "--password-file", "-"];
-            Assert.Equal(0, await Cli.RunAsync([.. line.Split(' '), .. login, "--timeout", "90"], terminal.Terminal));
+            Assert.Equal(0, await TestedCli.RunAsync(
+                [.. line.Split(' '), .. login, "--timeout", "90"], terminal.Terminal));
         }
 
         await Assert.ThrowsAsync<PermissionDeniedException>(() => sensor.PutAsync("other", "v"));

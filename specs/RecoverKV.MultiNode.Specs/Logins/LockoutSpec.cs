@@ -1,5 +1,4 @@
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Specs.Host;
 using static RecoverKV.MultiNode.Specs.Logins.SecuredCluster;
@@ -62,6 +61,6 @@ public sealed class LockoutSpec : MultiNodeSpec
         if (_cluster.Tls?.Client is { } tls)
             arguments.AddRange("--cacert", tls.Authority, "--cert", tls.Certificate!, "--key", tls.Key!);
         using var terminal = new TestTerminal(password ?? "");
-        return $"{await Cli.RunAsync([.. arguments], terminal.Terminal)} {terminal.Error}";
+        return $"{await TestedCli.RunAsync([.. arguments], terminal.Terminal)} {terminal.Error}";
     }
 }

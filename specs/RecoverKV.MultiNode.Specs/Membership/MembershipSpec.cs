@@ -2,7 +2,6 @@ using Akka.Actor;
 using RecoverKV.Client;
 using RecoverKV.Client.Akka;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using RecoverKV.MultiNode.Specs.Harness;
 using RecoverKV.Specs;
 using RecoverKV.Specs.Host;
@@ -175,7 +174,7 @@ public sealed class MembershipSpec() : MultiNodeSpec(RecoverKvStore.RemoteConfig
     private static async Task RunAsync(params string[] args)
     {
         using var terminal = new TestTerminal();
-        Assert.True(await Cli.RunAsync(args, terminal.Terminal) == 0, terminal.Error);
+        Assert.True(await TestedCli.RunAsync(args, terminal.Terminal) == 0, terminal.Error);
     }
 
     private static async Task<MembershipError?> RefusalAsync(Task change) =>

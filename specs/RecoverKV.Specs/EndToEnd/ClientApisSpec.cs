@@ -45,7 +45,7 @@ public sealed class ClientApisSpec(DefaultCluster cluster)
             recoverkv put cli/a 1 --lease $lease
             printf 'value("cli/a") = "1"\n\nput cli/b two\n\n\n' | recoverkv txn
             recoverkv lease revoke $lease
-            recoverkv lock cli-lock -- dotnet "$PROGRAM" get cli/b
+            recoverkv lock cli-lock -- {TestedProgram.InShell} get cli/b
             recoverkv watch cli/ --revision {revision} --limit 3
             """);
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using RecoverKV.Host;
 using RecoverKV.Specs.Monitoring;
 
 namespace RecoverKV.Specs.EndToEnd;
@@ -9,9 +8,9 @@ namespace RecoverKV.Specs.EndToEnd;
 internal sealed class Machine : IAsyncDisposable
 {
     // The timeouts are those of the clients. Most of etcdctl's commands ignore the variable for it.
-    private const string Prelude = """
+    private static readonly string Prelude = $$"""
         exec 2>&1
-        recoverkv() { dotnet "$PROGRAM" "$@"; }
+        recoverkv() { {{TestedProgram.InShell}} "$@"; }
         etcdctl() { command etcdctl --dial-timeout 30s --command-timeout 30s "$@"; }
         """;
 
@@ -21,8 +20,7 @@ internal sealed class Machine : IAsyncDisposable
     public TemporaryFolder Folder { get; } = new();
 
     /// <summary>The variables of the scripts.</summary>
-    public Dictionary<string, string> Variables { get; } =
-        new() { ["PROGRAM"] = Path.Combine(AppContext.BaseDirectory, "recoverkv.dll") };
+    public Dictionary<string, string> Variables { get; } = [];
 
     /// <summary>What all servers have written to standard error.</summary>
     public string Log => string.Join('\n', _log);
@@ -30,7 +28,7 @@ internal sealed class Machine : IAsyncDisposable
     /// <summary>Starts <c>recoverkv</c> with arguments that are separated by spaces.</summary>
     public Process Start(string arguments)
     {
-        var start = ThisProgram.Start(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var start = TestedProgram.Start(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries));
         start.WorkingDirectory = Folder.Path;
         var server = Process.Start(start)!;
         _servers.Add(server);

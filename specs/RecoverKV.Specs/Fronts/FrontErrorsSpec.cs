@@ -19,7 +19,7 @@ namespace RecoverKV.Specs.Fronts;
 [Collection(nameof(ProcessWide))]
 public sealed class FrontErrorsSpec
 {
-    private readonly string[] _earlier = NoFrontErrorsAttribute.Files();
+    private readonly string[] _earlier = ReportedErrors.Files();
     private readonly InvalidOperationException _bug = new("an injected bug");
     private readonly ConcurrentQueue<LoggedEvent> _log = [];
     private readonly int _port = Ports.Next();
@@ -104,7 +104,7 @@ public sealed class FrontErrorsSpec
         await Poll.UntilAsync(() => !_log.IsEmpty);
         // This also shows that xunit has called the attribute for this spec.
         var failure = Record.Exception(() => new NoFrontErrorsAttribute().After(GetType().GetMethod(spec)!));
-        foreach (var file in NoFrontErrorsAttribute.Files().Except(_earlier)) File.Delete(file);
+        foreach (var file in ReportedErrors.Files().Except(_earlier)) File.Delete(file);
 
         Assert.Matches($"{work}.*an injected bug", Assert.IsType<FailException>(failure).Message);
         Assert.Matches($"{work}.*an injected bug .5009 EndpointError", LogLines.Text(Assert.Single(_log)));

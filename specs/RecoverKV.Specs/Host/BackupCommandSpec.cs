@@ -1,5 +1,4 @@
 using System.Globalization;
-using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Host;
 
@@ -73,7 +72,7 @@ public sealed class BackupCommandSpec : IDisposable
         })
         {
             using var terminal = new TestTerminal();
-            Assert.Equal(code, await Cli.RunAsync(args, terminal.Terminal));
+            Assert.Equal(code, await TestedCli.RunAsync(args, terminal.Terminal));
             Assert.StartsWith("recoverkv: ", terminal.Error, StringComparison.Ordinal);
             Assert.Equal(1, terminal.Error.Count(c => c == '\n'));
         }
@@ -84,6 +83,6 @@ public sealed class BackupCommandSpec : IDisposable
     private static async Task<int> RunAsync(params string[] args)
     {
         using var terminal = new TestTerminal();
-        return await Cli.RunAsync(args, terminal.Terminal);
+        return await TestedCli.RunAsync(args, terminal.Terminal);
     }
 }

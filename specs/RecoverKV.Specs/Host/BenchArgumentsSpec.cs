@@ -1,5 +1,3 @@
-using RecoverKV.Host;
-
 namespace RecoverKV.Specs.Host;
 
 public sealed class BenchArgumentsSpec
@@ -44,7 +42,7 @@ public sealed class BenchArgumentsSpec
     public async Task Impossible_arguments_get_one_line_and_exit_code_2(params string[] args)
     {
         using var terminal = new TestTerminal();
-        Assert.Equal(2, await Cli.RunAsync(args, terminal.Terminal));
+        Assert.Equal(2, await TestedCli.RunAsync(args, terminal.Terminal));
         Assert.Equal("", terminal.Output);
         Assert.StartsWith("recoverkv: ", terminal.Error, StringComparison.Ordinal);
         Assert.Equal(1, terminal.Error.Count(c => c == '\n'));
@@ -55,7 +53,7 @@ public sealed class BenchArgumentsSpec
     {
         using var terminal = new TestTerminal();
         string[] args = ["bench", "multi", "--contact", "127.0.0.1:1", "--timeout", "0.2"];
-        Assert.Equal(3, await Cli.RunAsync(args, terminal.Terminal));
+        Assert.Equal(3, await TestedCli.RunAsync(args, terminal.Terminal));
         Assert.Equal("", terminal.Output);
         Assert.Equal(
             "recoverkv: not applied: No node answered at 127.0.0.1:1 within 0.2 s: Connection refused.\n",
@@ -66,6 +64,6 @@ public sealed class BenchArgumentsSpec
     public async Task A_worker_that_is_started_by_hand_says_so()
     {
         using var terminal = new TestTerminal("hello\n");
-        Assert.Equal(2, await Cli.RunAsync(["bench", "worker"], terminal.Terminal));
+        Assert.Equal(2, await TestedCli.RunAsync(["bench", "worker"], terminal.Terminal));
     }
 }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using RecoverKV.Specs.Client;
 using Version = RecoverKV.Client.Contracts.Version;
 
@@ -67,7 +66,7 @@ public sealed class BenchRunSpec
     {
         using var data = new TemporaryFolder();
         using var terminal = new TestTerminal();
-        var code = await Cli.RunAsync(
+        var code = await TestedCli.RunAsync(
             [
                 "bench", "recovery", "--count", "300", "--more", "100", "--callers", "10", "--data", data.Path,
                 "--json", "-"
@@ -92,7 +91,7 @@ public sealed class BenchRunSpec
     {
         using var data = new TemporaryFolder();
         using var terminal = new TestTerminal();
-        var code = await Cli.RunAsync(
+        var code = await TestedCli.RunAsync(
             [
                 "bench", "multi", "--count", "2000", "--callers", "10", "--warmup", "0", "--kill", "replica",
                 "--stay-down", "--data", data.Path, "--json", "-",
@@ -112,7 +111,7 @@ public sealed class BenchRunSpec
     {
         using var terminal = new TestTerminal();
         var warmUp = args.Contains("--warmup") ? [] : new[] { "--warmup", "0" };
-        var code = await Cli.RunAsync(
+        var code = await TestedCli.RunAsync(
             ["bench", .. args, .. warmUp, "--contact", string.Join(',', cluster.ContactPoints), "--json", "-"],
             terminal.Terminal);
         Assert.False(terminal.Output.Length == 0, terminal.Error);

@@ -3,7 +3,6 @@ using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using static RecoverKV.Specs.Protocol.Given;
 
 namespace RecoverKV.Specs.Host;
@@ -114,7 +113,7 @@ public sealed class BumpRevisionSpec : IDisposable
         if (command == "rescue") Backup.Restore(BackupFile, old, ["a"]);
         string[] paths = command == "rescue" ? [Target, Path.Combine(old, "a")] : [BackupFile, Target];
         using var terminal = new TestTerminal();
-        var code = await Cli.RunAsync([command, .. paths, "--nodes", "a", .. options], terminal.Terminal);
+        var code = await TestedCli.RunAsync([command, .. paths, "--nodes", "a", .. options], terminal.Terminal);
         return (code, terminal.Error);
     }
 }

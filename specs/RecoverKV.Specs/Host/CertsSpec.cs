@@ -117,7 +117,7 @@ public sealed class CertsSpec : IDisposable
     private static async Task<(int Code, string Output, string Error)> RunAsync(params string[] words)
     {
         using var terminal = new TestTerminal();
-        var code = await Cli.RunAsync(words, terminal.Terminal);
+        var code = await TestedCli.RunAsync(words, terminal.Terminal);
         return (code, terminal.Output, terminal.Error);
     }
 }

@@ -82,7 +82,7 @@ public sealed class CliSpec
     public async Task Wrong_usage_gets_one_line_and_exit_code_2(params string[] args)
     {
         using var terminal = new TestTerminal();
-        Assert.Equal(2, await Cli.RunAsync(args, terminal.Terminal));
+        Assert.Equal(2, await TestedCli.RunAsync(args, terminal.Terminal));
         Assert.Equal("", terminal.Output);
         Assert.StartsWith("recoverkv: ", terminal.Error, StringComparison.Ordinal);
         Assert.Equal(1, terminal.Error.Count(c => c == '\n'));
@@ -95,7 +95,7 @@ public sealed class CliSpec
     public async Task Help_and_version_are_no_errors(params string[] args)
     {
         using var terminal = new TestTerminal();
-        Assert.Equal(0, await Cli.RunAsync(args, terminal.Terminal));
+        Assert.Equal(0, await TestedCli.RunAsync(args, terminal.Terminal));
         Assert.Equal("", terminal.Error);
         Assert.NotEqual("", terminal.Output);
     }

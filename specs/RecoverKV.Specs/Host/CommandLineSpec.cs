@@ -166,7 +166,7 @@ public sealed class CommandLineSpec
         using var reserved = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         reserved.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         using var terminal = new TestTerminal();
-        var put = Cli.RunAsync(
+        var put = TestedCli.RunAsync(
             ["put", "k", "v", "--timeout", "5m", "--contact", $"{reserved.LocalEndPoint}"], terminal.Terminal);
         await Poll.UntilAsync(() => terminal.Error.Contains("run `recoverkv up --port ", StringComparison.Ordinal));
         Assert.False(put.IsCompleted);

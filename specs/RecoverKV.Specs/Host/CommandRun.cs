@@ -1,4 +1,3 @@
-using RecoverKV.Host;
 using RecoverKV.Specs.Client;
 
 namespace RecoverKV.Specs.Host;
@@ -11,7 +10,7 @@ internal sealed record CommandRun(int Code, string Output, string Error)
     public static async Task<CommandRun> OfAsync(string[] args, string input = "", bool onTerminal = false)
     {
         using var terminal = new TestTerminal(input, onTerminal);
-        var code = await Cli.RunAsync(args, terminal.Terminal);
+        var code = await TestedCli.RunAsync(args, terminal.Terminal);
         return new CommandRun(code, terminal.Output.ReplaceLineEndings("\n"), terminal.Error.ReplaceLineEndings("\n"));
     }
 

@@ -20,7 +20,7 @@ public sealed class ContainerSpec
     {
         using var folder = new TemporaryFolder();
         var port = Ports.Next();
-        var start = ThisProgram.Start(
+        var start = TestedProgram.Start(
         [
             "node", "--config", Path.Combine(Repository.Root, "hocon", "single-node.conf"),
             "--set", $"recoverkv.members=[\"node1@127.0.0.1:{port}\"]", "--set", $"recoverkv.data={folder.Path}",
@@ -51,7 +51,7 @@ public sealed class ContainerSpec
         const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var folder = new TemporaryFolder();
         using var terminal = new TestTerminal();
-        Assert.Equal(ExitCode.Done, await Cli.RunAsync(["certs", folder.Path], terminal.Terminal));
+        Assert.Equal(ExitCode.Done, await TestedCli.RunAsync(["certs", folder.Path], terminal.Terminal));
 
         Assert.Equal([owner | UnixFileMode.GroupRead | UnixFileMode.OtherRead], ModesOf("*.pem"));
         Assert.Equal([owner], ModesOf("*.key"));

@@ -1,4 +1,3 @@
-using RecoverKV.Host;
 using RecoverKV.Specs.Client;
 
 namespace RecoverKV.Specs.Host;
@@ -21,7 +20,7 @@ public sealed class CoordinationCommandsSpec : IAsyncDisposable
         using var terminal = new TestTerminal(input);
         string[] contact = ["--contact", _cluster.ContactPoints[0]];
         var program = Array.IndexOf(words, "--");
-        var code = await Cli.RunAsync(
+        var code = await TestedCli.RunAsync(
             program < 0 ? [.. words, .. contact] : [.. words[..program], .. contact, .. words[program..]],
             terminal.Terminal);
         return (code, terminal.Output, terminal.Error);

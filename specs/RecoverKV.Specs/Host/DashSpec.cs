@@ -1,5 +1,4 @@
 using System.Text.Json;
-using RecoverKV.Host;
 using RecoverKV.Server.Testing;
 
 namespace RecoverKV.Specs.Host;
@@ -20,7 +19,7 @@ public sealed class DashSpec : IDisposable
         Assert.Equal("piped\n", (await CommandRun.OfAsync(["get", "k", .. contact])).Output);
 
         using var terminal = new TestTerminal();
-        Assert.Equal(0, await Cli.RunAsync(["backup", "-", "--json", .. contact], terminal.Terminal));
+        Assert.Equal(0, await TestedCli.RunAsync(["backup", "-", "--json", .. contact], terminal.Terminal));
         var backup = terminal.OutputBytes;
         Assert.Equal(backup.Length, JsonElement.Parse(terminal.Error).GetProperty("bytes").GetInt32());
         Assert.False(File.Exists("-"));
@@ -71,6 +70,6 @@ public sealed class DashSpec : IDisposable
     private static async Task<CommandRun> RunAsync(byte[] input, params string[] args)
     {
         using var terminal = new TestTerminal(input);
-        return new CommandRun(await Cli.RunAsync(args, terminal.Terminal), terminal.Output, terminal.Error);
+        return new CommandRun(await TestedCli.RunAsync(args, terminal.Terminal), terminal.Output, terminal.Error);
     }
 }

@@ -102,7 +102,7 @@ public sealed class HelpSpec : IDisposable
     {
         using var terminal = new TestTerminal();
         string[] args = [.. path.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"];
-        Assert.Equal((0, ""), (await Cli.RunAsync(args, terminal.Terminal), terminal.Error));
+        Assert.Equal((0, ""), (await TestedCli.RunAsync(args, terminal.Terminal), terminal.Error));
         return terminal.Output;
     }
 }

@@ -235,7 +235,7 @@ public sealed class LoadFilesSpec
         string content, string options, string shown, int count)
     {
         using var terminal = new TestTerminal(content);
-        Assert.Equal(0, await Cli.RunAsync(["load", "-", "--dry-run", .. options.Split(' ')], terminal.Terminal));
+        Assert.Equal(0, await TestedCli.RunAsync(["load", "-", "--dry-run", .. options.Split(' ')], terminal.Terminal));
         Assert.Equal($"would load {count}, bad 0", terminal.Output.Trim());
         Assert.Contains($"would store {shown}", terminal.Error, StringComparison.Ordinal);
     }
@@ -250,7 +250,7 @@ public sealed class LoadFilesSpec
     public async Task Invalid_options_are_usage_errors(string options)
     {
         using var terminal = new TestTerminal("a\t1\n");
-        Assert.Equal(2, await Cli.RunAsync(["load", "-", "--dry-run", .. options.Split(' ')], terminal.Terminal));
+        Assert.Equal(2, await TestedCli.RunAsync(["load", "-", "--dry-run", .. options.Split(' ')], terminal.Terminal));
         Assert.Equal("", terminal.Output);
     }
 
@@ -258,7 +258,7 @@ public sealed class LoadFilesSpec
     public async Task The_result_can_be_json()
     {
         using var terminal = new TestTerminal("a\t1\nb\t2\nbad\n");
-        Assert.Equal(2, await Cli.RunAsync(["load", "-", "--dry-run", "--json"], terminal.Terminal));
+        Assert.Equal(2, await TestedCli.RunAsync(["load", "-", "--dry-run", "--json"], terminal.Terminal));
         Assert.Equal(
             """{"loaded":2,"bad":1,"leased":0,"format":"tsv","complete":true,"dryRun":true}""", terminal.Output.Trim());
     }

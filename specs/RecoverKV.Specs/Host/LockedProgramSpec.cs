@@ -1,5 +1,4 @@
 using System.Globalization;
-using RecoverKV.Host;
 using RecoverKV.Specs.Client;
 
 namespace RecoverKV.Specs.Host;
@@ -39,7 +38,7 @@ public sealed class LockedProgramSpec : IAsyncLifetime
         await StartedProgram.SignalAsync(signal, holder.Id);
         Assert.Equal((128 + 15, ""), (await holder.ExitCodeAsync(), await holder.OutputAsync()));
         using var terminal = new TestTerminal();
-        Assert.Equal(0, await Cli.RunAsync(["scan", "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
+        Assert.Equal(0, await TestedCli.RunAsync(["scan", "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
         Assert.Empty(terminal.Output);
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Host;
 
@@ -65,7 +64,8 @@ public sealed class NodeEnvironmentSpec : IDisposable
     private async Task<string> CountAsync()
     {
         using var terminal = new TestTerminal();
-        await Cli.RunAsync(["incr", "n", "--contact", $"127.0.0.1:{_port}", "--timeout", "40"], terminal.Terminal);
+        await TestedCli.RunAsync(
+            ["incr", "n", "--contact", $"127.0.0.1:{_port}", "--timeout", "40"], terminal.Terminal);
         return terminal.Output + terminal.Error;
     }
 }

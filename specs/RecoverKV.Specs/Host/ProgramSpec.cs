@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Host;
 
@@ -92,7 +91,8 @@ public sealed class ProgramSpec : IDisposable
         async () =>
         {
             using var terminal = new TestTerminal();
-            if (await Cli.RunAsync(["status", "--json", "--timeout", "2", "--contact", contact], terminal.Terminal)
+            if (await TestedCli.RunAsync(
+                ["status", "--json", "--timeout", "2", "--contact", contact], terminal.Terminal)
                 != 0) return 0;
             using var json = System.Text.Json.JsonDocument.Parse(terminal.Output);
             var node = json.RootElement.GetProperty("nodes")[0];
@@ -103,7 +103,7 @@ public sealed class ProgramSpec : IDisposable
     private static async Task<int> RunAsync(params string[] args)
     {
         using var terminal = new TestTerminal();
-        return await Cli.RunAsync(args, terminal.Terminal);
+        return await TestedCli.RunAsync(args, terminal.Terminal);
     }
 
     private async Task SignalAsync(string signal, int pid)
@@ -121,7 +121,7 @@ public sealed class ProgramSpec : IDisposable
     /// <summary>A shell whose "$@" is the program.</summary>
     private Process Shell(string script)
     {
-        var program = ThisProgram.Start([]);
+        var program = TestedProgram.Start([]);
         var start = new ProcessStartInfo("/bin/sh")
         {
             ArgumentList = { "-c", script, "sh", program.FileName },

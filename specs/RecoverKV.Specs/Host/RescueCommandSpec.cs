@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host;
 using RecoverKV.Specs.Storage;
 
 namespace RecoverKV.Specs.Host;
@@ -100,7 +99,7 @@ public sealed class RescueCommandSpec : IDisposable
     private static async Task<(int Code, string Output, string Error)> RunAsync(string[] args)
     {
         using var terminal = new TestTerminal();
-        var code = await Cli.RunAsync(args, terminal.Terminal);
+        var code = await TestedCli.RunAsync(args, terminal.Terminal);
         return (code, terminal.Output, terminal.Error);
     }
 }

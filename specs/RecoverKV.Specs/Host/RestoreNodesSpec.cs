@@ -2,7 +2,6 @@ using System.Text.Json;
 using RecoverKV.Actors.Protocol;
 using RecoverKV.Actors.State;
 using RecoverKV.Actors.Storage;
-using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Host;
 
@@ -28,7 +27,7 @@ public sealed class RestoreNodesSpec : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private Task<int> RestoreAsync(TestTerminal terminal, string nodes) => Cli.RunAsync(
+    private Task<int> RestoreAsync(TestTerminal terminal, string nodes) => TestedCli.RunAsync(
         ["restore", _folder.File("backup"), _folder.File("out"), "--nodes", nodes, "--json"], terminal.Terminal);
 
     [Fact]

@@ -5,7 +5,6 @@ using System.Text.Json;
 using System.Threading.Channels;
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Host;
 
@@ -23,7 +22,7 @@ internal sealed class RunningUp : IAsyncDisposable
         Contact = string.Join(',', Enumerable.Range(port, 3).Select(p => $"127.0.0.1:{p}"));
         GrpcPort = port + 3;
         // On an overloaded machine, the default would move nodes and sequencers that a spec has placed.
-        var start = ThisProgram.Start(
+        var start = TestedProgram.Start(
         [
             "up", "--data", data, "--port", port.ToString(CultureInfo.InvariantCulture),
             "--set", "recoverkv.tolerated-delay=1s", .. options,
@@ -109,7 +108,7 @@ internal sealed class RunningUp : IAsyncDisposable
     public async Task<(int Code, string Output, string Error)> RunAsync(string[] args, string input = "")
     {
         using var terminal = new TestTerminal(input);
-        var code = await Cli.RunAsync([.. args, "--contact", Contact], terminal.Terminal);
+        var code = await TestedCli.RunAsync([.. args, "--contact", Contact], terminal.Terminal);
         return (code, terminal.Output, terminal.Error);
     }
 

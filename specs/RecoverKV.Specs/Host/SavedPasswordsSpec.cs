@@ -41,7 +41,7 @@ public sealed class SavedPasswordsSpec
     {
         await using var cluster = new FakeCluster();
         using var terminal = new TestTerminal(Encoding.GetEncoding(encoding).GetBytes(text));
-        var code = await Cli.RunAsync(
+        var code = await TestedCli.RunAsync(
             ["user", "add", "app", "--new-password-file", "-", "-c", cluster.ContactPoints[0]], terminal.Terminal);
         Assert.Contains(reason, terminal.Error, StringComparison.Ordinal);
         Assert.Equal(2, code);

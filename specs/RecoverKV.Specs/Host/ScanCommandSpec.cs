@@ -1,6 +1,5 @@
 using RecoverKV.Client;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using RecoverKV.Server;
 using RecoverKV.Specs.Client;
 
@@ -31,13 +30,13 @@ public sealed class ScanCommandSpec
         }
 
         Assert.Equal(
-            0, await Cli.RunAsync(["scan", .. words, "--contact", cluster.ContactPoints[0]], terminal.Terminal));
+            0, await TestedCli.RunAsync(["scan", .. words, "--contact", cluster.ContactPoints[0]], terminal.Terminal));
         Assert.Equal((expected, ""), (terminal.Output, terminal.Error));
 
         async Task RunAsync(params string[] args)
         {
             using var other = new TestTerminal();
-            Assert.Equal(0, await Cli.RunAsync([.. args, "--contact", cluster.ContactPoints[0]], other.Terminal));
+            Assert.Equal(0, await TestedCli.RunAsync([.. args, "--contact", cluster.ContactPoints[0]], other.Terminal));
         }
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Host;
 
@@ -15,7 +14,7 @@ internal sealed class StartedProgram : IAsyncDisposable
     /// <param name="wrapper">A command that executes the program, such as <c>nohup</c>.</param>
     public StartedProgram(string directory, string[] arguments, params string[] wrapper)
     {
-        var start = ThisProgram.Start(arguments);
+        var start = TestedProgram.Start(arguments);
         // The test runner may itself ignore signals, which its children would inherit.
         string[] prefix = ["--default-signal", .. wrapper, start.FileName];
         foreach (var argument in Enumerable.Reverse(prefix)) start.ArgumentList.Insert(0, argument);

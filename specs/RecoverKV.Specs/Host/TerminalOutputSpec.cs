@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using RecoverKV.Host.Commands;
 using RecoverKV.Host.LocalCluster;
 using RecoverKV.Server;
@@ -59,7 +58,7 @@ public sealed class TerminalOutputSpec
         byte[] all = [.. Enumerable.Range(0, 256).Select(i => (byte)i)];
         await CommandRun.OfAsync(cluster, $"put 6b {Convert.ToHexString(all)} --hex");
         using var pipe = new TestTerminal();
-        Assert.Equal(0, await Cli.RunAsync(["get", "k", "--contact", cluster.ContactPoints[0]], pipe.Terminal));
+        Assert.Equal(0, await TestedCli.RunAsync(["get", "k", "--contact", cluster.ContactPoints[0]], pipe.Terminal));
         Assert.Equal([.. all, (byte)'\n'], pipe.OutputBytes);
     }
 

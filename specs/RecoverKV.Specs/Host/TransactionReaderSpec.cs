@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using System.Text;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using RecoverKV.Host.Commands;
 using RecoverKV.Host.Shell;
 using RecoverKV.Host.Transactions;
@@ -71,7 +70,7 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
     public async Task UTF_16_is_read(string command, string mark)
     {
         using var terminal = new TestTerminal(Encoding.Unicode.GetBytes(mark + "\nput a 1\n\n\n"));
-        Assert.Equal(0, await Cli.RunAsync([command, "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
+        Assert.Equal(0, await TestedCli.RunAsync([command, "--contact", _cluster.ContactPoints[0]], terminal.Terminal));
         Assert.Equal("1\n", (await CommandRun.OfAsync(_cluster, "get a")).Output);
     }
 
@@ -103,7 +102,7 @@ public sealed class TransactionReaderSpec : IAsyncLifetime
     private async Task<(int Code, string Error)> RunAsync(string input, params string[] arguments)
     {
         using var terminal = new TestTerminal(input);
-        var code = await Cli.RunAsync([.. arguments, "--contact", _cluster.ContactPoints[0]], terminal.Terminal);
+        var code = await TestedCli.RunAsync([.. arguments, "--contact", _cluster.ContactPoints[0]], terminal.Terminal);
         return (code, terminal.Error);
     }
 }

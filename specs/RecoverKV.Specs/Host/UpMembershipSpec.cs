@@ -85,7 +85,7 @@ public sealed class UpMembershipSpec : IDisposable
         Record("node1@127.0.0.1:4051");
 
         using var terminal = new TestTerminal();
-        var code = await Cli.RunAsync(["up", "--data", _folder.Path, "--port", "5000"], terminal.Terminal);
+        var code = await TestedCli.RunAsync(["up", "--data", _folder.Path, "--port", "5000"], terminal.Terminal);
 
         Assert.Equal(2, code);
         Assert.Contains("use --port 4051", terminal.Error, StringComparison.Ordinal);

@@ -54,7 +54,8 @@ public sealed class HealthCheckSpec
             {
                 Environment =
                 {
-                    ["PATH"] = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}",
+                    ["PATH"] = $"{Path.GetDirectoryName(TestedProgram.Command[^1])}:"
+                        + $"{Environment.GetEnvironmentVariable("PATH")}",
                     // As in the image, the program needs to find .NET.
                     ["DOTNET_ROOT"] = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory()),
                     ["HEALTHCHECK_CONTACT"] = $"127.0.0.1:{port}",

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using RecoverKV.Host;
 
 namespace RecoverKV.Specs.Monitoring;
 
@@ -29,7 +28,7 @@ internal sealed class MonitoredNode : IAsyncDisposable
 
     public void Start()
     {
-        var start = ThisProgram.Start(["node", "--config", _config, "--stop-with-stdin"]);
+        var start = TestedProgram.Start(["node", "--config", _config, "--stop-with-stdin"]);
         foreach (var (name, value) in Environment) start.Environment[name] = value;
         _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);

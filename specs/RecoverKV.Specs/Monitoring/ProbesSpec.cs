@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using RecoverKV.Client.Contracts;
-using RecoverKV.Host;
 using RecoverKV.Server.Monitoring;
 using RecoverKV.Specs.Host;
 
@@ -47,7 +46,7 @@ public sealed class ProbesSpec
         await node.StartAsync();
         await http.UntilReadyAsync();
         using var terminal = new TestTerminal();
-        await Cli.RunAsync(["status", "--json", "--contact", $"127.0.0.1:{node.Port}"], terminal.Terminal);
+        await TestedCli.RunAsync(["status", "--json", "--contact", $"127.0.0.1:{node.Port}"], terminal.Terminal);
         var printed = JsonNode.Parse(terminal.Output)!["nodes"]![0]!.AsObject();
 
         var served = JsonNode.Parse((await http.GetAsync("/status")).Body)!.AsObject();

@@ -10,13 +10,14 @@ using RecoverKV.Server.Spaces.Hosting;
 using RecoverKV.Specs.Host;
 using RecoverKV.Specs.Release;
 using Xunit.Abstractions;
+using CommandRun = RecoverKV.Specs.Host.CommandRun;
 
 namespace RecoverKV.Specs.Native;
 
 /// <summary>
 /// The program reads the committed samples and writes them again, as a process. The managed code of this process must
-/// find the same contents in both. <c>Spaces/catalogue-0.4.0</c> is left out, because it belongs to no data directory
-/// and names other machines.
+/// find the same contents in both. <c>Spaces/catalogue-0.4.0</c> belongs to no data directory, so it is in
+/// <see cref="NativeCodecsSpec"/>, with the samples of messages.
 /// </summary>
 [Trait(Tier.Name, Tier.Slow)]
 public sealed class SamplesSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable

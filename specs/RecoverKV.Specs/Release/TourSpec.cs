@@ -38,8 +38,8 @@ public sealed partial class TourSpec : IDisposable
     private static string Script(IEnumerable<string> lines)
     {
         var script = new StringBuilder(
-            """
-            recoverkv() { dotnet "$PROGRAM" "$@"; }
+            $$"""
+            recoverkv() { {{TestedProgram.InShell}} "$@"; }
             expect() {
               local code=$?
               cat output
@@ -67,11 +67,7 @@ public sealed partial class TourSpec : IDisposable
         {
             WorkingDirectory = _folder.Path,
             RedirectStandardOutput = true,
-            Environment =
-            {
-                ["PROGRAM"] = Path.Combine(AppContext.BaseDirectory, "recoverkv.dll"),
-                ["RECOVERKV_CONTACT"] = contact,
-            },
+            Environment = { ["RECOVERKV_CONTACT"] = contact },
         })!;
         try
         {

@@ -332,7 +332,7 @@ public sealed class ImportSpec : IDisposable
             if (_meanwhile is (var start, var action) && line.StartsWith(start, StringComparison.Ordinal))
                 Task.Run(action).GetAwaiter().GetResult();
         });
-        var code = await Task.Run(() => Cli.RunAsync(
+        var code = await Task.Run(() => TestedCli.RunAsync(
             ["import", "--etcd", endpoint, Target, "--nodes", "a", .. options],
             new Terminal(Stream.Null, output, error)));
         return (code, System.Text.Encoding.UTF8.GetString(output.ToArray()), error.ToString());

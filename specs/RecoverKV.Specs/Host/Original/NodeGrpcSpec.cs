@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
-using RecoverKV.Host;
 using RecoverKV.Specs.Storage;
 
 namespace RecoverKV.Specs.Host.Original;
@@ -60,7 +59,7 @@ public sealed class NodeGrpcSpec : IDisposable
               grpc.port = {{grpcPort}}
             }
             """));
-        return Process.Start(ThisProgram.Start(
+        return Process.Start(TestedProgram.Start(
             ["node", "--config", file, "--stop-with-stdin", .. settings.SelectMany(s => new[] { "--set", s })]))!;
     }
 

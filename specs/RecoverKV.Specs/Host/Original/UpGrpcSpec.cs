@@ -7,7 +7,6 @@ using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Reflection.V1;
 using RecoverKV.Client;
-using RecoverKV.Host;
 using RecoverKV.Server;
 using RecoverKV.Server.Original.Wire;
 
@@ -73,7 +72,7 @@ public sealed class UpGrpcSpec : IAsyncLifetime
     public async Task The_checks_of_the_original_s_users_pass()
     {
         using var terminal = new TestTerminal();
-        var code = await Cli.RunAsync(["check", "--grpc", $"localhost:{_up.GrpcPort}"], terminal.Terminal);
+        var code = await TestedCli.RunAsync(["check", "--grpc", $"localhost:{_up.GrpcPort}"], terminal.Terminal);
         Assert.True(code == 0, terminal.Output + terminal.Error);
         Assert.Contains("9 of 10 passed; ", terminal.Output, StringComparison.Ordinal);
         Assert.Contains("none stale", terminal.Output, StringComparison.Ordinal);
