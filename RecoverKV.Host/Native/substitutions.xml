@@ -11,10 +11,16 @@
       <method signature="System.Threading.Tasks.Task`1&lt;System.Collections.Immutable.IImmutableList`1&lt;System.Exception&gt;&gt; WriteMessagesAsync(System.Collections.Generic.IEnumerable`1&lt;Akka.Persistence.AtomicWrite&gt;,System.Threading.CancellationToken)" body="remove" />
     </type>
   </assembly>
-  <!-- It only logs a warning, about a serializer that no actor system of a node has. -->
-  <assembly fullname="Akka">
-    <type fullname="Akka.Actor.Internal.ActorSystemImpl">
-      <method signature="System.Void WarnIfJsonIsDefaultSerializer()" body="stub" />
+  <!-- No actor system creates Akka's JSON serializer, but each looks up its type, so the library cannot be left out. -->
+  <assembly fullname="Newtonsoft.Json">
+    <type fullname="Newtonsoft.Json.JsonSerializer">
+      <method signature="System.Object DeserializeInternal(Newtonsoft.Json.JsonReader,System.Type)" body="remove" />
+      <method signature="System.Void SerializeInternal(Newtonsoft.Json.JsonWriter,System.Object,System.Type)" body="remove" />
+    </type>
+    <type fullname="Newtonsoft.Json.Serialization.DefaultContractResolver">
+      <method signature="System.Void .cctor()" body="remove" />
+      <method signature="Newtonsoft.Json.Serialization.JsonContract CreateContract(System.Type)" body="remove" />
+      <method signature="Newtonsoft.Json.Serialization.JsonDynamicContract CreateDynamicContract(System.Type)" body="remove" />
     </type>
   </assembly>
 </linker>

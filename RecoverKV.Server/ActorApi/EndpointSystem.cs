@@ -108,7 +108,7 @@ internal sealed class EndpointSystem
           actor {
             provider = remote
             serialization-settings.allow-unregistered-types = false
-            # Akka creates it before InboundGuard takes its place, and the native program has no Newtonsoft.Json.
+            # Akka creates it before InboundGuard takes its place, and the native program cannot create Akka's own.
             serializers.json = "{{NameOf(typeof(RefusingSerializer))}}"
             serialization-settings.json.id = 1
             # Sockets and actors take turns on one thread, so the API cannot crowd the replica out of the thread pool.

@@ -21,8 +21,7 @@ public sealed class NativeTypesSpec(BothPrograms both)
         {
             var names = await both.Managed.ListAsync(system, "types");
             Assert.Contains(names, name => name.StartsWith("RecoverKV.", StringComparison.Ordinal));
-            // Each system replaces this default.
-            foreach (var name in names.Where(name => !name.Contains("NewtonSoft"))) await both.AskAsync("type", name);
+            foreach (var name in names) await both.AskAsync("type", name);
         }
     }
 
